@@ -40,6 +40,7 @@ export function productsOf(
     return places * elementsOf(table);
   }
   if (kind === 'Attention') return 2 * places * elementsOf(outputShape);
+  if (kind === 'WindowAttention') return 2 * (outputShape[1] as number) * elementsOf(outputShape);
   const { affine } = kindOf({ path, kind, config });
   const [kernel] = weights;
   if (!affine || !kernel) return 0;

@@ -2,7 +2,8 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { HeadChoice } from '@thaw/common/job/schema/head-layer.ts';
-import type { Graph } from '@thaw/common/model/graph.ts';
+import { kindOf } from '@thaw/common/layers/layers.ts';
+import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import { withOneText } from '@thaw/common/model/texts-apart.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import type { Format } from '@thaw/common/results/formats.ts';
@@ -13,19 +14,8 @@ import { modelProgram } from './program/model-program.ts';
 import { isWriter, writerProgram } from './program/writer-program.ts';
 import { timmProblem } from './timm/timm-files.ts';
 
-/** Layer classes that neither Keras nor TensorFlow.js has, most of them of transformers. */
-const ownKinds = new Set([
-  'Positions',
-  'TokenTypes',
-  'Rotary',
-  'RMSNormalization',
-  'Attention',
-  'AttentivePooling',
-  'TiedDense',
-  'TakeToken',
-  'TakeRow',
-  'JoinWindows',
-]);
+/** Activations that Keras or TensorFlow.js does not have under that name. */
+const ownActivations = new Set<unknown>(['hard_sigmoid6', 'hard_swish', 'mish', 'quick_gelu']);
 /** Formats that list a model's layers. */
 const layerFormats = new Set<Format>(['tfjs', 'h5', 'keras']);
 /** Formats that list the operations of a model, in one file. */
@@ -42,7 +32,7 @@ const problems = [
  * Formats in which a result is written when its job names none. `head`: the layers that the job puts on the network.
  */
 export function usualFormats({ layers }: Graph, head: readonly HeadChoice[] = []): Format[] {
-  const isOwn = layers.some(({ kind }) => ownKinds.has(kind)) || head.some((layer) => layer.attentivePooling);
+  const isOwn = layers.some((layer) => ownPartOf(layer) !== null) || head.some((layer) => layer.attentivePooling);
   return isOwn ? ['safetensors'] : ['tfjs', 'safetensors'];
 }
 
@@ -98,13 +88,13 @@ export function possibleFormats(network: Network, formats: readonly Format[]): F
 }
 
 function requireLayers(graph: Graph, formats: readonly Format[]): void {
-  const own = graph.layers.find(({ kind }) => ownKinds.has(kind));
+  const own = graph.layers.find((layer) => ownPartOf(layer) !== null);
   const unable = formats.find((wanted) => layerFormats.has(wanted));
   if (own && unable) {
     throw new ThawError(
       'NotSupported',
-      `spec.output.formats: found ${unable} for a model whose layer ${own.path} is of the class ${own.kind}, which neither ` +
-        'Keras nor TensorFlow.js has; expected safetensors, onnx or savedModel',
+      `spec.output.formats: found ${unable} for a model whose layer ${own.path} ${ownPartOf(own)}; ` +
+        'expected safetensors, onnx or savedModel',
     );
   }
   const format = formats.find((wanted) => wanted === 'h5' || wanted === 'keras');
@@ -115,4 +105,12 @@ function requireLayers(graph: Graph, formats: readonly Format[]): void {
     `spec.output.formats: found ${format} for a model whose layer ${layer.path} has the activation hard_sigmoid, which is ` +
       'another function in Keras 3; expected tfjs or safetensors',
   );
+}
+
+/** What keeps a layer out of the formats that list layers, in words that follow its name; null where nothing does. */
+function ownPartOf(layer: Layer): string | null {
+  const { kind, config } = layer;
+  if (kindOf(layer).isOwn) return `is of the class ${kind}, which neither Keras nor TensorFlow.js has`;
+  if (ownActivations.has(config.activation)) return `has the activation ${config.activation}, which only Thaw calls so`;
+  return kind === 'Conv2D' && (config.groups ?? 1) !== 1 ? 'has groups of channels, which TensorFlow.js ignores' : null;
 }

@@ -30,8 +30,15 @@ const python = await kerasPython();
 const skip = typeof python === 'string' && python;
 const extensions = ['h5', 'keras'] as const;
 
-/** Keras 3 computes the first one otherwise, and knows no such second one, which only networks for texts have. */
-const otherActivations: readonly unknown[] = ['hard_sigmoid', 'gelu_tanh'];
+/** Keras 3 computes the first one otherwise, and the others are not written for it. */
+const otherActivations: readonly unknown[] = [
+  'hard_sigmoid',
+  'gelu_tanh',
+  'hard_sigmoid6',
+  'hard_swish',
+  'mish',
+  'quick_gelu',
+];
 /** Every layer kind, side by side on one input, because Keras takes its time over each file. */
 const everyKind = sideBySide(
   [...layerCases, ...frozenCases].filter(

@@ -189,6 +189,7 @@ const shapes: readonly LayerCase[] = [
   chain('GlobalMaxPooling2D keeping dimensions', [['GlobalMaxPooling2D', { keepdims: true }]]),
   chain('Flatten', [['Flatten']]),
   chain('Reshape', [['Reshape', { target_shape: [21, -1] }]]),
+  chain('Permute', [['Permute', { dims: [3, 1, 2] }]]),
   join('Add', [4, 4, 4]),
   join('Multiply'),
   excite('Add'),

@@ -20,6 +20,7 @@ import { patchGridOf, turningBy } from './turned-places.ts';
  * text may give a row of the text for each query, [samples, queries, keys], which then alone says what is seen.
  */
 export const attention: LayerKind = {
+  isOwn: true,
   outputShape(layer, inputs) {
     const [queries, keys, values] = inputs;
     if (!queries || !keys || !values || inputs.length > 4)

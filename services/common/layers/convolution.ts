@@ -1,7 +1,8 @@
-// Convolutions of pictures and clips: plain, by channel, and both one after the other.
+// Convolutions of pictures and clips: plain, in groups, by channel, and by channel and then plain.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { activate, activationAndBias, biasOf } from './activation.ts';
+import { convolveGroups } from './channel-groups.ts';
 import { convolveFrames, type TimeWindow, withoutTime } from './frames.ts';
 import {
   activationOf,
@@ -9,7 +10,6 @@ import {
   badConfig,
   type ConfiguredLayer,
   countOf,
-  numberOf,
   type Padding,
   paddingOf,
   repeatsFrames,
@@ -31,19 +31,15 @@ import { edgesOf, sameSliding, slide } from './window.ts';
 
 type Sizes = [number, number];
 
-/**
- * Checks the groups of channels. In clips all channels are convolved together, or each by itself, for which Keras has
- * no class of its own.
- */
+/** Checks the groups of channels, each of which is convolved by itself. */
 function requireGroups(layer: ConfiguredLayer, inputs: readonly Shape[]): void {
   const groups = groupsOf(layer);
   if (groups === 1) return;
-  if (axesOf(layer) === 2) throw badConfig(layer, 'groups', '1');
   const { channels } = spatialInput(layer, inputs);
-  if (groups !== channels) throw badConfig(layer, 'groups', `1, or the input's ${channels} channels`);
+  if (channels % groups !== 0) throw badConfig(layer, 'groups', `a divisor of the input's ${channels} channels`);
   const filters = countOf(layer, 'filters');
   if (filters % groups !== 0) throw badConfig(layer, 'filters', `a multiple of its ${groups} groups`);
-  requireEqualStrides(layer);
+  if (groups === channels) requireEqualStrides(layer);
 }
 
 /** Throws for unequal strides: TensorFlow's depthwise convolution has one stride for both axes. */
@@ -52,7 +48,7 @@ function requireEqualStrides(layer: ConfiguredLayer): void {
   if (vertical !== horizontal) throw badConfig(layer, 'strides', 'the same stride for height and width');
 }
 
-const groupsOf = (layer: ConfiguredLayer): number => numberOf(layer, 'groups', 1);
+const groupsOf = (layer: ConfiguredLayer): number => countOf(layer, 'groups', 1);
 /** The strides along height and width. */
 const stridesOf = (layer: ConfiguredLayer): Sizes => sizesOf(layer, 'strides', 1).slice(-2) as Sizes;
 const dilationsOf = (layer: ConfiguredLayer): Sizes => sizesOf(layer, 'dilation_rate', 1).slice(-2) as Sizes;
@@ -105,15 +101,16 @@ export const convolutionOfClips: LayerKind = { ...convolution, affine: { ...affi
 
 function picturesBy(
   ops: Ops,
-  { layer, isTaped }: Pick<Product, 'layer' | 'isTaped'>,
+  { layer, isTaped, hasGroups }: Product,
 ): (x: tf.Tensor4D, kernel: tf.Tensor4D) => tf.Tensor {
-  if (groupsOf(layer) === 1) {
-    const how = { strides: stridesOf(layer), dilations: dilationsOf(layer), padding: paddingOf(layer), isTaped };
-    return (x, kernel) => convolve(ops, x, { kernel, ...how });
-  }
+  const groups = groupsOf(layer);
+  const how = { strides: stridesOf(layer), dilations: dilationsOf(layer), padding: paddingOf(layer), isTaped };
+  const whole = (x: tf.Tensor4D, kernel: tf.Tensor4D): tf.Tensor => convolve(ops, x, { kernel, ...how });
+  if (groups === 1) return whole;
   return (x, kernel) => {
     const [height, width, , filters] = kernel.shape;
     const channels = x.shape[3];
+    if (groups < channels) return hasGroups ? whole(x, kernel) : convolveGroups(ops, { x, kernel }, whole);
     return byChannel(ops, x, { layer, kernel: ops.reshape(kernel, [height, width, channels, filters / channels]) });
   };
 }
@@ -156,6 +153,7 @@ export const depthwiseConv2d: LayerKind = {
 
 export const separableConv2d: LayerKind = {
   outputShape(layer, inputs) {
+    if (groupsOf(layer) !== 1) throw badConfig(layer, 'groups', '1');
     requireEqualStrides(layer);
     return convolution.outputShape(layer, inputs);
   },

@@ -16,6 +16,7 @@ export const windowsJoined = (layer: ConfiguredLayer): number => countOf(layer, 
  * one row, as long as the video. A vector for each window is one frame.
  */
 export const joinWindows: LayerKind = {
+  isOwn: true,
   outputShape(layer, inputs) {
     const { frames, channels } = framesOf(onlyInput(layer, inputs));
     return [1, windowsJoined(layer) * frames, channels];

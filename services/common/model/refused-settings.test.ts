@@ -8,7 +8,7 @@ const cases: readonly { readonly kind: string; readonly config: Record<string, u
     {
       kind: 'Conv2D',
       config: { filters: 4, kernel_size: [3, 3], groups: 2 },
-      message: 'groups: found 2; expected 1',
+      message: "groups: found 2; expected a divisor of the input's 3 channels",
     },
     {
       kind: 'SeparableConv2D',

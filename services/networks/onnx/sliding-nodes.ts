@@ -27,6 +27,6 @@ export function slidingNode(
   invariant(kernel !== undefined, 'a convolution has a kernel');
   const isByChannel = kind === 'convByChannel';
   const weights = builder.constant(kernel, isByChannel ? kernelByChannel : kernelFirst);
-  const group = isByChannel ? (x.shape[3] as number) : 1;
+  const group = (x.shape[3] as number) / (isByChannel ? 1 : (kernel.shape[2] as number));
   return { type: 'Conv', inputs: [picture, weights], attributes: { ...attributes, dilations, group } };
 }

@@ -69,7 +69,7 @@ function compute(ops: Ops, layer: Layer, { inputs, value }: Given): Record<keyof
   const { affine, run } = kindOf(layer);
   const x = inputs[0] as tf.Tensor;
   if (affine) {
-    const product = affine.multiply(ops, { layer, x, kernel: weight(affine.kernel), isTaped: false });
+    const product = affine.multiply(ops, { layer, x, kernel: weight(affine.kernel), isTaped: false, hasGroups: true });
     const entering = booleanOf(layer, 'use_bias', true) ? ops.add(product, weight('bias')) : product;
     return { entering, output: activate(ops, entering, activationOf(layer)) };
   }

@@ -84,15 +84,15 @@ const reduced =
     reduce(x as tf.Tensor, numbersIn(axes), isTrue(at('keep_dims')));
 
 const operations: Readonly<Record<string, Operation>> = {
-  Conv2D: ([x, kernel], at) =>
-    tf.conv2d(
-      x as tf.Tensor4D,
-      kernel as tf.Tensor4D,
-      ofPicture(at('strides')),
-      paddingIn(at),
-      'NHWC',
-      ofPicture(at('dilations')),
-    ),
+  Conv2D: ([x, kernel], at) => {
+    const groups = (x?.shape[3] as number) / (kernel?.shape[2] as number);
+    const [parts = [], kernels = []] = [x, kernel].map((whole) => tf.split<tf.Tensor4D>(whole as tf.Tensor, groups, 3));
+    const [strides, dilations] = [ofPicture(at('strides')), ofPicture(at('dilations'))];
+    return tf.concat(
+      parts.map((part, i) => tf.conv2d(part, kernels[i] as tf.Tensor4D, strides, paddingIn(at), 'NHWC', dilations)),
+      3,
+    );
+  },
   DepthwiseConv2dNative: ([x, kernel], at) =>
     tf.depthwiseConv2d(x as tf.Tensor4D, kernel as tf.Tensor4D, ofPicture(at('strides')), paddingIn(at)),
   MaxPool: pooled(tf.maxPool),

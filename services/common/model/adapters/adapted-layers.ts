@@ -21,7 +21,7 @@ const suggestionsMax = 3;
  * that can have one.
  */
 export function usualAdaptedLayers({ layers }: Pick<Graph, 'layers'>): readonly string[] {
-  const isTransformer = layers.some(({ kind }) => kind === 'Attention');
+  const isTransformer = layers.some(({ kind }) => kind === 'Attention' || kind === 'WindowAttention');
   return isTransformer ? ['backbone/block_*_query', 'backbone/block_*_value'] : ['backbone/**'];
 }
 

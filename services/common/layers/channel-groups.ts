@@ -1,0 +1,42 @@
+// Convolves groups of channels apart from each other (Xie et al., 2017), with plain convolutions: tfjs has no groups.
+// Narrow groups are bundled, under a kernel with zeros between them, because a few wide convolutions are faster than
+// many narrow ones.
+
+import type * as tf from '@tensorflow/tfjs-core';
+import type { Ops } from './layer-kind.ts';
+
+/** Most input channels of a bundle of several groups. It decides the order of sums, and so the last bits. */
+const bundleChannelsMax = 64;
+
+/** Convolves `x` with a kernel of shape [height, width, channels of a group, filters]. */
+export function convolveGroups(
+  ops: Ops,
+  { x, kernel }: { readonly x: tf.Tensor4D; readonly kernel: tf.Tensor4D },
+  convolve: (x: tf.Tensor4D, kernel: tf.Tensor4D) => tf.Tensor,
+): tf.Tensor {
+  const inputs = kernel.shape[2];
+  const groups = x.shape[3] / inputs;
+  let bundled = Math.max(1, Math.floor(bundleChannelsMax / inputs));
+  while (groups % bundled !== 0) bundled--;
+  const spread = bundled === 1 ? kernel : withZerosBetween(ops, kernel, { groups, bundled });
+  if (bundled === groups) return convolve(x, spread);
+  const [parts = [], kernels = []] = [x, spread].map((whole) => ops.split<tf.Tensor4D>(whole, groups / bundled, 3));
+  const convolved = parts.map((part, bundle) => convolve(part, kernels[bundle] as tf.Tensor4D));
+  return ops.concat(convolved, 3);
+}
+
+/** The kernel for all inputs of a bundle: each filter has zeros for the inputs of the other groups. */
+function withZerosBetween(
+  ops: Ops,
+  kernel: tf.Tensor4D,
+  { groups, bundled }: { readonly groups: number; readonly bundled: number },
+): tf.Tensor4D {
+  const [height, width, inputs, filters] = kernel.shape;
+  const isOwn = Float32Array.from({ length: bundled * filters }, (_, i) => {
+    const group = Math.floor(((i % filters) * groups) / filters);
+    return Number(group % bundled === Math.floor(i / filters));
+  });
+  const once = ops.reshape(kernel, [height * width, 1, inputs, filters]);
+  const repeated = ops.mul(once, ops.tensor(isOwn, [1, bundled, 1, filters]));
+  return ops.reshape(repeated, [height, width, bundled * inputs, filters]);
+}

@@ -1,0 +1,44 @@
+// Layers that move the numbers of a sample to other places and change none.
+
+import { badConfig, type ConfiguredLayer } from './layer-config.ts';
+import { first, type LayerKind, likeInput, onlyInput, type Shape } from './layer-kind.ts';
+
+/** Keras' Permute. `dims` says which axis of the input each axis of the output is; the batch is axis 0. */
+export const permute: LayerKind = {
+  outputShape(layer, inputs) {
+    const input = onlyInput(layer, inputs);
+    return orderOf(layer, input).map((axis) => input[axis - 1] as number);
+  },
+  run: (ops, call) => ops.transpose(first(call), [0, ...orderOf(call.layer, call.layer.outputShape)]),
+  keras: ({ config }) => ({ dims: config.dims }),
+};
+
+function orderOf(layer: ConfiguredLayer, { length }: Shape): readonly number[] {
+  const { dims } = layer.config;
+  const isOrder = (axes: unknown[]): boolean => axes.length === length && axes.every((_, i) => axes.includes(i + 1));
+  if (Array.isArray(dims) && isOrder(dims)) return dims;
+  throw badConfig(layer, 'dims', `the numbers from 1 to ${length}, in any order`);
+}
+
+/** Moves a sample along its first axes by `shift` places each. What leaves at one end comes in at the other. */
+export const roll: LayerKind = {
+  isOwn: true,
+  outputShape: likeInput(shiftsOf),
+  run: (ops, call) =>
+    shiftsOf(call.layer, call.layer.outputShape).reduce((x, shift, index) => {
+      const axis = index + 1;
+      const size = x.shape[axis] as number;
+      const behind = ((shift % size) + size) % size;
+      if (behind === 0) return x;
+      const origin = x.shape.map(() => 0);
+      const part = (from: number, length: number) => ops.slice(x, origin.with(axis, from), x.shape.with(axis, length));
+      return ops.concat([part(size - behind, behind), part(0, size - behind)], axis);
+    }, first(call)),
+  keras: ({ config }) => ({ shift: config.shift }),
+};
+
+function shiftsOf(layer: ConfiguredLayer, { length }: Shape): readonly number[] {
+  const { shift } = layer.config;
+  if (Array.isArray(shift) && shift.length <= length && shift.every(Number.isSafeInteger)) return shift;
+  throw badConfig(layer, 'shift', `at most ${length} whole numbers`);
+}

@@ -1,0 +1,41 @@
+// Layers that give each channel a learned weight.
+
+import { numberOf } from './layer-config.ts';
+import { first, type LayerKind, noSettings, onlyInput, type Shape, type WeightOfKind } from './layer-kind.ts';
+
+const ofChannels = (name: 'gamma' | 'beta', [input]: readonly Shape[]): WeightOfKind => ({
+  name,
+  shape: [input?.at(-1) as number],
+  role: name,
+});
+
+/** Layer scale (Touvron et al., 2021): a factor for each channel. */
+export const scale: LayerKind = {
+  isOwn: true,
+  outputShape: onlyInput,
+  weights: (_, inputs) => [ofChannels('gamma', inputs)],
+  run: (ops, call) => ops.mul(first(call), call.weight('gamma')),
+  keras: noSettings,
+};
+
+/**
+ * Global response normalisation (Woo et al., 2023): each channel's length over all places is compared with the mean
+ * length n of all channels, and y = x (1 + gamma length / n) + beta.
+ */
+export const responseNormalization: LayerKind = {
+  isOwn: true,
+  outputShape: onlyInput,
+  weights: (_, inputs) => [ofChannels('gamma', inputs), ofChannels('beta', inputs)],
+  run(ops, call) {
+    const x = first(call);
+    const [samples = 0, channels = 0] = [x.shape[0], x.shape.at(-1)];
+    const places = call.layer.outputShape.reduce((product, size) => product * size, 1) / channels;
+    const rows = ops.reshape(x, [samples, places, channels]);
+    // The root of 0 has no slope, and a channel may be 0 everywhere.
+    const length = ops.sqrt(ops.add(ops.mul(ops.mean(ops.square(rows), 1, true), places), 1e-30));
+    const relative = ops.div(length, ops.add(ops.mean(length, -1, true), numberOf(call.layer, 'epsilon', 1e-6)));
+    const factor = ops.add(ops.mul(relative, call.weight('gamma')), 1);
+    return ops.reshape(ops.add(ops.mul(rows, factor), call.weight('beta')), x.shape);
+  },
+  keras: (layer) => ({ epsilon: numberOf(layer, 'epsilon', 1e-6) }),
+};

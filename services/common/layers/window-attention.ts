@@ -1,0 +1,80 @@
+// Attention within the windows of a map (Liu et al., 2021). A learned bias for each distance between two places of a
+// window takes the place of a table of positions.
+
+import type * as tf from '@tensorflow/tfjs-core';
+import { ThawError } from '../errors/thaw-error.ts';
+import { type ConfiguredLayer, countOf, type Pair, sizesOf } from './layer-config.ts';
+import type { LayerKind, Ops } from './layer-kind.ts';
+
+/**
+ * Queries, keys and values have the shape [windows, places of a window, width], both row by row. `window`: rows and
+ * columns of one; `windows`: how many lie below and beside each other. `wrapped`: how many rows and columns at the end
+ * of the map were rolled there from its beginning; these and the others do not see each other.
+ */
+export const windowAttention: LayerKind = {
+  isOwn: true,
+  outputShape(layer, inputs) {
+    const { window, windows } = layoutOf(layer);
+    const [queries = []] = inputs;
+    const wanted = [windows[0] * windows[1], window[0] * window[1], queries[2] as number];
+    const fits = inputs.length === 3 && inputs.every((shape) => shape.join() === wanted.join());
+    if (fits && (queries[2] as number) % countOf(layer, 'heads') === 0) return queries;
+    const expected = `three of [${wanted.slice(0, 2)},width], whose width divides into ${layer.config.heads} heads`;
+    throw new ThawError('ModelInvalid', `${layer.path}: found inputs [${inputs.join('], [')}]; expected ${expected}`);
+  },
+  weights(layer) {
+    const [rows, columns] = layoutOf(layer).window;
+    return [{ name: 'distances', shape: [(2 * rows - 1) * (2 * columns - 1), countOf(layer, 'heads')], role: 'bias' }];
+  },
+  run(ops, { layer, inputs, weight }) {
+    const [queries, keys, values] = inputs as [tf.Tensor4D, tf.Tensor4D, tf.Tensor4D];
+    const [samples, windows, places, width] = queries.shape;
+    const heads = countOf(layer, 'heads');
+    const layout = layoutOf(layer);
+    const apart = (x: tf.Tensor): tf.Tensor =>
+      ops.transpose(ops.reshape(x, [-1, places, heads, width / heads]), [0, 2, 1, 3]);
+    const products = ops.matMul(ops.mul(apart(queries), (width / heads) ** -0.5), apart(keys), false, true);
+    const byWindow = ops.reshape(products, [samples, windows, heads, places * places]);
+    const biased = ops.add(byWindow, biasOf(ops, weight('distances'), layout.window));
+    const scores = Math.max(...layout.wrapped) > 0 ? ops.sub(biased, wrappedPlaces(ops, layout)) : biased;
+    const mixed = ops.matMul(ops.softmax(ops.reshape(scores, [-1, heads, places, places])), apart(values));
+    return ops.reshape(ops.transpose(mixed, [0, 2, 1, 3]), queries.shape);
+  },
+  keras: (layer) => ({ heads: countOf(layer, 'heads'), ...layoutOf(layer) }),
+};
+
+type Layout = Readonly<Record<'window' | 'windows' | 'wrapped', Pair>>;
+
+function layoutOf(layer: ConfiguredLayer): Layout {
+  const [window, windows] = ['window', 'windows'].map((key) => sizesOf(layer, key)) as [Pair, Pair];
+  return { window, windows, wrapped: (layer.config.wrapped ?? [0, 0]) as Pair };
+}
+
+/** The bias for each pair of places in a window: [heads, places x places]. */
+function biasOf(ops: Ops, distances: tf.Tensor, [rows, columns]: Pair): tf.Tensor {
+  const places = rows * columns;
+  const distanceOf = Float32Array.from({ length: places * places }, (_, pair) => {
+    const [from, to] = [Math.floor(pair / places), pair % places];
+    const down = Math.floor(from / columns) - Math.floor(to / columns) + rows - 1;
+    return down * (2 * columns - 1) + (from % columns) - (to % columns) + columns - 1;
+  });
+  return ops.transpose(ops.gather(distances, ops.cast(ops.tensor1d(distanceOf), 'int32')), [1, 0]);
+}
+
+/** How much the authors take from the score of a place that is not to be seen. */
+const unseen = 100;
+
+/** Marks the pairs of places that rolling has brought together: [1, windows, 1, places x places]. */
+function wrappedPlaces(ops: Ops, { window, windows, wrapped }: Layout): tf.Tensor {
+  const [count, places] = [windows[0] * windows[1], window[0] * window[1]];
+  const isWrapped = (axis: 0 | 1, which: number, place: number): number =>
+    Number(which === windows[axis] - 1 && place >= window[axis] - wrapped[axis]);
+  const partOf = (which: number, place: number): number =>
+    2 * isWrapped(0, Math.floor(which / windows[1]), Math.floor(place / window[1])) +
+    isWrapped(1, which % windows[1], place % window[1]);
+  const marks = Float32Array.from({ length: count * places * places }, (_, i) => {
+    const which = Math.floor(i / places / places);
+    return partOf(which, Math.floor(i / places) % places) === partOf(which, i % places) ? 0 : unseen;
+  });
+  return ops.tensor(marks, [1, count, 1, places * places]);
+}
