@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { epochsField } from '@thaw/common/job/set-fields.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
-import { type Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { meantFile } from '../results/meant-file.ts';
 
 /** Reads a whole number from 1 on. */
@@ -19,6 +19,11 @@ export function scoreNumber(text: string): number {
   throw new InvalidArgumentError(`found "${text}"; expected a number from 0 to 1`);
 }
 
+/** A source as a job has it; text without a scheme is a path. */
+export function asSource(text: string): string {
+  return /^[a-z][a-z0-9]+:/.test(text) ? text : `file:${text}`;
+}
+
 export interface FieldOptions {
   readonly set: readonly string[];
   readonly epochs?: number;
@@ -27,8 +32,14 @@ export interface FieldOptions {
 /** Adds options that replace fields of the job file. */
 export function addFieldOptions(command: Command): Command {
   return command
-    .option('--set <field=value>', 'a field of the job, below spec, in place of the file: train.seed=2', collected, [])
+    .addOption(setOption())
     .option('--epochs <n>', 'most epochs, of the only stage or of each stage of a preset', wholeNumber);
+}
+
+export function setOption(): Option {
+  return new Option('--set <field=value>', 'a field of the job, below spec, in place of the file: train.seed=2')
+    .argParser(collected)
+    .default([]);
 }
 
 function collected(text: string, before: readonly string[]): readonly string[] {

@@ -4,7 +4,7 @@ import { bytesText } from '@thaw/common/text/number-text.ts';
 import type { BlockSummary, LayerSummary, ModelSummary } from '@thaw/plan/model-summary.ts';
 import { displayWidth } from '../view/display-width.ts';
 import { groupedText } from '../view/number-text.ts';
-import { elideEnd, elideStart, widest } from './text-columns.ts';
+import { type Row, table } from './text-columns.ts';
 
 export interface ModelTextLayout {
   /** How many columns the terminal has. */
@@ -86,37 +86,6 @@ function layerRows(layers: readonly LayerSummary[]): Row[] {
     parameters > 0 ? groupedText(parameters) : '',
   ]);
   return [['', 'layer', 'kind', 'output', 'parameters'], ...rows];
-}
-
-type Row = readonly string[];
-
-/** A table with numbers at the right. The `elided` columns are shortened where it is too wide, the widest first. */
-function table(rows: readonly Row[], { columns, elided }: { columns: number; elided: readonly number[] }): string[] {
-  const widths = (rows[0] ?? []).map((_, column) => widest(rows.map((row) => row[column] as string)));
-  const gap = 2;
-  let over = widths.reduce((sum, width) => sum + width + gap, -gap) - columns;
-  for (; over > 0; over--) {
-    const widestOne = elided.reduce((a, b) => ((widths[b] as number) > (widths[a] as number) ? b : a));
-    if ((widths[widestOne] as number) <= nameWidthMin) break;
-    widths[widestOne] = (widths[widestOne] as number) - 1;
-  }
-  return rows.map((row) =>
-    row
-      .map((cell, column) => {
-        const width = widths[column] as number;
-        const kept = elided.includes(column) ? elideStart(cell, width) : elideEnd(cell, width);
-        const padding = ' '.repeat(Math.max(0, width - displayWidth(kept)));
-        return isNumber(rows, column) ? padding + kept : kept + padding;
-      })
-      .join(' '.repeat(gap))
-      .trimEnd(),
-  );
-}
-
-const nameWidthMin = 12;
-
-function isNumber(rows: readonly Row[], column: number): boolean {
-  return rows.slice(1).every((row) => /^[\d,]*$/.test(row[column] as string));
 }
 
 /** Breaks a text at spaces; a word that is too long stays whole. */

@@ -17,11 +17,13 @@ export function testedFigures(trials: readonly Pick<Trial, 'test'>[]): readonly 
   for (const { name, value } of trials.flatMap(({ test }) => figuresIn(test ?? {}))) {
     if (Number.isFinite(value)) values.set(name, [...(values.get(name) ?? []), value]);
   }
-  return Array.from(values, ([name, all]) => {
-    const mean = sumOf(all) / all.length;
-    const squares = sumOf(all.map((value) => (value - mean) ** 2));
-    return { name, mean, deviation: Math.sqrt(squares / (all.length - 1)) };
-  });
+  return Array.from(values, ([name, all]) => ({ name, ...spreadOf(all) }));
+}
+
+export function spreadOf(values: readonly number[]): Omit<TestedFigure, 'name'> {
+  const mean = sumOf(values) / values.length;
+  const squares = sumOf(values.map((value) => (value - mean) ** 2));
+  return { mean, deviation: Math.sqrt(squares / (values.length - 1)) };
 }
 
 function sumOf(values: readonly number[]): number {

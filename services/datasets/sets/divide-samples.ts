@@ -30,8 +30,7 @@ type Dividing = Pick<DataSpec, 'split' | 'of' | 'labels'> & { readonly dataRules
 
 /** Divides the samples. Throws DataInvalid where they cannot be divided into folds. */
 export function divideSamples(listed: SampleList, { split, of, labels = 'classes', dataRules }: Dividing): Divided {
-  const mayGroup = !isReadBy(2, dataRules) && !(split.kind === 'hash' && split.group !== undefined);
-  const groups = mayGroup ? likelyGroups(listed, of) : null;
+  const groups = unnamedGroups(listed, { split, of, dataRules });
   if (split.kind === 'explicit' || areInSets(listed)) {
     if (split.kind === 'hash' && split.fold) throw setsBesideFolds(listed);
     const given = Array.from(listed, ({ set = 'train' }) => set);
@@ -63,6 +62,12 @@ export function divideSamples(listed: SampleList, { split, of, labels = 'classes
   }
   const sets = divide(dividing(listed));
   return { sets, dividedBy: 'fractions', warnings: tornWarning(listed, sets, groups) };
+}
+
+/** The groups that samples seem to have; null where there are none, or the job names its own. */
+export function unnamedGroups(listed: SampleList, { split, of, dataRules }: Dividing): LikelyGroups | null {
+  const mayGroup = !isReadBy(2, dataRules) && !(split.kind === 'hash' && split.group !== undefined);
+  return mayGroup ? likelyGroups(listed, of) : null;
 }
 
 function setsBesideFolds({ lists }: SampleList): ThawError {

@@ -39,6 +39,14 @@ export function splitByFold(
   return sets;
 }
 
+/** The fold of each sample, from 1; or why there cannot be so many, in words. A class may lie in one fold alone. */
+export function foldOfEach(samples: Column<ToDivide>, count: number): number[] | string {
+  const units = unitsOf(samples);
+  const dealtTo = dealt(units, count);
+  const problem = problemOf(units, dealtTo, { fold: { number: 1, of: count }, mayLack: true });
+  return problem ?? Array.from(units.ofSamples, (unit) => dealtTo[unit] as number);
+}
+
 /** Whether the samples can be divided into so many folds. */
 export function hasFolds(samples: Column<ToDivide>, folds: Folds): boolean {
   const units = unitsOf(samples);

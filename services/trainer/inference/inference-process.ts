@@ -17,7 +17,9 @@ import type { Likeliest, WrittenAnswer } from '../writing/likeliest-tokens.ts';
 import type { TimedJob } from './measure-times.ts';
 import type {
   DescribedEngine,
+  FeatureSubject,
   FromInference,
+  FrozenFeatures,
   InferenceModel,
   LabelledSamples,
   Notice,
@@ -111,6 +113,20 @@ export function testRange(
     const { result } = await ask({ kind: 'testRange', subject }, 'rangeTested', tell);
     return result;
   });
+}
+
+/** Computes frozen features in a process of its own. Throws what a trainer throws. `ending`: ends it at once. */
+export function computeFeatures(
+  { weights, ...subject }: FeatureSubject,
+  env: NodeJS.ProcessEnv,
+  tell: (notice: Notice) => void,
+  ending: AbortSignal,
+): Promise<FrozenFeatures> {
+  const use = async ({ ask, sendAhead }: Asker): Promise<FrozenFeatures> => {
+    await sendAhead(weights);
+    return (await ask({ kind: 'computeFeatures', subject }, 'featuresComputed', tell)).features;
+  };
+  return withProcess(env, use, ending);
 }
 
 /** Measures how long a trainer on this machine takes for a job's samples and steps. */

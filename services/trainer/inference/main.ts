@@ -1,10 +1,11 @@
-// The inference process: holds one model and answers requests, until its parent hangs up; it also
-// trains for a range test. It is a process of its own, because the TensorFlow library writes to stderr as it likes and
-// takes down the process that loads it when it dies.
+// The inference process: holds one model and answers requests, until its parent hangs up; it also trains for a range
+// test, and computes frozen features. It is a process of its own, because the TensorFlow library writes to stderr as it
+// likes and takes down the process that loads it when it dies.
 
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { describeEngine } from './describe-engine.ts';
+import { frozenFeatures } from './frozen-features.ts';
 import { measureTimes } from './measure-times.ts';
 import type { FromInference, Notice, Reply, Request, ToInference } from './messages.ts';
 import { type ModelRunner, openModel } from './model-runner.ts';
@@ -48,6 +49,8 @@ async function answer(request: Request, tell: (notice: Notice) => void): Promise
       return { kind: 'listed', likeliest: opened().likeliest(request.written) };
     case 'measure':
       return { kind: 'measured', times: await measureTimes(withWeights(request.job)) };
+    case 'computeFeatures':
+      return { kind: 'featuresComputed', features: await frozenFeatures(withWeights(request.subject), tell) };
     case 'testRange':
       return { kind: 'rangeTested', result: await runRangeTest(withWeights(request.subject), tell) };
   }

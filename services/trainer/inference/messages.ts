@@ -11,6 +11,7 @@ import type { RangePoint, RateRange } from '@thaw/common/schedule/range-test.ts'
 import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
+import type { SampleRef } from '../cache/level.ts';
 import type { EngineClass } from '../engine/engine.ts';
 import type { Choice } from '../writing/choose-token.ts';
 import type { Likeliest, WrittenAnswer } from '../writing/likeliest-tokens.ts';
@@ -111,6 +112,7 @@ export type Request =
   | { readonly kind: 'generate'; readonly request: TextRequest }
   | { readonly kind: 'likeliest'; readonly written: WrittenAnswer }
   | { readonly kind: 'testRange'; readonly subject: Omit<RangeSubject, 'weights'> }
+  | { readonly kind: 'computeFeatures'; readonly subject: Omit<FeatureSubject, 'weights'> }
   | { readonly kind: 'measure'; readonly job: Omit<TimedJob, 'weights'> };
 
 export type ToInference =
@@ -129,6 +131,7 @@ export type Reply =
   | { readonly kind: 'generated'; readonly written: WrittenText }
   | { readonly kind: 'listed'; readonly likeliest: readonly Likeliest[] }
   | { readonly kind: 'rangeTested'; readonly result: RangeResult }
+  | { readonly kind: 'featuresComputed'; readonly features: FrozenFeatures }
   | { readonly kind: 'measured'; readonly times: MeasuredTimes };
 
 export type Notice =
@@ -172,4 +175,19 @@ export interface RangeSubject {
   readonly manifest: Uint8Array;
   readonly dataRoot: string;
   readonly range: RateRange;
+}
+
+/** A prepared job whose first stage trains a head, and the samples whose frozen features are wanted. */
+export interface FeatureSubject extends TimedJob {
+  readonly refs: readonly SampleRef[];
+  readonly cacheDirectory: string;
+}
+
+export interface FrozenFeatures {
+  /** The features of each sample that was asked for, averaged over their places; null for one that cannot be read. */
+  readonly rows: readonly (Float32Array | null)[];
+  /** How many samples were not in the cache. */
+  readonly computed: number;
+  /** What the frozen layers take for a sample in a full block, without reading it. */
+  readonly sampleSeconds: number;
 }

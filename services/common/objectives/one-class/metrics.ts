@@ -1,7 +1,7 @@
 // Computes the metrics of a classifier from the totals that trainers count under names (tally.ts).
 
 import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
-import type { SparseCounts } from '../../evaluation/sparse-counts.ts';
+import { type SparseCounts, totalOf } from '../../evaluation/sparse-counts.ts';
 import { noCounts } from '../../evaluation/totals.ts';
 import type { ClassifierMetrics, ClassMetrics, Retention } from '../../results/figures.ts';
 import { fixedPointScale } from '../../wire/frames/announcement.ts';
@@ -16,20 +16,31 @@ const topFiveClassesMin = 6;
 export function metricsOf({ sums, counts, count }: EvaluationSums, classes: number): ClassifierMetrics {
   const confusion = counts.confusion ?? noCounts;
   const { positiveScores: positives = noCounts, negativeScores: negatives = noCounts } = counts;
+  const perSample = (name: string): number => ratio((sums[name] ?? 0) / fixedPointScale, count);
+  return {
+    loss: perSample('loss'),
+    ...confusionMetrics(confusion, classes, count),
+    auc: macroAuc({ positives, negatives }, classes),
+    ...(classes >= topFiveClassesMin && { top5: perSample('topFive') }),
+    count,
+  };
+}
+
+/** The metrics that need no scores, of `count` samples. */
+export function confusionMetrics(
+  confusion: SparseCounts,
+  classes: number,
+  count = totalOf(confusion),
+): Pick<Required<ClassifierMetrics>, 'accuracy' | 'balancedAccuracy' | 'macroF1'> {
   const perClass = perClassMetrics(confusion, classes);
   const correct = confusion.counts.reduce(
     (sum, samples, i) => (isHit(confusion.cells[i] as number, classes) ? sum + samples : sum),
     0,
   );
-  const perSample = (name: string): number => ratio((sums[name] ?? 0) / fixedPointScale, count);
   return {
-    loss: perSample('loss'),
     accuracy: ratio(correct, count),
     balancedAccuracy: mean(perClass.flatMap(({ support, recall }) => (support > 0 ? [recall] : []))),
     macroF1: mean(perClass.flatMap(({ support, predicted, f1 }) => (support + predicted > 0 ? [f1] : []))),
-    auc: macroAuc({ positives, negatives }, classes),
-    ...(classes >= topFiveClassesMin && { top5: perSample('topFive') }),
-    count,
   };
 }
 

@@ -1,0 +1,91 @@
+// Says which networks are compared for a job, and which fields make the job one of each of them.
+
+import path from 'node:path';
+import type { ParsedJob } from '@thaw/common/job/parse.ts';
+import { valueAt } from '@thaw/common/job/problems.ts';
+import { clips } from '@thaw/common/modalities/clips/clips.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import { sourceOfPage } from '@thaw/fetching/hub/hub-name.ts';
+import { stringify } from 'yaml';
+import { asSource } from '../commands/options.ts';
+
+export interface Candidate {
+  /** The source as the job has to name it. */
+  readonly source: string;
+  /** The values of `--set` with which `thaw run` trains the job on this network. */
+  readonly set: readonly string[];
+}
+
+export interface UsualComparison {
+  readonly sources: readonly string[];
+  readonly samplesMax: number;
+}
+
+export const usualComparisons = {
+  pictures: {
+    sources: [
+      'hf:timm/mobilenetv3_large_100.ra_in1k',
+      'hf:timm/resnet50.a1_in1k',
+      'hf:timm/convnext_tiny.in12k_ft_in1k',
+      'hf:facebook/dinov2-small',
+    ],
+    samplesMax: 1000,
+  },
+  clips: { sources: ['hf:timm/resnet18.a1_in1k', 'hf:facebook/vjepa2-vitl-fpc64-256'], samplesMax: 200 },
+  texts: {
+    sources: [
+      'hf:sentence-transformers/all-MiniLM-L6-v2',
+      'hf:distilbert/distilbert-base-uncased',
+      'hf:FacebookAI/roberta-base',
+    ],
+    samplesMax: 1000,
+  },
+} as const satisfies Readonly<Record<string, UsualComparison>>;
+
+export function usualComparison(task: TaskName): UsualComparison {
+  const modality = modalityOf(task);
+  return usualComparisons[modality.standsInLists ? 'texts' : modality === clips ? 'clips' : 'pictures'];
+}
+
+export interface CandidateWishes {
+  /** The sources that were typed; without any, the job's own network and the usual ones are compared. */
+  readonly typed: readonly string[];
+  /** The values of `--set` that were typed, which hold for every network. */
+  readonly set: readonly string[];
+  readonly cwd: string;
+}
+
+/** Fields of `model.input` that say how much of a sample is seen, whichever network sees it. */
+const ofSamples: ReadonlySet<string> = new Set(['frames', 'framesPerSecond', 'tokens']);
+
+/**
+ * The networks to compare, each once. What the job says of its own network, such as its cut or its preprocessing,
+ * holds for no other.
+ */
+export function candidatesFor({ job, given, fileName }: ParsedJob, { typed, set, cwd }: CandidateWishes): Candidate[] {
+  const folder = path.dirname(path.resolve(cwd, fileName));
+  const own = fromJob(job.spec.model.source, { from: folder, folder });
+  const sources =
+    typed.length > 0
+      ? typed.map((text) => fromJob(asSource(text), { from: cwd, folder }))
+      : [own, ...usualComparison(job.spec.task).sources];
+  const { source: _source, ...said } = valueAt(given, ['spec', 'model']) as { source: string; input?: object };
+  const kept = Object.entries(said.input ?? {}).filter(([field]) => ofSamples.has(field));
+  const input = kept.length > 0 ? { input: Object.fromEntries(kept) } : {};
+  const holdsForAll = JSON.stringify(said) === JSON.stringify(input);
+  return [...new Set(sources)].map((source) => {
+    if (source === own) return { source, set };
+    const model = stringify(holdsForAll ? source : { source, ...input }, oneLine).trimEnd();
+    return { source, set: [`model=${model}`, ...set] };
+  });
+}
+
+const oneLine = { collectionStyle: 'flow', flowCollectionPadding: false, lineWidth: 0 } as const;
+
+/** A source as the job in `folder` names it. `from`: where its path begins, if it is a relative one. */
+function fromJob(source: string, { from, folder }: { readonly from: string; readonly folder: string }): string {
+  if (!source.startsWith('file:')) return sourceOfPage(source);
+  const file = source.slice('file:'.length);
+  return path.isAbsolute(file) ? source : `file:${path.relative(folder, path.resolve(from, file)) || '.'}`;
+}

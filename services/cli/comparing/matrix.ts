@@ -1,0 +1,79 @@
+// The linear algebra of a ridge regression, in float64. A matrix is a list of its rows.
+
+export type Matrix = readonly Float64Array[];
+
+/** The product of each row of `a` with each row of `b`: a·bᵀ. */
+export function products(a: Matrix, b: Matrix): Float64Array[] {
+  return a.map((row) => Float64Array.from(b, (other) => dot(row, other, row.length)));
+}
+
+/** The product of each two rows of a matrix, a·aᵀ, in half of the time of products(). */
+export function gram(a: Matrix): Float64Array[] {
+  const result = a.map(() => new Float64Array(a.length));
+  for (const [i, row] of a.entries()) {
+    const own = result[i] as Float64Array;
+    for (let j = 0; j <= i; j++) {
+      own[j] = dot(row, a[j] as Float64Array, row.length);
+      (result[j] as Float64Array)[i] = own[j] as number;
+    }
+  }
+  return result;
+}
+
+export function transposed(a: Matrix): Float64Array[] {
+  return Array.from(a[0] ?? [], (_, column) => {
+    const turned = new Float64Array(a.length);
+    for (let i = 0; i < a.length; i++) turned[i] = (a[i] as Float64Array)[column] as number;
+    return turned;
+  });
+}
+
+/**
+ * Solves (system + penalty·I)·x = b for each row b of `right`, by Cholesky's factors. `system` is symmetric and has no
+ * negative eigenvalue, and `penalty` is above 0.
+ */
+export function solved(system: Matrix, penalty: number, right: Matrix): Float64Array[] {
+  const lower: Float64Array[] = [];
+  for (const [i, given] of system.entries()) {
+    const row = given.slice(0, i + 1);
+    substitute(lower, row);
+    row[i] = Math.sqrt((row[i] as number) + penalty - dot(row, row, i));
+    lower.push(row);
+  }
+  return right.map((given) => {
+    const x = given.slice();
+    substitute(lower, x);
+    for (let i = lower.length - 1; i >= 0; i--) {
+      const row = lower[i] as Float64Array;
+      const value = (x[i] as number) / (row[i] as number);
+      x[i] = value;
+      for (let j = 0; j < i; j++) x[j] = (x[j] as number) - value * (row[j] as number);
+    }
+    return x;
+  });
+}
+
+/** Solves lower·x = b in place, for as many places of b as the triangle has rows. */
+function substitute(lower: Matrix, b: Float64Array): void {
+  for (let i = 0; i < lower.length; i++) {
+    const row = lower[i] as Float64Array;
+    b[i] = ((b[i] as number) - dot(row, b, i)) / (row[i] as number);
+  }
+}
+
+/** The sum of the first `length` products. Four sums are kept, so that no addition waits for the one before it. */
+function dot(a: Float64Array, b: Float64Array, length: number): number {
+  let first = 0;
+  let second = 0;
+  let third = 0;
+  let fourth = 0;
+  let i = 0;
+  for (; i + 3 < length; i += 4) {
+    first += (a[i] as number) * (b[i] as number);
+    second += (a[i + 1] as number) * (b[i + 1] as number);
+    third += (a[i + 2] as number) * (b[i + 2] as number);
+    fourth += (a[i + 3] as number) * (b[i + 3] as number);
+  }
+  for (; i < length; i++) first += (a[i] as number) * (b[i] as number);
+  return first + second + third + fourth;
+}

@@ -1,0 +1,81 @@
+// Opens the job with each of the networks that are compared, before the first one computes: a mistake in the last name
+// is told in seconds, and before the weights of the others are fetched.
+
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
+import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
+import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
+import { hubNetwork } from '@thaw/networks/hub/hub-network.ts';
+import { readModelJson } from '@thaw/networks/sources/model-file.ts';
+import { transformerFacts } from '@thaw/networks/transformers/families.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { prepareFile, requireLocalData } from '../commands/prepare-file.ts';
+import { sayFetching } from '../commands/say-fetching.ts';
+import type { World } from '../world.ts';
+import type { Candidate } from './candidates.ts';
+
+export interface OpenedCandidate extends Candidate {
+  /** Gives the job with this network, once. */
+  take(): Promise<PreparedJob>;
+}
+
+/** Fields that leave a job one frozen pass over samples as they are, whatever it would train and vary. */
+const frozenPass = [
+  'train.schedule={stages: [{name: head, trainable: [head/**], epochs: 1, microBatch: 1}]}',
+  'data.augment=[]',
+  'data.views=1',
+  'trainers.cache.alsoFor=[]',
+];
+
+/** Most parameters that wait in memory for their turn; networks beyond them are read again then. */
+const heldParametersMax = 250e6;
+
+/** Opens them in an order that finds mistakes soonest. Throws what preparing a job throws, with the network's name. */
+export async function openCandidates(
+  world: World,
+  job: string,
+  candidates: readonly Candidate[],
+): Promise<OpenedCandidate[]> {
+  const ofHub = candidates.filter(({ source }) => isHubSource(source));
+  await Promise.all(ofHub.map(({ source }) => ofNetwork(source, () => requireKnown(world, source))));
+  const opened: OpenedCandidate[] = [];
+  let parameters = 0;
+  for (const candidate of [...candidates.filter((one) => !ofHub.includes(one)), ...ofHub]) {
+    const prepare = (): Promise<PreparedJob> =>
+      ofNetwork(candidate.source, () => prepareFile(world, job, { set: [...candidate.set, ...frozenPass] }));
+    const held = [await prepare()];
+    for (const prepared of held) {
+      requireLocalData(job, prepared, 'networks are compared');
+      parameters += parametersOf(prepared.graph.layers);
+    }
+    if (parameters > heldParametersMax) held.pop();
+    opened.push({ ...candidate, take: async () => held.pop() ?? prepare() });
+  }
+  return opened;
+}
+
+/** Throws where the hub has no such model, or its configuration is of a network that Thaw does not know. */
+async function requireKnown(world: World, source: string): Promise<void> {
+  const { cacheDirectory, hub } = world;
+  const snapshot = await openSnapshot(source, { cacheDirectory, hub, fetching: sayFetching(world) });
+  // A configuration decides only how weights in safetensors are read.
+  if (!snapshot.files.some(({ name }) => name.endsWith('.safetensors'))) return;
+  const read = async (name: string): Promise<unknown> => {
+    const found = await snapshot.fetch(name);
+    return found && readModelJson(found.file);
+  };
+  const config = await read('config.json');
+  if (config && !transformerFacts(config, source)) hubNetwork(config, await read('preprocessor_config.json'), source);
+}
+
+/** Makes errors begin with the network, in place of the field that the user has not typed. */
+export async function ofNetwork<T>(source: string, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (thrown) {
+    if (!(thrown instanceof ThawError)) throw thrown;
+    const said = thrown.message.replaceAll(/^--set model=.*?: (?=spec\.)/gm, '').replace(/^spec\.model\.source: /, '');
+    const message = said.startsWith(source) ? said : `${source}: ${said}`;
+    throw new ThawError(thrown.code, message, { data: thrown.data, cause: thrown });
+  }
+}

@@ -1,0 +1,114 @@
+// The head by which networks are compared: a ridge regression on standardised features. It is solved and not trained, so
+// it has no rate and no epochs that would suit one network better than another, and the scale of a feature changes
+// nothing. Each sample is answered by a head that has learned from the other folds.
+
+import { gram, type Matrix, products, solved, transposed } from './matrix.ts';
+
+export interface HeadSample {
+  readonly features: Float32Array;
+  /** What the head should answer: a 1 at the place of the sample's class, or its number. */
+  readonly targets: Float64Array;
+  readonly fold: number;
+}
+
+/** Penalties of the weights' squares, for features whose squares add up to 1 in a sample. */
+const penalties = [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30] as const;
+const firstPenalty = penalties.indexOf(0.3);
+
+/**
+ * Answers each sample, [samples, targets]. All folds have one penalty, which is lowered or raised while the squared
+ * error of these answers falls. `pause` is awaited between pieces of the work, and may throw to end it.
+ */
+export async function heldOutAnswers(samples: readonly HeadSample[], pause: () => Promise<void>): Promise<Matrix> {
+  const folds = await foldProblems(samples, pause);
+  const answersAt = async (step: number) => {
+    const answers = new Array<Float64Array>(samples.length);
+    for (const { system, right, held, places, means } of folds) {
+      await pause();
+      const found = products(held, solved(system, penalties[step] as number, right));
+      for (const [i, row] of found.entries()) {
+        answers[places[i] as number] = row.map((value, target) => value + (means[target] as number));
+      }
+    }
+    return { step, answers, error: squaredError(answers, samples) };
+  };
+  let best = await answersAt(firstPenalty);
+  for (const direction of [1, -1]) {
+    while (best.step + direction in penalties) {
+      const next = await answersAt(best.step + direction);
+      if (!(next.error < best.error)) break;
+      best = next;
+    }
+    if (best.step !== firstPenalty) break;
+  }
+  return best.answers;
+}
+
+/** The equations of the head that answers one fold. Its answers are held·x + means, where system·x = right. */
+interface FoldProblem {
+  readonly system: Matrix;
+  readonly right: Matrix;
+  readonly held: Matrix;
+  /** The places of the fold's samples among all. */
+  readonly places: readonly number[];
+  /** The mean of each target over the samples that the head learns from. */
+  readonly means: readonly number[];
+}
+
+/** Poses the equations with an unknown for each sample or for each feature, whichever are fewer. Both answer alike. */
+async function foldProblems(samples: readonly HeadSample[], pause: () => Promise<void>): Promise<FoldProblem[]> {
+  const rows = standardised(samples.map(({ features }) => features));
+  const at = (places: readonly number[], of: Matrix = rows): Matrix => places.map((place) => of[place] as Float64Array);
+  const targets = samples.map((sample) => sample.targets);
+  const isWide = (rows[0]?.length ?? 0) >= rows.length;
+  const whole = gram(isWide ? rows : transposed(rows));
+  const problems: FoldProblem[] = [];
+  for (const fold of new Set(samples.map((sample) => sample.fold))) {
+    await pause();
+    const places = [...samples.keys()].filter((place) => samples[place]?.fold === fold);
+    const others = [...samples.keys()].filter((place) => samples[place]?.fold !== fold);
+    const learned = transposed(at(others, targets));
+    const means = learned.map(meanOf);
+    const centred = learned.map((row, target) => row.map((value) => value - (means[target] as number)));
+    if (isWide) {
+      const withOthers = (row: Float64Array) => Float64Array.from(others, (place) => row[place] as number);
+      const [system, held] = [at(others, whole).map(withOthers), at(places, whole).map(withOthers)];
+      problems.push({ system, right: centred, held, places, means });
+    } else {
+      const own = gram(transposed(at(places)));
+      const system = own.map((row, i) => row.map((value, j) => ((whole[i] as Float64Array)[j] as number) - value));
+      problems.push({ system, right: products(centred, transposed(at(others))), held: at(places), places, means });
+    }
+  }
+  return problems;
+}
+
+/**
+ * Gives each feature the mean 0 and the same deviation, which needs no labels. Features that never change are left
+ * out, and a constant one is added for the bias.
+ */
+function standardised(rows: readonly Float32Array[]): Matrix {
+  const varying = transposed(rows.map((row) => Float64Array.from(row))).filter((column) =>
+    column.some((value) => value !== column[0]),
+  );
+  const scaled = varying.map((column) => {
+    const mean = meanOf(column);
+    const variance = meanOf(column.map((value) => (value - mean) ** 2));
+    const factor = 1 / Math.sqrt(variance * varying.length);
+    return column.map((value) => (value - mean) * factor);
+  });
+  return transposed([...scaled, new Float64Array(rows.length).fill(1)]);
+}
+
+function meanOf(values: Float64Array): number {
+  return values.reduce((sum, value) => sum + value, 0) / values.length;
+}
+
+function squaredError(answers: Matrix, samples: readonly HeadSample[]): number {
+  let sum = 0;
+  for (const [place, { targets }] of samples.entries()) {
+    const row = answers[place] as Float64Array;
+    for (const [i, target] of targets.entries()) sum += ((row[i] as number) - target) ** 2;
+  }
+  return sum;
+}

@@ -1,0 +1,103 @@
+// Gives what the frozen layers of a job's first stage make of some samples. They come through the feature cache of a
+// trainer, under the same keys: what a run has computed is read here, and what is computed here a later run reads.
+
+import { setImmediate as turn } from 'node:timers/promises';
+import { blockSizeOf } from '@thaw/common/data/block-size.ts';
+import { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import type { Graph, Layer, Partition } from '@thaw/common/model/graph.ts';
+import { floatsOf } from '@thaw/common/model/stages/partition.ts';
+import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { noFeatureCounts, samplesComputed } from '../cache/feature-counts.ts';
+import { openFeatureStore } from '../cache/open-store.ts';
+import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
+import type { StageProgram } from '../engine/engine.ts';
+import { programOptions } from '../train/stage/job-context.ts';
+import { openNetwork } from '../train/stage/open-network.ts';
+import { stageFeatures } from '../train/stage/stage-features.ts';
+import { contextOfJob } from './measure-times.ts';
+import type { FeatureSubject, FrozenFeatures, Notice } from './messages.ts';
+
+/** Bytes for features in memory where the job does not say. */
+const featureBytesDefault = 2 ** 28;
+/** Fewest blocks that are timed, because the first one also compiles the network. */
+const timedBlocksMin = 2;
+
+/** Computes or reads the features, once in a process. Throws what a trainer throws. */
+export async function frozenFeatures(subject: FeatureSubject, tell: (notice: Notice) => void): Promise<FrozenFeatures> {
+  const { refs, cacheDirectory } = subject;
+  const context = contextOfJob(subject);
+  const { graph, job } = context;
+  const [stage] = job.stages;
+  invariant(stage !== undefined, 'a job has a stage');
+  const network = await openNetwork(context, {
+    lengths: new KeptLengths(cacheDirectory),
+    onBad(samples) {
+      for (const { id, reason } of samples) tell({ kind: 'badSample', id, reason });
+    },
+  });
+  const trainable = selectTrainable(graph, stage.select).tensors.map(({ name }) => name);
+  const blockSeconds: number[] = [];
+  const options = programOptions(context, { trainable, microBatch: stage.microBatch });
+  const program = timed(network.model.stageProgram(options), blockSeconds);
+  const counts = noFeatureCounts();
+  const board = progressBoard(newBoardBuffer());
+  const log = { info: () => undefined, warn: () => undefined };
+  const store = openFeatureStore({ context, memoryBytes: featureBytesDefault, cacheDirectory, counts, log });
+  const { engineClass } = network.engine;
+  const checkpoint = async (): Promise<void> => {
+    const done = refs.length - Math.max(0, board.get('total') - board.get('done'));
+    tell({ kind: 'progress', phase: 'features', done, total: refs.length });
+    await turn();
+  };
+  const { source } = stageFeatures({ ...network, context, engineClass, store, counts, board, log }).open(
+    { index: 0, stages: [stage] },
+    { program, oldTask: null },
+    { checkpoint, onFull: () => undefined },
+  );
+  await source.fill(refs);
+  const blockSize = blockSizeOf(graph);
+  const rows: (Float32Array | null)[] = [];
+  for (let start = 0; start < refs.length; start += blockSize) {
+    const block = refs.slice(start, start + blockSize);
+    await source.prepare(block);
+    for (const ref of block) {
+      const { features, present } = source.rows([ref], 1);
+      rows.push(present[0] ? averaged(features, graph, program.partition) : null);
+    }
+  }
+  if (blockSeconds.length < timedBlocksMin) {
+    const { input } = await network.loadBlock(refs.slice(0, blockSize));
+    while (blockSeconds.length < timedBlocksMin) program.features(input);
+  }
+  // Other work on the machine has disturbed the shortest time least.
+  const sampleSeconds = blockSeconds.reduce((a, b) => Math.min(a, b)) / blockSize;
+  return { rows, computed: samplesComputed(counts), sampleSeconds };
+}
+
+/** The program, which adds the time of each block that goes through its frozen layers to `seconds`. */
+function timed(program: StageProgram, seconds: number[]): StageProgram {
+  return {
+    ...program,
+    features(rows) {
+      const began = performance.now();
+      const features = program.features(rows);
+      seconds.push((performance.now() - began) / 1000);
+      return features;
+    },
+  };
+}
+
+/** One sample's row at a boundary, with each channel of each layer averaged over its places and times. */
+function averaged(row: Float32Array, { layers }: Graph, { boundary }: Partition): Float32Array {
+  let start = 0;
+  const means = boundary.flatMap((path) => {
+    const layer = layers.find((one) => one.path === path) as Layer;
+    const [floats, channels] = [floatsOf(layer), layer.outputShape.at(-1) ?? 1];
+    const sums = new Array<number>(channels).fill(0);
+    for (let i = 0; i < floats; i++) sums[i % channels] = (sums[i % channels] as number) + (row[start + i] as number);
+    start += floats;
+    return sums.map((sum) => (sum * channels) / floats);
+  });
+  return Float32Array.from(means);
+}
