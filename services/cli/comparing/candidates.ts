@@ -1,8 +1,9 @@
 // Says which networks are compared for a job, and which fields make the job one of each of them.
 
 import path from 'node:path';
-import type { ParsedJob } from '@thaw/common/job/parse.ts';
+import { isWithin, type ParsedJob } from '@thaw/common/job/parse.ts';
 import { valueAt } from '@thaw/common/job/problems.ts';
+import { setField } from '@thaw/common/job/set-fields.ts';
 import { clips } from '@thaw/common/modalities/clips/clips.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
@@ -74,10 +75,11 @@ export function candidatesFor({ job, given, fileName }: ParsedJob, { typed, set,
   const kept = Object.entries(said.input ?? {}).filter(([field]) => ofSamples.has(field));
   const input = kept.length > 0 ? { input: Object.fromEntries(kept) } : {};
   const holdsForAll = JSON.stringify(said) === JSON.stringify(input);
+  const others = set.filter((field) => !isWithin(['spec', 'model', 'source'], setField(field).path));
   return [...new Set(sources)].map((source) => {
     if (source === own) return { source, set };
     const model = stringify(holdsForAll ? source : { source, ...input }, oneLine).trimEnd();
-    return { source, set: [`model=${model}`, ...set] };
+    return { source, set: [`model=${model}`, ...others] };
   });
 }
 

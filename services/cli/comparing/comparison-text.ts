@@ -39,7 +39,7 @@ export function comparisonText(comparison: Comparison, columns: number): string 
   ]);
   const headings = ['', 'network', metricTitle(metric), '±', `s/${modalityOf(task).noun}`, 'size'];
   const sections = [
-    wrapText(samplesWords(comparison), columns),
+    samplesWords(comparison).flatMap((text) => wrapText(text, columns)),
     table([headings, ...rows], { columns, elided: [1] }),
     [legend(networks), caveat].flatMap((text) => wrapText(text, columns)),
     [...wrapText(adviceWords(comparison), columns), `  ${command}`],
@@ -47,11 +47,12 @@ export function comparisonText(comparison: Comparison, columns: number): string 
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }
 
-function samplesWords({ name, task, folds, samples, available, groups }: Comparison): string {
+function samplesWords({ name, task, folds, samples, available, groups }: Comparison): string[] {
   const all = plural(available, modalityOf(task).noun);
-  const taken = samples < available ? `${samples} of ${all} (--samples)` : all;
-  const whole = groups === null ? '' : `, ${groups} groups whole`;
-  return `${plainText(name)}: ${taken} in ${folds} folds${whole}; the test set is not used`;
+  const taken = samples < available ? `${samples} of the ${all}` : `the ${all}`;
+  const whole = groups === null ? '' : `, which keep ${groups} groups whole`;
+  const more = samples < available ? '; --samples takes more' : '';
+  return [`${plainText(name)}: ${taken} outside of the test set${more}`, `${folds} folds${whole}`];
 }
 
 function legend(networks: readonly RankedNetwork[]): string {

@@ -21,10 +21,9 @@ export interface OpenedCandidate extends Candidate {
 
 /** Fields that leave a job one frozen pass over samples as they are, whatever it would train and vary. */
 const frozenPass = [
-  'train.schedule={stages: [{name: head, trainable: [head/**], epochs: 1, microBatch: 1}]}',
+  'train.schedule={stages: [{name: head, trainable: [head/**], epochs: 1, microBatch: 2}]}',
   'data.augment=[]',
   'data.views=1',
-  'trainers.cache.alsoFor=[]',
 ];
 
 /** Most parameters that wait in memory for their turn; networks beyond them are read again then. */
@@ -76,6 +75,8 @@ export async function ofNetwork<T>(source: string, work: () => Promise<T>): Prom
     if (!(thrown instanceof ThawError)) throw thrown;
     const said = thrown.message.replaceAll(/^--set model=.*?: (?=spec\.)/gm, '').replace(/^spec\.model\.source: /, '');
     const message = said.startsWith(source) ? said : `${source}: ${said}`;
-    throw new ThawError(thrown.code, message, { data: thrown.data, cause: thrown });
+    const [, name] = /^file:(\w[\w.-]*\/\w[\w.-]*) does not exist/.exec(message) ?? [];
+    const remedy = name === undefined ? '' : `; a network of the hub is named hf:${name}`;
+    throw new ThawError(thrown.code, message + remedy, { data: thrown.data, cause: thrown });
   }
 }

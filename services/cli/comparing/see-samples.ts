@@ -42,7 +42,10 @@ export async function seeSamples(
   prepared: PreparedJob,
   { foldOf, processesMax = placesFor(prepared), progress, ending }: Seeing,
 ): Promise<SeenSamples> {
-  const { job, graph, weights, dataRoot } = prepared;
+  const { graph, weights, dataRoot } = prepared;
+  // The features of earlier layers are large, and most of these networks are never trained.
+  const { trainers } = prepared.job;
+  const job = { ...prepared.job, trainers: { ...trainers, cache: { ...trainers.cache, alsoFor: [] } } };
   const wanted = (['train', 'validation'] as const).flatMap((set) => {
     const { ids, labels } = prepared.manifest.sets[set];
     return Array.from(ids).flatMap((id, index) => {

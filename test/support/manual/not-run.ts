@@ -15,6 +15,11 @@ export const notRun: readonly NotRun[] = [
     runBy: 'test/e2e/digits.slow.test.ts',
     commands: ['./thaw run examples/digits.yaml'],
   },
+  {
+    why: 'fetches four networks of 300 MB together',
+    runBy: 'test/e2e/compare.slow.test.ts',
+    commands: ['thaw model compare photos.yaml'],
+  },
   { why: 'runs the tests', runBy: '.ci/run', commands: ['npm test'] },
   {
     why: 'needs a tracking server of that name',

@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { readdir } from 'node:fs/promises';
+import path from 'node:path';
+import { it } from 'node:test';
+import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { compareCommand } from './model-compare.ts';
+
+const cases: readonly [readonly string[], RegExp][] = [
+  [['--folds', '1'], /found "1"; expected a whole number from 2 to 20/],
+  [['model', 'modle'], /^file:modle does not exist/],
+  [['model', 'timm/resnet18.a1_in1k'], /; a network of the hub is named hf:timm\/resnet18\.a1_in1k$/],
+  [['model', 'hf:resnet18'], /found "hf:resnet18"; expected hf:OWNER\/NAME/],
+  [['model', '--samples', '4'], /--samples: found 4 for 3 classes; expected at least 6/],
+  [
+    ['--set', 'task=imageTagging', '--set', 'output.metric=loss'],
+    /spec\.task: found imageTagging; expected one of imageClassification, .*sweep/,
+  ],
+];
+
+it('thaw model compare refuses mistakes before any network computes', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const cacheDirectory = path.join(cwd, 'cache');
+  await writeTinyJob(cwd);
+  for (const [args, message] of cases) {
+    const command = compareCommand(capturedWorld({ cwd, cacheDirectory }));
+    command.exitOverride().configureOutput({ writeErr: () => undefined });
+    await assert.rejects(command.parseAsync(['job.yaml', ...args], { from: 'user' }), { message });
+  }
+  assert.ok(!(await readdir(cacheDirectory).catch((): string[] => [])).includes('features'));
+});
+
+it('thaw model compare refuses an unknown network of the hub before it fetches weights', async (context) => {
+  const cwd = await temporaryFolder(context);
+  await writeTinyJob(cwd);
+  const config = Buffer.from(JSON.stringify({ architecture: 'unheard_of' }));
+  const hub = await smallHub({ 'config.json': config, 'model.safetensors': Buffer.alloc(2000) });
+  context.after(() => hub.close());
+  const world = { ...capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') }), hub: { endpoint: hub.endpoint } };
+  // The first network would be refused too, but only when it is opened.
+  const comparing = compareCommand(world).parseAsync(['job.yaml', 'absent', 'hf:owner/net'], { from: 'user' });
+  await assert.rejects(comparing, { code: 'NotSupported', message: /^hf:owner\/net: found unheard_of; expected/ });
+  assert.ok(!hub.asked.some((request) => request.includes('model.safetensors')));
+});

@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { candidatesFor, usualComparisons } from './candidates.ts';
+
+function candidates(job: string, typed: readonly string[], set: readonly string[] = []) {
+  return candidatesFor(parseJobFile(`${job}\ndata: samples`, 'jobs/a.yaml', set), { typed, set, cwd: '/home' });
+}
+
+const pictures = 'task: imageClassification\nmodel: own';
+
+it("without sources, the job's own network meets those for its kind of data, each once", () => {
+  const tasks = { imageClassification: 'pictures', videoClassification: 'clips', textClassification: 'texts' } as const;
+  for (const [task, kind] of Object.entries(tasks)) {
+    const { sources } = usualComparisons[kind];
+    const found = (model: string) => candidates(`task: ${task}\nmodel: ${model}`, []).map(({ source }) => source);
+    assert.deepEqual(found('own'), ['file:own', ...sources]);
+    assert.deepEqual(found(sources[0]), sources);
+  }
+});
+
+it('paths begin where the command is typed, and the address of a page is its model', () => {
+  assert.deepEqual(candidates(pictures, ['jobs/own', 'nets/b.h5', 'https://huggingface.co/a/b', 'hf:a/b']), [
+    { source: 'file:own', set: [] },
+    { source: 'file:../nets/b.h5', set: ['model=file:../nets/b.h5'] },
+    { source: 'hf:a/b', set: ['model=hf:a/b'] },
+  ]);
+});
+
+it("another network gets the job's frames, but neither its preprocessing nor its cut", () => {
+  const job = 'task: videoClassification\nmodel: {source: own, cut: c, input: {preset: unit, size: 64, frames: 4}}';
+  assert.deepEqual(candidates(job, ['hf:a/b'])[0]?.set, ['model={source: hf:a/b, input: {frames: 4}}']);
+});
+
+it('--set holds for every network, but does not replace it', () => {
+  const [found] = candidates(pictures, ['hf:a/b'], ['model=hf:c/d', 'model.input.size=96']);
+  assert.deepEqual(found?.set, ['model={source: hf:a/b}', 'model.input.size=96']);
+});

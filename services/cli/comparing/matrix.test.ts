@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import fc from 'fast-check';
+import { gram, products, solved } from './matrix.ts';
+
+const rowOf = (length: number) =>
+  fc.array(fc.integer({ min: -9, max: 9 }), { minLength: length, maxLength: length }).map((a) => Float64Array.from(a));
+
+it('what is solved for gives the right side again, also where rows depend on each other', () => {
+  const rows = fc.array(rowOf(6), { minLength: 1, maxLength: 11 });
+  fc.assert(
+    fc.property(rows, rowOf(11), (a, long) => {
+      const [system, right] = [gram(a), long.slice(0, a.length)];
+      assert.deepEqual(system, products(a, a));
+      const [x = right] = solved(system, 0.5, [right]);
+      for (const [i, row] of system.entries()) {
+        const found = row.reduce((sum, value, j) => sum + value * (x[j] as number), 0.5 * (x[i] as number));
+        assert.ok(Math.abs(found - (right[i] as number)) < 1e-8);
+      }
+    }),
+  );
+});

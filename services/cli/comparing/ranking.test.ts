@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { comparisonText } from './comparison-text.ts';
+import { type MeasuredNetwork, ranked } from './ranking.ts';
+
+function aNetwork(source: string, percents: readonly number[], sampleSeconds = 0.1): MeasuredNetwork {
+  const figures = percents.map((percent) => percent / 100);
+  return { source, figures, sampleSeconds, parameters: 5e6, computed: 0, badSamples: 0 };
+}
+
+const best = aNetwork('best', [95, 85, 90, 93, 87]);
+const near = [96, 83, 90, 91, 88];
+
+const cases: readonly [string, MeasuredNetwork, isLikeBest: boolean, recommended: string][] = [
+  ['a little worse in every fold', aNetwork('other', [94, 84, 89, 92, 85], 0.01), false, 'best'],
+  ['as good and much quicker', aNetwork('other', near, 0.01), true, 'other'],
+  ['as good and hardly quicker', aNetwork('other', near, 0.08), true, 'best'],
+  ['far worse, in folds that differ too much to tell', aNetwork('other', [60, 95, 70, 95, 80], 0.01), true, 'best'],
+];
+for (const [name, other, isLikeBest, recommended] of cases) {
+  it(`a network that is ${name}`, () => {
+    const { networks, ...found } = ranked([other, best], 'accuracy');
+    assert.deepEqual(
+      [networks[0]?.source, networks[1]?.isLikeBest, found.recommended],
+      ['best', isLikeBest, recommended],
+    );
+  });
+}
+
+it('the least error is the best', () => {
+  assert.equal(ranked([best, aNetwork('other', [9, 8, 9, 8, 9])], 'mae').recommended, 'other');
+});
+
+it('the table fits 80 columns, and the command comes last', () => {
+  const long = `file:${'folder/'.repeat(12)}model.keras`;
+  const measured = [aNetwork(long, [50, 52, 51, 49, 48], 2.314), aNetwork('hf:a/quick', near, 0.0123), best];
+  const data = { name: 'photos', task: 'imageClassification', metric: 'accuracy' } as const;
+  const counts = { folds: 5, samples: 300, available: 716, groups: 163 };
+  const text = comparisonText({ ...data, ...counts, ...ranked(measured, 'accuracy'), command: 'thaw run …' }, 80);
+  assert.equal(
+    text,
+    `photos: 300 of the 716 pictures outside of the test set; --samples takes more
+5 folds, which keep 163 groups whole
+
+   network                                   accuracy      ±  s/picture     size
+*  best                                        90.0 %  4.1 %     0.1000  20.0 MB
+=  hf:a/quick                                  89.6 %  4.7 %     0.0123  20.0 MB
+   …folder/folder/folder/folder/model.keras    50.0 %  1.6 %       2.31  20.0 MB
+
+* best; = cannot be told from the best; ± deviation over the folds
+The networks were frozen, under a linear head; thawing may change the order.
+
+Go on with hf:a/quick, which is about as good as the best and 8.1 times as
+quick:
+  thaw run …
+`,
+  );
+});

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import { type ListedSample, SampleList } from '../sample-list.ts';
+import { choosingFolds } from './choosing-folds.ts';
+import { divideSamples } from './divide-samples.ts';
+
+const spec = {
+  split: { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 },
+  of: modalityOf('imageClassification'),
+} as const;
+const all = { folds: 5, samplesMax: 1000 };
+
+/** 200 samples, of which every twentieth is of a rare class. */
+function listOf(more: (place: number) => Partial<ListedSample> = () => ({})): SampleList {
+  const list = new SampleList('/data');
+  for (let place = 0; place < 200; place++) {
+    const label = place % 20 === 0 ? 'rare' : 'usual';
+    list.push({ id: String(place), file: `/data/${place}.png`, label, ...more(place) });
+  }
+  return list;
+}
+
+function foldsOfGroups(foldOf: ReadonlyMap<string, number>, size: number): number {
+  return new Set([...foldOf].map(([id, fold]) => `${Math.floor(Number(id) / size)} ${fold}`)).size;
+}
+
+it('takes every sample but those of the test set', () => {
+  const list = listOf();
+  const { sets } = divideSamples(list, spec);
+  const { foldOf, available, groups } = choosingFolds(list, spec, all);
+  assert.deepEqual(
+    sets.map((_, place) => foldOf.has(String(place))),
+    sets.map((set) => set !== 'test'),
+  );
+  assert.deepEqual([available, groups, new Set(foldOf.values()).size], [180, null, 5]);
+});
+
+it('leaves out the test set that a list names', () => {
+  const list = listOf((place) => ({ set: place < 50 ? 'test' : place < 70 ? 'validation' : 'train' }));
+  const ids = [...choosingFolds(list, spec, all).foldOf.keys()].map(Number);
+  assert.deepEqual([ids.length, Math.min(...ids)], [150, 50]);
+});
+
+it('keeps groups whole, those that the job names and those that a column suggests', () => {
+  const groupOf = (place: number): string => `patient ${Math.floor(place / 4)}`;
+  const suggested = listOf((place) => ({ likelyGroup: groupOf(place) }));
+  suggested.groupColumn = 'patient';
+  for (const list of [listOf((place) => ({ group: groupOf(place) })), suggested]) {
+    const { foldOf, groups } = choosingFolds(list, spec, all);
+    assert.equal(groups, foldOf.size / 4);
+    assert.equal(foldsOfGroups(foldOf, 4), groups);
+  }
+});
+
+it('takes a sample with two of each class, which a larger sample holds too', () => {
+  const taken = (samplesMax: number) => [...choosingFolds(listOf(), spec, { folds: 5, samplesMax }).foldOf.keys()];
+  const [few, more] = [taken(10), taken(100)];
+  const rareIn = (ids: readonly string[]): number => ids.filter((id) => Number(id) % 20 === 0).length;
+  assert.deepEqual([few.length, rareIn(few), more.length, rareIn(more)], [10, 2, 100, 5]);
+  assert.ok(few.every((id) => more.includes(id)));
+});
+
+it('refuses too few groups, and too small a sample', () => {
+  const list = listOf((place) => ({ group: String(place % 5) }));
+  assert.throws(() => choosingFolds(list, spec, all), /--folds: outside of the test set, found 4 groups for 5 folds/);
+  const few = { folds: 2, samplesMax: 3 };
+  assert.throws(() => choosingFolds(listOf(), spec, few), /--samples: found 3 for 2 classes; expected at least 4/);
+});
