@@ -19,7 +19,7 @@ export interface Address {
   readonly shown: string;
 }
 
-const fileKinds = /\.(h5|hdf5|keras|safetensors|json)$/i;
+const fileKinds = /\.(h5|hdf5|keras|onnx|safetensors|json)$/i;
 const digestForm = '#sha256= and 64 hexadecimal digits';
 
 export function isRemote(source: string): boolean {
@@ -30,7 +30,7 @@ export function isRemote(source: string): boolean {
 export function parseAddress(source: string, s3: S3Environment = {}): Address {
   const address = source.startsWith('s3:') ? s3Address(source, s3) : webAddress(source);
   if (isFileName(address.name) && fileKinds.test(address.name)) return address;
-  throw unfit(address.shown, 'one file: .h5, .keras, .safetensors, or the model.json of a tfjs layers-model');
+  throw unfit(address.shown, 'one file: .h5, .keras, .onnx, .safetensors, or the model.json of a tfjs layers-model');
 }
 
 /** Address of another file in the same folder, with the same query, as tfjs does it. `name` must pass isFileName(). */

@@ -10,6 +10,7 @@ import type { Format } from '@thaw/common/results/formats.ts';
 import type { FinishedNetwork } from './finished-network.ts';
 import { ggufProblem } from './gguf/gguf-files.ts';
 import { protobufBytesMax } from './large-fields.ts';
+import { sourceInput } from './onnx/source-names.ts';
 import { modelProgram } from './program/model-program.ts';
 import { isWriter, writerProgram } from './program/writer-program.ts';
 import { timmProblem } from './timm/timm-files.ts';
@@ -31,8 +32,9 @@ const problems = [
 /**
  * Formats in which a result is written when its job names none. `head`: the layers that the job puts on the network.
  */
-export function usualFormats({ layers }: Graph, head: readonly HeadChoice[] = []): Format[] {
-  const isOwn = layers.some((layer) => ownPartOf(layer) !== null) || head.some((layer) => layer.attentivePooling);
+export function usualFormats(graph: Graph, head: readonly HeadChoice[] = []): Format[] {
+  if (sourceInput(graph)) return ['onnx', 'safetensors'];
+  const isOwn = graph.layers.some((layer) => ownPartOf(layer) !== null) || head.some((layer) => layer.attentivePooling);
   return isOwn ? ['safetensors'] : ['tfjs', 'safetensors'];
 }
 

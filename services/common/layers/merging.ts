@@ -5,7 +5,7 @@ import { badConfig, type ConfiguredLayer, numberOf } from './layer-config.ts';
 import { type LayerKind, noSettings, type Shape } from './layer-kind.ts';
 
 /** The common shape of several inputs; a size of 1 is stretched to that of the others. */
-const stretchedShape: LayerKind['outputShape'] = (layer, inputs) => {
+export const stretchedShape: LayerKind['outputShape'] = (layer, inputs) => {
   const [first] = inputs;
   const stretched = first?.map((_, axis) => Math.max(...inputs.map((shape) => shape[axis] as number)));
   const fits = (shape: Shape): boolean =>
@@ -14,7 +14,7 @@ const stretchedShape: LayerKind['outputShape'] = (layer, inputs) => {
   throw differentInputs(layer, inputs, 'equal shapes, or 1 in an axis');
 };
 
-function differentInputs(layer: ConfiguredLayer, inputs: readonly Shape[], expected: string): ThawError {
+export function differentInputs(layer: ConfiguredLayer, inputs: readonly Shape[], expected: string): ThawError {
   const found = inputs.map((shape) => `[${shape}]`).join(', ');
   return new ThawError('ModelInvalid', `${layer.path} (${layer.kind}): found inputs ${found}; expected ${expected}`);
 }

@@ -8,6 +8,7 @@
 
 import { ThawError } from '../errors/thaw-error.ts';
 import { countOf, sidesOf, sizesOf } from '../layers/layer-config.ts';
+import { kindOf } from '../layers/layers.ts';
 import { type Graph, graphVersion, type Layer, type Tensor, type Weights } from './graph.ts';
 import { addLayer, type NewLayer } from './infer.ts';
 
@@ -117,6 +118,7 @@ function overTime(layer: Layer, context: Context): InflatedLayer[] {
     case 'Reshape':
       return [own(shapeOverTime(layer, context))];
     default:
+      if (kindOf(layer).countsAxes) throw refused(layer, 'a layer that counts the axes of a picture', 'convolutions');
       return [own({})];
   }
 }

@@ -101,7 +101,9 @@ function keptFilePath(cacheDirectory: string, { name, sha256, blob }: ListedFile
 async function bring({ name, bytes }: ListedFile, part: string, place: HubFilePlace): Promise<void> {
   const { hub, repository, commit, limits, fetching } = place;
   if (((await sizeOnDisk(part)) ?? 0) > bytes) await rm(part);
-  const url = new URL(`${hub.endpoint}/${repository}/resolve/${commit}/${encodeURIComponent(name)}`);
+  const url = new URL(
+    `${hub.endpoint}/${repository}/resolve/${commit}/${name.split('/').map(encodeURIComponent).join('/')}`,
+  );
   const address = { url, server: hub, name, sha256: null, shown: `hf:${repository} (${name})` };
   const announced = bytes >= announcedBytesMin ? fetching : undefined;
   const within = { silenceMilliseconds, ...limits };

@@ -5,7 +5,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { z } from 'zod';
 import type { MayFetch } from '../fetching.ts';
 import { GivenUp, ServerBusy, tried } from '../try-again.ts';
-import type { HubName } from './hub-name.ts';
+import { folderOf, type HubName } from './hub-name.ts';
 import { type Hub, noRevision } from './hub-server.ts';
 
 const sha1 = z.string().regex(/^[0-9a-f]{40}$/);
@@ -70,19 +70,34 @@ export async function commitOf(hub: Hub, name: HubName, options: AskOptions = {}
   return { commit: sha, licence: typeof cardData?.license === 'string' ? cardData.license : null };
 }
 
-/** Files in the top folder of a commit, without those in other folders. Throws what commitOf() throws. */
+/**
+ * Files in the top folder of a commit, and in the folder of the file that the name has, if any. Throws what commitOf()
+ * throws.
+ */
 export async function filesOf(
   hub: Hub,
   name: HubName,
   commit: string,
   options: AskOptions = {},
 ): Promise<readonly ListedFile[]> {
-  const { repository, revision } = name;
+  const top = await filesIn(hub, { ...name, folder: '' }, commit, options);
+  const folder = folderOf(name);
+  return folder === '' ? top : [...top, ...(await filesIn(hub, { ...name, folder }, commit, options))];
+}
+
+async function filesIn(
+  hub: Hub,
+  name: HubName & { readonly folder: string },
+  commit: string,
+  options: AskOptions,
+): Promise<readonly ListedFile[]> {
+  const { repository, revision, folder } = name;
   const files: ListedFile[] = [];
   let [at, query] = [commit, ''];
   for (let page = 0; page < pagesMax; page++) {
-    const found = await ask(hub, `/api/models/${repository}/tree/${at}${query}`, { ...options, repository });
+    const found = await ask(hub, `/api/models/${repository}/tree/${at}${folder}${query}`, { ...options, repository });
     if (found instanceof Response) {
+      if (found.status === 404 && at === revision && folder !== '') return [];
       if (found.status !== 404 || at === revision) throw refused(name, (await hub.refusal(found)).reason);
       // Some mirrors list branches alone. If the branch has moved on meanwhile, its files have other digests than the
       // commit's, and are refused.

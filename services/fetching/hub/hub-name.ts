@@ -1,5 +1,5 @@
-// Parses how a source names a model of the Hugging Face hub: `hf:OWNER/NAME`, followed by `@REVISION` if it is not
-// main.
+// Parses how a source names a model of the Hugging Face hub: `hf:OWNER/NAME`, followed by `/FILE.onnx` for one of its
+// files of ONNX, and by `@REVISION` if it is not main.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 
@@ -8,9 +8,11 @@ export interface HubName {
   readonly repository: string;
   /** Name of a branch or a tag, or a commit. */
   readonly revision: string;
+  /** The path of a file of ONNX in the repository, where the source names one. */
+  readonly file?: string;
 }
 
-const form = /^hf:([\w][\w.-]{0,95}\/[\w][\w.-]{0,95})(?:@([\w][\w./-]{0,199}))?$/;
+const form = /^hf:([\w][\w.-]{0,95}\/[\w][\w.-]{0,95})(?:\/(\w[\w./+-]{0,199}\.onnx))?(?:@([\w][\w./-]{0,199}))?$/;
 
 export function isHubSource(source: string): boolean {
   return source.startsWith('hf:');
@@ -23,24 +25,31 @@ const page =
 const others = /^(datasets|spaces|docs|models|blog|papers|collections|organizations|api)\//;
 
 /**
- * Turns the address of a model's page, as copied from a browser, into the source that is meant: the model, or a Keras
- * file itself. Any other source stays as it is.
+ * Turns the address of a model's page, as copied from a browser, into the source that is meant: the model, or a file of
+ * Keras or ONNX itself. Any other source stays as it is.
  */
 export function sourceOfPage(source: string): string {
   const [, repository = '', kind, revision = 'main', file = ''] = page.exec(source) ?? [];
   if (repository === '' || others.test(repository)) return source;
   if (kind === 'blob' && /\.(h5|hdf5|keras)$/i.test(file)) return source.replace('/blob/', '/resolve/');
-  return `hf:${repository}${revision === 'main' ? '' : `@${revision.replaceAll(/%2F/gi, '/')}`}`;
+  const onnx = kind === 'blob' && file.endsWith('.onnx') ? file : '';
+  return `hf:${repository}${onnx}${revision === 'main' ? '' : `@${revision.replaceAll(/%2F/gi, '/')}`}`;
 }
 
-/** Parses hf:OWNER/NAME[@REVISION]. Throws JobInvalid. */
+/** Parses hf:OWNER/NAME[/FILE.onnx][@REVISION]. Throws JobInvalid. */
 export function parseHubName(source: string): HubName {
-  const [, repository, revision = 'main'] = form.exec(source) ?? [];
-  if (repository !== undefined && !source.includes('..')) return { repository, revision };
+  const [, repository, file, revision = 'main'] = form.exec(source) ?? [];
+  if (repository !== undefined && !source.includes('..'))
+    return { repository, revision, ...(file !== undefined && { file }) };
   throw new ThawError(
     'JobInvalid',
     `spec.model.source: found "${source}"; expected hf:OWNER/NAME or hf:OWNER/NAME@REVISION, such as hf:timm/resnet18.a1_in1k`,
   );
+}
+
+/** The folder of the named file with a slash before it; empty for the top folder. */
+export function folderOf({ file = '' }: HubName): string {
+  return `/${file}`.replace(/\/[^/]*$/, '');
 }
 
 /** Whether a revision is a whole commit, whose content never changes. */

@@ -23,7 +23,7 @@ import {
   type ListedFile,
   listedFileSchema,
 } from './hub-listing.ts';
-import { type HubName, isCommit, parseHubName } from './hub-name.ts';
+import { folderOf, type HubName, isCommit, parseHubName } from './hub-name.ts';
 import { type Hub, openHub } from './hub-server.ts';
 
 export interface SnapshotOptions extends MayFetch {
@@ -44,7 +44,10 @@ export interface Snapshot {
   readonly licence: string | null;
   /** A sentence for the user if the hub could not be asked; null otherwise. */
   readonly warning: string | null;
-  /** All files of the commit; if only the hub's own client has the model, the files that it has fetched. */
+  /**
+   * The files of the commit's top folder, and of the folder that the source names. If only the hub's own client has the
+   * model, the files that it has fetched.
+   */
   readonly files: readonly ListedFile[];
   /** Fetches a file; null if the commit has no such file. Throws SourceNotFound, ModelInvalid or StorageFailed. */
   fetch(name: string): Promise<SnapshotFile | null>;
@@ -133,8 +136,8 @@ export async function noteSnapshot(
   return note;
 }
 
-function noteOf(cacheDirectory: string, { repository, revision }: HubName): string {
-  const key = digestOf(`${repository}@${revision}`).slice('sha256:'.length);
+function noteOf(cacheDirectory: string, name: HubName): string {
+  const key = digestOf(`${name.repository}${folderOf(name)}@${name.revision}`).slice('sha256:'.length);
   return path.join(sourcesFolder(cacheDirectory), 'hub', `${key}.json`);
 }
 

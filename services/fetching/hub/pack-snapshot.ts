@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { parseHubName } from './hub-name.ts';
-import { noteSnapshot, openSnapshot, type SnapshotOptions } from './open-snapshot.ts';
+import { noteSnapshot, openSnapshot, type Snapshot, type SnapshotOptions } from './open-snapshot.ts';
 
 export interface PackedFile {
   /** Path from the cache folder, with '/' between its parts. */
@@ -20,6 +20,8 @@ export interface PackedFile {
 export interface PackOptions extends SnapshotOptions {
   /** Names of the wanted files; those that the model does not have are passed over. */
   readonly names: readonly string[];
+  /** Names the files that are wanted in their place, if any, once it is known what the model has. */
+  readonly namesInstead?: (snapshot: Snapshot) => readonly string[] | null;
   /** An empty folder for the notes, which differ from those in the cache folder. */
   readonly scratch: string;
 }
@@ -28,11 +30,12 @@ export interface PackOptions extends SnapshotOptions {
  * Lists the files to send. Notes come last, as whoever finds one may look for the files. Throws what `openSnapshot` and
  * its `fetch` throw.
  */
-export async function packSnapshot(source: string, { names, scratch, ...options }: PackOptions): Promise<PackedFile[]> {
+export async function packSnapshot(source: string, wishes: PackOptions): Promise<PackedFile[]> {
+  const { names, namesInstead, scratch, ...options } = wishes;
   const named = parseHubName(source);
   const snapshot = await openSnapshot(source, options);
   const packed: PackedFile[] = [];
-  for (const name of names) {
+  for (const name of namesInstead?.(snapshot) ?? names) {
     const listed = snapshot.files.find((file) => file.name === name);
     const fetched = await snapshot.fetch(name);
     if (!(listed && fetched)) continue;

@@ -6,6 +6,7 @@ import { requireFinite } from '@thaw/common/model/weights/finite-weights.ts';
 import type { PretrainedFiles } from '@thaw/common/results/report.ts';
 import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
 import type { SnapshotFile } from '@thaw/fetching/hub/fetch-hub-file.ts';
+import { parseHubName } from '@thaw/fetching/hub/hub-name.ts';
 import { openSnapshot, type Snapshot } from '@thaw/fetching/hub/open-snapshot.ts';
 import { digestOfNetwork } from '../builtin/builtin-model.ts';
 import { isTorchCounter } from '../builtin/torch-layers.ts';
@@ -16,6 +17,7 @@ import { readModelFile, readModelJson } from '../sources/model-file.ts';
 import type { ModelSource, OpenOptions } from '../sources/model-source.ts';
 import { openTransformer } from '../transformers/open-transformer.ts';
 import { hubNetwork } from './hub-network.ts';
+import { openHubOnnx } from './hub-onnx.ts';
 import { scaledOtherwise } from './picture-processor.ts';
 
 /** Files of a model for pictures; the second may be missing. */
@@ -48,6 +50,11 @@ export async function openHubModel(
   const snapshot = await openSnapshot(source, options);
   const { repository, warning } = snapshot;
   const what = `spec.model.source: hf:${repository}`;
+  const { file: onnx } = parseHubName(source);
+  if (onnx !== undefined) {
+    const { files, ...model } = await openHubOnnx(snapshot, onnx, inputShape);
+    return { ...model, origin: originOf(snapshot, onnx), pretrained: filesOf(snapshot, files) };
+  }
   const config = await required(snapshot, configName, what);
   const { cacheDirectory } = options;
   const transformer = await openTransformer((name) => snapshot.fetch(name), {
@@ -98,7 +105,7 @@ async function required(snapshot: Snapshot, name: string, what: string): Promise
   if (file) return file;
   throw new ThawError(
     'NotSupported',
-    `${what}: found no ${name} at commit ${snapshot.commit}; expected a model with one`,
+    `${what}: found no ${name} at commit ${snapshot.commit}; expected a model with one, or a file of ONNX as hf:OWNER/NAME/FILE.onnx`,
   );
 }
 

@@ -17,6 +17,8 @@ export interface StoredConstant {
 }
 
 export interface NewNode {
+  /** The node's name, where it is not that of its output. */
+  readonly name?: string | undefined;
   readonly type: string;
   /** Names of the inputs. */
   readonly inputs: readonly string[];
@@ -46,10 +48,11 @@ export function graphBuilder(reserved: readonly string[]): GraphBuilder {
   const nameOfConstant = constantNames();
   const held = new Map<Value, Partial<Record<Layout, string>>>();
   const freeName = uniqueNames(reserved);
-  const add: GraphBuilder['add'] = (wanted, { type, inputs, attributes = {} }) => {
+  const add: GraphBuilder['add'] = (wanted, { name: own, type, inputs, attributes = {} }) => {
     const name = freeName(wanted);
     const attribute = Object.entries(attributes).map(([key, value]) => attributeMessage(key, value));
-    nodes.push({ name, opType: type, input: inputs, output: [name], attribute });
+    const called = own === undefined || own === wanted ? name : freeName(own);
+    nodes.push({ name: called, opType: type, input: inputs, output: [name], attribute });
     return name;
   };
   const constant: GraphBuilder['constant'] = (value, form) =>

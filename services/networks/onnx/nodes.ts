@@ -12,9 +12,9 @@ export const operatorsVersion = 17;
 
 /** Adds the nodes of a result. */
 export function addResult(builder: GraphBuilder, result: Result): void {
-  const { operation } = result.made;
+  const { operation, node } = result.made;
   const layout = layoutOf(builder, result);
-  const name = builder.add(result.name, nodeOf(builder, result, layout));
+  const name = builder.add(result.name, { ...nodeOf(builder, result, layout), name: node });
   const dropsAxes = 'keepsAxes' in operation && !operation.keepsAxes;
   builder.hold(result, dropsAxes ? 'last' : layout, name);
 }
@@ -30,6 +30,8 @@ function layoutOf(builder: GraphBuilder, { shape, made: { operation, inputs } }:
     case 'maxPool':
     case 'averagePool':
       return 'first';
+    case 'onnx':
+      return operation.hasChannelsFirst ? 'first' : 'last';
     case 'matMul':
     case 'transpose':
       return 'last';
@@ -53,6 +55,10 @@ function nodeOf(builder: GraphBuilder, result: Result, layout: Layout): NewNode 
     case 'maxPool':
     case 'averagePool':
       return slidingNode(builder, operation, inputs);
+    case 'onnx': {
+      const names = inputs.map((input, i) => (i === 0 ? builder.nameOf(input, layout) : builder.constant(input)));
+      return { type: operation.type, inputs: names, attributes: operation.attributes };
+    }
     case 'shape':
     case 'reshape':
     case 'transpose':
@@ -75,7 +81,10 @@ const plainTypes = {
   tanh: 'Tanh',
   elu: 'Elu',
   erf: 'Erf',
+  abs: 'Abs',
   exp: 'Exp',
+  log: 'Log',
+  softplus: 'Softplus',
   sqrt: 'Sqrt',
   neg: 'Neg',
   sin: 'Sin',

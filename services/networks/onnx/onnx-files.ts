@@ -11,9 +11,10 @@ import type { FinishedNetwork } from '../finished-network.ts';
 import { protobufBytesMax, writePieces } from '../large-fields.ts';
 import { pictureProcessor } from '../picture-processor.ts';
 import { endsInSigmoid } from '../program/model-answers.ts';
-import { modelProgram } from '../program/model-program.ts';
 import { isWriter } from '../program/writer-program.ts';
 import { transformersForm, writeConfig } from '../transformers/transformers-files.ts';
+import { onnxProgram } from './onnx-program.ts';
+import { sourceInput } from './source-names.ts';
 import { onnxFile } from './write-onnx.ts';
 import { writeWriter } from './writer-files.ts';
 
@@ -30,7 +31,7 @@ export async function writeOnnx(out: string, network: FinishedNetwork): Promise<
   };
   if (isWriter(network)) await writeWriter(out, network, { metadata });
   if (!hasPlainFile(network)) return;
-  const program = modelProgram(network, 'prepared');
+  const program = onnxProgram(network);
   await writeFileBy(files.onnx, doing, (temporary) => writePieces(temporary, onnxFile(program, metadata)));
   const form = transformersForm(network);
   const processor = form ? form.processor : processorOf(network);
@@ -74,6 +75,8 @@ const familyInBrowsers = 'mobilenet_v4';
 function browserConfig({ graph, task, classes }: FinishedNetwork): object | null {
   const isOfPictures = inputShapeOf(graph).length === 3;
   const { labels } = objectiveOf(task);
+  const { name = 'pixel_values', areChannelsLast = false } = sourceInput(graph) ?? {};
+  if (name !== 'pixel_values' || areChannelsLast) return null;
   if (!isOfPictures || !(labels === 'classes' || labels === 'masks') || endsInSigmoid(graph)) return null;
   return {
     model_type: familyInBrowsers,

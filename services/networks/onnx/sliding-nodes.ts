@@ -9,7 +9,7 @@ import type { GraphBuilder, NewNode } from './graph-builder.ts';
 export function slidingNode(
   builder: GraphBuilder,
   operation: SlidingOperation,
-  [x, kernel]: readonly Value[],
+  [x, kernel, bias]: readonly Value[],
 ): NewNode {
   invariant(x !== undefined, 'a window slides over something');
   const picture = builder.nameOf(x, 'first');
@@ -28,5 +28,6 @@ export function slidingNode(
   const isByChannel = kind === 'convByChannel';
   const weights = builder.constant(kernel, isByChannel ? kernelByChannel : kernelFirst);
   const group = (x.shape[3] as number) / (isByChannel ? 1 : (kernel.shape[2] as number));
-  return { type: 'Conv', inputs: [picture, weights], attributes: { ...attributes, dilations, group } };
+  const inputs = [picture, weights, ...(bias ? [builder.constant(bias)] : [])];
+  return { type: 'Conv', inputs, attributes: { ...attributes, dilations, group } };
 }

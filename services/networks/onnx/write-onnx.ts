@@ -47,7 +47,10 @@ export function onnxFile(
   return [model, ...largeField(fieldNumbers.graphOfModel, [graph, ...constants])];
 }
 
-const layoutIn = ({ keepsAxes }: Program, { rank }: Value): Layout => (rank > 3 && !keepsAxes ? 'first' : 'last');
+function layoutIn({ keepsAxes, takesChannelsLast }: Program, { rank, made }: Value): Layout {
+  const staysLast = keepsAxes || (takesChannelsLast && made.kind === 'input');
+  return rank > 3 && !staysLast ? 'first' : 'last';
+}
 
 function described(name: string, value: Value, program: Program): object {
   const dim = byAxis(value.shape, layoutIn(program, value)).map((size) => {

@@ -12,6 +12,8 @@ import { inputValue, integers } from './values.ts';
  */
 export type PixelForm = 'bytes' | 'prepared';
 
+const usualNames: Readonly<Record<PixelForm, string>> = { bytes: 'pixels', prepared: 'pixel_values' };
+
 /** An input in the form of the file, with the tensor that the network takes. */
 export interface ModelInputs {
   readonly inputs: readonly [Value, ...Value[]];
@@ -20,8 +22,13 @@ export interface ModelInputs {
 }
 
 /** Pictures [samples, height, width, 3], or clips with frames before the height. */
-export function pixelInputs(shape: readonly number[], settings: PixelValues, form: PixelForm): ModelInputs {
-  const pixels = inputValue({ name: form === 'bytes' ? 'pixels' : 'pixel_values', shape: [samples, ...shape] });
+export function pixelInputs(
+  shape: readonly number[],
+  settings: PixelValues,
+  form: PixelForm,
+  name = usualNames[form],
+): ModelInputs {
+  const pixels = inputValue({ name, shape: [samples, ...shape] });
   return {
     inputs: [pixels],
     enter(ops) {

@@ -18,7 +18,13 @@ export type Made =
   | { readonly kind: 'input' }
   /** The values are read when they are written, so that a program can be looked at without any. */
   | { readonly kind: 'constant'; readonly read: () => Values }
-  | { readonly kind: 'operation'; readonly operation: Operation; readonly inputs: readonly Value[] };
+  | {
+      readonly kind: 'operation';
+      readonly operation: Operation;
+      readonly inputs: readonly Value[];
+      /** The name of its node in a file of ONNX, where that is not the value's. */
+      readonly node?: string | undefined;
+    };
 
 export type Values = Float32Array | Int32Array | BigInt64Array;
 
@@ -27,7 +33,15 @@ export interface Window {
   readonly padding: 'same' | 'valid';
 }
 
-export type Operation = NumberOperation | ShapeOperation | SlidingOperation;
+export type Operation = NumberOperation | ShapeOperation | SlidingOperation | OnnxOperation;
+
+/** A whole layer as one node of ONNX, for a network that was read from such nodes. All inputs but the first are weights. */
+export interface OnnxOperation {
+  readonly kind: 'onnx';
+  readonly type: string;
+  readonly attributes: Readonly<Record<string, number | { readonly float: number }>>;
+  readonly hasChannelsFirst?: boolean;
+}
 
 /** Operations that compute numbers from numbers in the same places, or from all along some axes. */
 export type NumberOperation =
@@ -65,11 +79,24 @@ export type ShapeOperation =
 
 /** Operations that slide a window over pictures. */
 export type SlidingOperation =
-  /** Kernels are [height, width, inputs, outputs]; by channel [height, width, channels, multiplier]. */
+  /** Kernels are [height, width, inputs, outputs]; by channel [height, width, channels, multiplier]. For ONNX a bias may follow. */
   | ({ readonly kind: 'conv' | 'convByChannel'; readonly dilations: readonly [number, number] } & Window)
   | ({ readonly kind: 'maxPool' | 'averagePool'; readonly size: readonly [number, number] } & Window);
 
-export type Unary = 'relu' | 'sigmoid' | 'tanh' | 'elu' | 'erf' | 'exp' | 'sqrt' | 'neg' | 'sin' | 'cos';
+export type Unary =
+  | 'abs'
+  | 'log'
+  | 'softplus'
+  | 'relu'
+  | 'sigmoid'
+  | 'tanh'
+  | 'elu'
+  | 'erf'
+  | 'exp'
+  | 'sqrt'
+  | 'neg'
+  | 'sin'
+  | 'cos';
 export type Binary = 'add' | 'sub' | 'mul' | 'div' | 'maximum' | 'minimum';
 
 export interface Program {
@@ -80,6 +107,8 @@ export interface Program {
   readonly outputs: Readonly<Record<string, Value>>;
   /** Set where inputs and outputs of four axes are no pictures, so that no format moves their channels. */
   readonly keepsAxes?: true;
+  /** Set where pictures come with their channels last in every format. */
+  readonly takesChannelsLast?: boolean;
 }
 
 /** What an operation gives, with the operation. */

@@ -24,8 +24,10 @@ export interface NetworkToRecord {
   readonly ops: Ops;
   /** Told which layer comes next. */
   begin(layer: string): void;
+  /** The name of a weight in the file, where it is not Thaw's. */
+  readonly weightName?: ((layer: Layer, name: string) => string | undefined) | undefined;
   /** Records a layer in place of `run`, which records it as usual on the inputs that it is given. */
-  readonly around?: (layer: Layer, inputs: readonly Value[], usual: UsualLayer) => Value;
+  readonly around?: ((layer: Layer, inputs: readonly Value[], usual: UsualLayer) => Value) | undefined;
 }
 
 export interface UsualLayer {
@@ -35,11 +37,13 @@ export interface UsualLayer {
 }
 
 /** Records the network. Throws NotSupported, naming the layer that has no form in exported files. */
-export function recordNetwork({ graph, weights, input, ops, begin, around }: NetworkToRecord): Recorded {
+export function recordNetwork(network: NetworkToRecord): Recorded {
+  const { graph, weights, input, ops, begin, weightName, around } = network;
   const constants = new Map(
     graph.layers.flatMap((layer) =>
       layer.weights.map(({ name, shape }) => {
-        return [name, constantValue({ name, shape }, () => weights.get(name)?.data ?? new Float32Array())] as const;
+        const described = { name: weightName?.(layer, name) ?? name, shape };
+        return [name, constantValue(described, () => weights.get(name)?.data ?? new Float32Array())] as const;
       }),
     ),
   );

@@ -1,5 +1,6 @@
 // Each operation of a program as nodes of TensorFlow. Shapes, axes and sizes are int64 throughout.
 
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { NumberOperation, Result, ShapeOperation, SlidingOperation, Value } from '../program/program.ts';
 import type { GraphBuilder, NewNode } from './graph-builder.ts';
 import { spreadKernel } from './spread-kernel.ts';
@@ -11,6 +12,7 @@ export function addResult(builder: GraphBuilder, result: Result): void {
 
 function nodeOf(builder: GraphBuilder, result: Result): NewNode {
   const { operation, inputs } = result.made;
+  invariant(operation.kind !== 'onnx', 'nodes of ONNX are recorded for files of ONNX alone');
   switch (operation.kind) {
     case 'conv':
     case 'convByChannel':
@@ -66,7 +68,10 @@ const plainTypes = {
   tanh: 'Tanh',
   elu: 'Elu',
   erf: 'Erf',
+  abs: 'Abs',
   exp: 'Exp',
+  log: 'Log',
+  softplus: 'Softplus',
   sqrt: 'Sqrt',
   neg: 'Neg',
   sin: 'Sin',

@@ -1,5 +1,6 @@
-// Opens the pretrained model that a job names: a Keras file or a tfjs layers-model (`file:`, `http(s):`, `s3:`),
-// `hf:` (from the Hugging Face hub), `example:` (from an npm package) or `builtin:` (a topology that Thaw knows).
+// Opens the pretrained model that a job names: a file of Keras or ONNX or a tfjs layers-model (`file:`, `http(s):`,
+// `s3:`), `hf:` (from the Hugging Face hub), `example:` (from an npm package) or `builtin:` (a topology that Thaw
+// knows).
 
 import { createHash } from 'node:crypto';
 import type { Digest } from '@thaw/common/data/digest.ts';
@@ -17,6 +18,7 @@ import { readLayersModelFile } from '../keras/layers-model-file.ts';
 import { matchLayers } from '../keras/match-layers.ts';
 import type { RawLayersModel } from '../keras/raw-layers-model.ts';
 import { decodeWeights } from '../keras/weights-manifest.ts';
+import { isOnnxSource, openOnnxSource } from '../onnx/reading/onnx-places.ts';
 import { openTransformersFolder } from '../transformers/open-folder.ts';
 import { classifierCut } from './classifier-cut.ts';
 import { readExampleModel } from './example-model.ts';
@@ -28,6 +30,7 @@ export async function openModelSource(named: string, options: OpenOptions): Prom
   const source = sourceOfPage(named);
   if (source.startsWith('builtin:')) return openBuiltinModel(source.slice('builtin:'.length), options);
   if (isHubSource(source)) return openHubModel(source, { ...options, cacheDirectory: cacheOf(options) });
+  if (isOnnxSource(source)) return openOnnxSource(source, options);
   if (isRemote(source)) return openRemote(source, options);
   if (isKerasFile(source)) return openKerasFile(source.slice('file:'.length), options);
   const transformer = await openTransformersFolder(source, options);

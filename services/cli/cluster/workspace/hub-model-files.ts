@@ -6,6 +6,7 @@ import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
 import { packSnapshot } from '@thaw/fetching/hub/pack-snapshot.ts';
 import { hubModelFiles } from '@thaw/networks/hub/hub-model.ts';
+import { hubOnnxFiles } from '@thaw/networks/hub/hub-onnx.ts';
 import { sayFetching } from '../../commands/say-fetching.ts';
 import type { World } from '../../world.ts';
 import type { FileToSend } from './send-files.ts';
@@ -27,7 +28,7 @@ export async function hubModelOf(world: World, { job }: ParsedJob, scratch: stri
   if (!isHubSource(source)) return null;
   const { hub, cacheDirectory } = world;
   const options = { hub, cacheDirectory, names: hubModelFiles, scratch, fetching: sayFetching(world) };
-  const packed = await packSnapshot(source, options);
+  const packed = await packSnapshot(source, { ...options, namesInstead: (model) => hubOnnxFiles(model, source) });
   return {
     source,
     folder: workspaceCache,

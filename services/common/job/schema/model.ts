@@ -81,7 +81,7 @@ const featuresSchema = z
 export const modelSchema = z
   .strictObject({
     source: source(
-      `The pretrained model: hf:OWNER/NAME of the Hugging Face hub (@REVISION behind it pins it), a Keras file (.h5, .keras) or a tfjs layers-model (its model.json), as file:PATH or from https://… or s3://BUCKET/KEY (best with #sha256=… behind it), example:NAME (docs/models.md), or a topology of Keras (${builtins}).`,
+      `The pretrained model: hf:OWNER/NAME of the Hugging Face hub (@REVISION behind it pins it), a file of Keras (.h5, .keras) or ONNX (.onnx) or a tfjs layers-model (its model.json), as file:PATH or from https://… or s3://BUCKET/KEY (best with #sha256=… behind it), example:NAME (docs/models.md), or a topology of Keras (${builtins}).`,
       'file:PATH, hf:OWNER/NAME, https://HOST/FILE, s3://BUCKET/KEY, example:NAME or builtin:NAME',
     ),
     weights: weightsSchema.optional(),

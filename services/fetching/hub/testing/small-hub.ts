@@ -4,6 +4,7 @@
 import { createHash } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { posix } from 'node:path';
 import { breakOff } from '../../testing/break-off.ts';
 
 export interface SmallHub {
@@ -83,7 +84,7 @@ function refusalOf(
   const known = ['revision/main', `revision/${commit}`, `tree/${listsBranches ? 'main' : commit}`].map(
     (place) => `${model}/${place}`,
   );
-  if (known.includes(url.replace(/\?.*/, ''))) return null;
+  if (known.some((place) => /^(\/[\w-]+)?$/.test(url.replace(/\?.*/, '').replace(place, '')))) return null;
   if (url.startsWith(`${model}/`)) return [404, 'RevisionNotFound'];
   if (!url.startsWith('/owner/net/')) return [401, 'RepoNotFound'];
   if (token === null || authorization === `Bearer ${token}`) return null;
@@ -93,7 +94,10 @@ function refusalOf(
 function sendList(hub: SmallHub, url: string, response: ServerResponse): void {
   const from = Number(new URL(url, 'http://x').searchParams.get('cursor') ?? 0);
   const to = from + hub.pageFiles;
-  const files = Object.entries(hub.files).map(listed);
+  const folder = /\/tree\/[^/?]+\/([^?]+)/.exec(url)?.[1] ?? '.';
+  const files = Object.entries(hub.files)
+    .filter(([name]) => posix.dirname(name) === folder)
+    .map(listed);
   const next = `<https://elsewhere.invalid${model}/tree/${hub.commit}?cursor=${to}>; rel="next"`;
   if (to < files.length) response.setHeader('link', next);
   response.end(JSON.stringify(files.slice(from, to)));

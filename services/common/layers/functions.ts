@@ -1,0 +1,26 @@
+// Functions of one number that are no activations of Keras. Networks that were exported as single operations are made
+// of them: a normalisation has a root, and a GELU the error function.
+
+import { badConfig, choiceOf, numberOf } from './layer-config.ts';
+import { first, type LayerKind, likeInput } from './layer-kind.ts';
+
+const functions = ['abs', 'erf', 'exp', 'log', 'softplus', 'sqrt'] as const;
+export type FunctionName = (typeof functions)[number];
+
+/** Applies its `function` to each number. */
+export const pointwise: LayerKind = {
+  outputShape: likeInput((layer) => choiceOf(layer, 'function', functions)),
+  run: (ops, call) => ops[choiceOf(call.layer, 'function', functions)](first(call)),
+  keras: ({ config }) => ({ function: config.function }),
+  isOwn: true,
+};
+
+/** Keeps each number between `min` and `max`. */
+export const clip: LayerKind = {
+  outputShape: likeInput((layer) => {
+    if (numberOf(layer, 'max') < numberOf(layer, 'min')) throw badConfig(layer, 'max', 'at least min');
+  }),
+  run: (ops, call) => ops.clipByValue(first(call), numberOf(call.layer, 'min'), numberOf(call.layer, 'max')),
+  keras: ({ config: { min, max } }) => ({ min, max }),
+  isOwn: true,
+};

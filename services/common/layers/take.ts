@@ -1,0 +1,39 @@
+// Takes the entries along an `axis` of a sample that `indices` names, in that order and as often as it names them. Axes
+// count from 0, without the batch, so that no setting can mix samples.
+
+import { elementsOf } from '../model/weights/parameters.ts';
+import { badConfig, type ConfiguredLayer, indicesOf } from './layer-config.ts';
+import { first, type LayerKind, onlyInput, type Shape } from './layer-kind.ts';
+
+function axisOf(layer: ConfiguredLayer, { length }: Shape): number {
+  const { axis } = layer.config;
+  if (typeof axis === 'number' && Number.isInteger(axis) && axis >= 0 && axis < length) return axis;
+  throw badConfig(layer, 'axis', `an axis from 0 to ${length - 1}`);
+}
+
+export const take: LayerKind = {
+  outputShape(layer, inputs) {
+    const input = onlyInput(layer, inputs);
+    const axis = axisOf(layer, input);
+    return input.with(axis, indicesOf(layer, 'indices', input[axis] as number).length);
+  },
+  run(ops, call) {
+    const { layer } = call;
+    const x = first(call);
+    const axis = axisOf(layer, layer.outputShape) + 1;
+    const [samples = 0, length = 0] = [x.shape[0], x.shape[axis]];
+    const indices = indicesOf(layer, 'indices', length);
+    const [start = 0] = indices;
+    const shape = [samples, ...layer.outputShape];
+    if (indices.every((index, i) => index === start + i)) {
+      return ops.slice(x, shape.map(() => 0).with(axis, start), shape);
+    }
+    // The gradient of a gathering is a sum of rows, so that the axis comes first.
+    const rows = ops.transpose(ops.reshape(x, [-1, length, elementsOf(shape.slice(axis + 1))]), [1, 0, 2]);
+    const taken = ops.gather(rows, ops.cast(ops.tensor1d([...indices]), 'int32'));
+    return ops.reshape(ops.transpose(taken, [1, 0, 2]), shape);
+  },
+  keras: ({ config: { axis, indices } }) => ({ axis, indices }),
+  isOwn: true,
+  countsAxes: true,
+};

@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
+import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { anOnnxFile, someNumbers } from '../onnx/reading/testing/an-onnx-file.ts';
+import { openModelSource } from '../sources/open-model-source.ts';
+
+const withOperation = (operation: string, dataFile: string): Buffer =>
+  Buffer.from(anOnnxFile({ nodes: [['y', operation, 'x kernel']], weights: { kernel: [2, 3, 1, 1] }, dataFile }));
+const weights = Buffer.from(viewBytes(someNumbers([6]).data));
+
+async function hubWithOnnx(context: TestContext) {
+  const { endpoint, asked, close } = await smallHub({
+    'preprocessor_config.json': Buffer.from('{"size": 8}'),
+    'onnx/model.onnx': withOperation('Conv', 'model.onnx_data'),
+    'onnx/model.onnx_data': weights,
+    'onnx/model_int8.onnx': withOperation('ConvInteger', 'model_int8.onnx_data'),
+    'onnx/model_int8.onnx_data': weights.subarray(0, 6),
+  });
+  context.after(close);
+  const folder = await temporaryFolder(context);
+  const options = { baseDirectory: folder, cacheDirectory: folder, hub: { endpoint } };
+  return { asked, open: (source: string) => openModelSource(source, options) };
+}
+
+test('a file opens by its name or its page, with the weights beside it and the model’s pixels', async (context) => {
+  const { open } = await hubWithOnnx(context);
+  const { digest, pretrained, preprocessing } = await open('hf:owner/net/onnx/model.onnx');
+  assert.deepEqual(
+    pretrained?.files.map(({ name }) => name),
+    ['onnx/model.onnx', 'preprocessor_config.json', 'onnx/model.onnx_data'],
+  );
+  assert.ok(preprocessing);
+  assert.equal((await open('hf:owner/net/onnx/model.onnx@main')).digest, digest);
+  assert.equal((await open('https://huggingface.co/owner/net/blob/main/onnx/model.onnx')).digest, digest);
+  await assert.rejects(open('hf:owner/net/onnx/net.onnx'), { message: /found no file .* such as onnx\/model\.onnx/ });
+});
+
+test('a quantised file is refused before its weights are fetched', async (context) => {
+  const { asked, open } = await hubWithOnnx(context);
+  await assert.rejects(open('hf:owner/net/onnx/model_int8.onnx'), { code: 'NotSupported', message: /ConvInteger/ });
+  assert.ok(asked.some((request) => request.includes('model_int8.onnx')));
+  assert.ok(!asked.some((request) => request.includes('onnx_data')));
+});

@@ -1,0 +1,62 @@
+// Finds where a translated network has the features that its classifier reads, which is where a new head goes.
+
+import { kindOf } from '@thaw/common/layers/layers.ts';
+import type { Graph, Layer } from '@thaw/common/model/graph.ts';
+import { addLayer } from '@thaw/common/model/infer.ts';
+import { cutPointsOf } from '@thaw/common/model/stages/blocks.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+
+export interface WithFeatures {
+  readonly graph: Graph;
+  /** The name of a layer whose output is a vector or a map, for both of which there is a usual head. */
+  readonly defaultCut: string;
+}
+
+/** Layers between a map and the classifier that the usual head has too. */
+const pooling = new Set(['Reshape', 'GlobalAveragePooling2D']);
+
+export function withFeatures(graph: Graph): WithFeatures {
+  const layers = new Map(graph.layers.map((layer) => [layer.path, layer]));
+  const before = ({ inputs: [path = ''] }: Layer): Layer => layers.get(path) as Layer;
+  const read = beforeClassifier(graph, layers);
+  let pooled = read;
+  while (pooling.has(pooled.kind) && isVector(pooled)) pooled = before(pooled);
+  const isPooledMap = pooled.outputShape.length === 3 && isAveraged(pooled, graph);
+  const cut = isPooledMap ? pooled : read;
+  if (cut.outputShape.length === 1 || cut.outputShape.length === 3) return { graph, defaultCut: nameOf(cut) };
+  // Tokens become a map of one column, which the usual head averages.
+  const config = { target_shape: [-1, 1, cut.outputShape.at(-1)] };
+  const column = addLayer(layers, { path: `${cut.path}.as-map`, kind: 'Reshape', config, inputs: [cut.path] });
+  const at = graph.layers.indexOf(cut) + 1;
+  return { graph: { ...graph, layers: graph.layers.toSpliced(at, 0, column) }, defaultCut: nameOf(column) };
+}
+
+/** The last cut point before the classifier; the output of a network that has none. */
+function beforeClassifier(graph: Graph, layers: ReadonlyMap<string, Layer>): Layer {
+  const output = layers.get(graph.output) as Layer;
+  const last = graph.layers.findLastIndex((layer) => kindOf(layer).affine);
+  const cuts = new Set(cutPointsOf(graph));
+  const cut = graph.layers.findLastIndex(({ path }, index) => index < last && cuts.has(path));
+  const after = graph.layers.slice(cut + 1);
+  // A distilled network has two classifiers side by side. SqueezeNet has a convolution, which only its name gives away.
+  const classifies = (layer: Layer): boolean =>
+    layer.outputShape.at(-1) === elementsOf(output.outputShape) && (isVector(layer) || /classif/i.test(layer.path));
+  const isNormalised = graph.layers.slice(last + 1).some(({ kind }) => kind === 'LayerNormalization');
+  const isClassifier = cut >= 0 && !isNormalised && after.filter((layer) => kindOf(layer).affine).every(classifies);
+  return isClassifier ? (graph.layers[cut] as Layer) : output;
+}
+
+function isVector({ outputShape }: Layer): boolean {
+  return outputShape.at(-1) === elementsOf(outputShape);
+}
+
+/** Whether a map is one pixel already, or the network takes its mean. */
+function isAveraged(map: Layer, { layers }: Graph): boolean {
+  return (
+    isVector(map) || layers.some(({ kind, inputs }) => kind === 'GlobalAveragePooling2D' && inputs[0] === map.path)
+  );
+}
+
+function nameOf({ path }: Layer): string {
+  return path.replace(/^backbone\//, '');
+}

@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Layer } from '@thaw/common/model/graph.ts';
+import { moduleOf } from './modules.ts';
+import { withBlocks } from './named-blocks.ts';
+import type { OnnxNode } from './onnx-model.ts';
+
+/** The modules of a network's kernels, with a `|` where the name of the block ends. */
+const networks: Readonly<Record<string, string>> = {
+  "timm's ResNet": 'conv1| layer1.0|.conv1 layer1.0|.conv2 layer2.0|.conv1 layer2.0|.downsample.0 fc|',
+  "timm's ResNeSt": 'layer4.2|.conv1 layer4.2|.conv2.conv layer4.2|.conv2.fc1 layer4.2|.conv2.fc2 layer4.2|.conv3',
+  "timm's ConvNeXt": 'stem|.0 stages.1.downsample|.1 stages.1.blocks.0|.conv_dw stages.1.blocks.0|.mlp.fc1',
+  "timm's DenseNet":
+    'features.conv0| features.denseblock1.denselayer1|.conv1 features.denseblock1.denselayer1|.conv2 ' +
+    'features.denseblock1.denselayer2|.conv1 features.denseblock1.denselayer2|.conv2',
+  "torchvision's EfficientNet":
+    'features.0|.0 features.1.0|.block.0.0 features.1.0|.block.1.fc1 features.1.0|.block.1.fc2 features.1.0|.block.2.0',
+  "transformers' ViT":
+    'vit.embeddings|.patch_embeddings.projection vit.encoder.layer.0|.attention.query vit.encoder.layer.0|.output.dense',
+};
+
+for (const [name, marked] of Object.entries(networks)) {
+  test(`finds the blocks of ${name}`, () => {
+    const modules = marked.split(' ').map((one) => one.replace('|', ''));
+    const weights = [{ name: 'kernel', shape: [1], role: 'kernel' }] as const;
+    const layers = modules.map(
+      (path): Layer => ({ path, kind: 'Dense', config: {}, inputs: [], weights, outputShape: [1] }),
+    );
+    const found = withBlocks(layers, new Map(modules.map((module) => [module, module])));
+    assert.deepEqual(
+      found.map(({ config }) => config.block),
+      marked.split(' ').map((one) => one.split('|')[0]),
+    );
+  });
+}
+
+test('finds the module of a node in what each exporter keeps', () => {
+  const plain: OnnxNode = {
+    name: '',
+    opType: 'Conv',
+    domain: '',
+    input: ['x', 'w'],
+    output: ['y'],
+    attribute: [],
+    metadata: [],
+  };
+  const metadata = [
+    { key: 'pkg.torch.onnx.name_scopes', value: "['', 'layer3', 'layer3.0', 'layer3.0.bn1', 'norm_10']" },
+  ];
+  const nodes: readonly (readonly [Partial<OnnxNode>, string])[] = [
+    [{ name: '/stages/stages.0/blocks/blocks.1/mlp/fc1/MatMul' }, 'stages.0.blocks.1.mlp.fc1'],
+    [{ name: 'node_Conv_312', metadata }, 'layer3.0.bn1'],
+    [{ name: 'node_Conv_312', metadata, input: ['x', 'layer3.0.conv1.weight'] }, 'layer3.0.conv1'],
+    [{ name: 'node_Conv_312', output: ['backbone/layer3.0.conv1/conv'] }, 'layer3.0.conv1'],
+    [{ name: 'Conv_7' }, ''],
+  ];
+  for (const [node, module] of nodes) assert.equal(moduleOf({ ...plain, ...node }), module);
+});

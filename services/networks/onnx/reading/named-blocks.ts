@@ -1,0 +1,51 @@
+// Finds the blocks of a network in the names of its modules. A block is a numbered module with named parts, such as
+// `blocks.11` or `layer4.1`. A numbered module that mostly consists of others like that is a stage, and no block.
+
+import { kindOf } from '@thaw/common/layers/layers.ts';
+import type { Layer } from '@thaw/common/model/graph.ts';
+
+/** Gives each layer with weights its block as the setting `block`. `modules`: the layers' modules by their paths. */
+export function withBlocks(layers: readonly Layer[], modules: ReadonlyMap<string, string>): Layer[] {
+  const kernels = layers.filter((layer) => kindOf(layer).affine).map(({ path }) => modules.get(path) ?? '');
+  const blocks = blocksAmong(kernels);
+  if (blocks.size === 0) return [...layers];
+  const aroundBlocks = new Set([...blocks].flatMap(around));
+  return layers.map((layer) => {
+    const module = modules.get(layer.path) ?? '';
+    // A module beside the blocks, such as `stem` or `stages.1.downsample`, is one too.
+    const block = [...around(module), module].find((name) => blocks.has(name) || !aroundBlocks.has(name));
+    return block && layer.weights.length > 0 ? { ...layer, config: { ...layer.config, block } } : layer;
+  });
+}
+
+/** The modules that hold a module, from the outermost. */
+function around(module: string): string[] {
+  const parts = module.split('.');
+  return parts.slice(1).map((_, i) => parts.slice(0, i + 1).join('.'));
+}
+
+const number = /\d+[a-z]?$/;
+
+/** `kernels`: the modules of the convolutions and linear layers. */
+function blocksAmong(kernels: readonly string[]): Set<string> {
+  const inside = new Map<string, string[]>();
+  for (const kernel of kernels)
+    for (const module of around(kernel)) inside.set(module, [...(inside.get(module) ?? []), kernel]);
+  const hasNamedParts = (module: string): boolean => {
+    const own = inside.get(module) ?? [];
+    return own.length > 1 && own.some((kernel) => /^\D/.test(kernel.slice(module.length + 1)));
+  };
+  const numbered = [...inside.keys()].filter((module) => number.test(module) && hasNamedParts(module));
+  // The number of `layer4.1` is its place in a list. That of `conv2` counts only beside a `conv1` of the same kind.
+  const isRepeated = (module: string): boolean =>
+    numbered.some((other) => other !== module && other.replace(number, '') === module.replace(number, ''));
+  const units = new Set(numbered.filter((module) => /(^|\.)\d+$/.test(module) || isRepeated(module)));
+  const isBlock = (module: string): boolean => {
+    const own = inside.get(module) ?? [];
+    const deeper = own.filter((kernel) =>
+      around(kernel).some((other) => other.length > module.length && units.has(other)),
+    );
+    return 2 * deeper.length <= own.length;
+  };
+  return new Set([...units].filter(isBlock));
+}

@@ -1,0 +1,192 @@
+// Decodes a file of ONNX into its nodes, without looking at the numbers of any tensor. Field numbers:
+// https://github.com/onnx/onnx/blob/main/onnx/onnx.proto
+
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import protobuf from 'protobufjs';
+
+export interface OnnxModel {
+  /** The version of the standard operations that the nodes are of. */
+  readonly version: number;
+  /** The name of the program that wrote the file. */
+  readonly producer: string;
+  readonly metadata: ReadonlyMap<string, string>;
+  /** The nodes that the output depends on, each after its inputs. */
+  readonly nodes: readonly OnnxNode[];
+  readonly tensors: readonly StoredTensor[];
+  readonly inputs: readonly OnnxInput[];
+  /** The name of the one output that is read. */
+  readonly output: string;
+}
+
+export interface OnnxNode {
+  readonly name: string;
+  readonly opType: string;
+  readonly domain: string;
+  /** Names of values; an input that is left out has an empty one. */
+  readonly input: readonly string[];
+  readonly output: readonly string[];
+  readonly attribute: readonly Attribute[];
+  readonly metadata: readonly Entry[];
+}
+
+/** A setting of a node. It has one of the values. */
+export interface Attribute {
+  readonly name: string;
+  readonly float: number;
+  readonly int: number;
+  readonly text: string;
+  readonly tensor: StoredTensor | null;
+  readonly floats: readonly number[];
+  readonly ints: readonly number[];
+}
+
+export interface StoredTensor {
+  readonly name: string;
+  readonly dims: readonly number[];
+  readonly dataType: number;
+  readonly raw: Uint8Array;
+  readonly floats: readonly number[];
+  readonly ints: readonly number[];
+  readonly longs: readonly number[];
+  readonly doubles: readonly number[];
+  /** Where the bytes lie in another file: `location`, `offset` and `length`. */
+  readonly external: readonly Entry[];
+}
+
+export interface OnnxInput {
+  readonly name: string;
+  readonly dataType: number;
+  /** The sizes, with null for one that the caller chooses. */
+  readonly shape: readonly (number | null)[];
+}
+
+interface Entry {
+  readonly key: string;
+  readonly value: string;
+}
+
+const one = (type: string, id: number) => ({ type, id });
+const list = (type: string, id: number) => ({ rule: 'repeated', type, id });
+
+const messages = {
+  Model: { producer: one('string', 2), graph: one('Graph', 7), sets: list('Set', 8), metadata: list('Entry', 14) },
+  Set: { domain: one('string', 1), version: one('int64', 2) },
+  Entry: { key: one('string', 1), value: one('string', 2) },
+  Graph: { nodes: list('Node', 1), tensors: list('Tensor', 5), inputs: list('Value', 11), outputs: list('Value', 12) },
+  Node: {
+    input: list('string', 1),
+    output: list('string', 2),
+    name: one('string', 3),
+    opType: one('string', 4),
+    attribute: list('Attribute', 5),
+    domain: one('string', 7),
+    metadata: list('Entry', 9),
+  },
+  Attribute: {
+    name: one('string', 1),
+    float: one('float', 2),
+    int: one('int64', 3),
+    text: one('string', 4),
+    tensor: one('Tensor', 5),
+    floats: list('float', 7),
+    ints: list('int64', 8),
+  },
+  Tensor: {
+    dims: list('int64', 1),
+    dataType: one('int32', 2),
+    floats: list('float', 4),
+    ints: list('int32', 5),
+    longs: list('int64', 7),
+    name: one('string', 8),
+    raw: one('bytes', 9),
+    doubles: list('double', 10),
+    external: list('Entry', 13),
+  },
+  Value: { name: one('string', 1), type: one('Type', 2) },
+  Type: { tensor: one('TensorType', 1) },
+  TensorType: { dataType: one('int32', 1), shape: one('Shape', 2) },
+  Shape: { dims: list('Dimension', 1) },
+  Dimension: { size: one('int64', 1) },
+};
+
+export const modelMessage = protobuf.Root.fromJSON({
+  nested: Object.fromEntries(Object.entries(messages).map(([name, fields]) => [name, { fields }])),
+}).lookupType('Model');
+
+interface Decoded {
+  readonly producer: string;
+  readonly sets: readonly { readonly domain: string; readonly version: number }[];
+  readonly metadata: readonly Entry[];
+  readonly graph:
+    | (Pick<OnnxModel, 'nodes' | 'tensors'> & Readonly<Record<'inputs' | 'outputs', readonly DecodedValue[]>>)
+    | null;
+}
+
+interface DecodedValue {
+  readonly name: string;
+  readonly type: {
+    readonly tensor: {
+      readonly dataType: number;
+      readonly shape: { readonly dims: readonly { readonly size: number }[] } | null;
+    } | null;
+  } | null;
+}
+
+/** Outputs that are read in place of the first one, by the names that transformers gives them. */
+const preferredOutputs = ['logits', 'image_embeds', 'pooler_output'];
+
+/** Decodes the file; `what` names it in errors. Throws ModelInvalid. */
+export function decodeModel(file: Uint8Array, what: string): OnnxModel {
+  const { producer, sets, metadata, graph } = decoded(file, what);
+  const outputs = graph?.outputs.map(({ name }) => name) ?? [];
+  const output = preferredOutputs.find((name) => outputs.includes(name)) ?? outputs[0];
+  if (!graph || output === undefined) {
+    throw new ThawError('ModelInvalid', `${what}: found no graph with an output; expected a model of ONNX`);
+  }
+  const nodes = nodesFor(output, graph.nodes);
+  const read = new Set(nodes.flatMap(({ input }) => input));
+  const tensors = graph.tensors.filter(({ name }) => read.has(name));
+  // Older files list their weights among the inputs.
+  const stored = new Set(tensors.map(({ name }) => name));
+  return {
+    version: sets.find(isStandard)?.version ?? 0,
+    producer,
+    metadata: byKey(metadata),
+    nodes,
+    tensors,
+    inputs: graph.inputs.filter(({ name }) => read.has(name) && !stored.has(name)).map(inputOf),
+    output,
+  };
+}
+
+export function isStandard({ domain }: { readonly domain: string }): boolean {
+  return domain === '' || domain === 'ai.onnx';
+}
+
+export function byKey(entries: readonly Entry[]): ReadonlyMap<string, string> {
+  return new Map(entries.map(({ key, value }) => [key, value]));
+}
+
+function decoded(file: Uint8Array, what: string): Decoded {
+  try {
+    return modelMessage.toObject(modelMessage.decode(file), { longs: Number, defaults: true }) as Decoded;
+  } catch (cause) {
+    throw new ThawError('ModelInvalid', `${what} is no whole ONNX file: ${(cause as Error).message}`, { cause });
+  }
+}
+
+function nodesFor(output: string, nodes: readonly OnnxNode[]): OnnxNode[] {
+  const wanted = new Set([output]);
+  const needed: OnnxNode[] = [];
+  for (const node of nodes.toReversed()) {
+    if (!node.output.some((name) => name !== '' && wanted.has(name))) continue;
+    needed.push(node);
+    for (const name of node.input) wanted.add(name);
+  }
+  return needed.reverse();
+}
+
+function inputOf({ name, type }: DecodedValue): OnnxInput {
+  const { dataType = 0, shape } = type?.tensor ?? {};
+  return { name, dataType, shape: shape?.dims.map(({ size }) => (size > 0 ? size : null)) ?? [] };
+}

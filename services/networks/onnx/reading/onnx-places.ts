@@ -1,0 +1,69 @@
+// Finds a file of ONNX and what belongs to it on this machine, on the web or in a bucket.
+
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import { fetchFile } from '@thaw/fetching/fetch-file.ts';
+import { addressBeside, isRemote, parseAddress } from '@thaw/fetching/remote-address.ts';
+import { readModelFile } from '../../sources/model-file.ts';
+import type { ModelSource, OpenOptions } from '../../sources/model-source.ts';
+import { decodeModel } from './onnx-model.ts';
+import { openOnnx } from './open-onnx.ts';
+import { dataFileNames } from './stored-tensors.ts';
+
+export const processorName = 'preprocessor_config.json';
+
+/** Whether a source names a file of ONNX by its ending. */
+export function isOnnxSource(source: string): boolean {
+  return /^file:.*\.onnx$|^(https?|s3):[^?#]*\.onnx([?#]|$)/i.test(source);
+}
+
+/** Throws JobInvalid, SourceNotFound, ModelInvalid, NotSupported, or what fetching throws. */
+export function openOnnxSource(source: string, options: OpenOptions): Promise<ModelSource> {
+  return isRemote(source) ? openRemote(source, options) : openLocal(source, options);
+}
+
+async function openLocal(source: string, { baseDirectory, inputShape }: OpenOptions): Promise<ModelSource> {
+  const file = path.resolve(baseDirectory, source.slice('file:'.length));
+  const network = await openOnnx(
+    {
+      what: `spec.model.source: ${source}`,
+      file,
+      beside: async (name) => path.join(path.dirname(file), name),
+      processor: async () => processorBeside(file),
+    },
+    inputShape,
+  );
+  return { ...network, origin: `the ONNX model ${path.basename(file)}` };
+}
+
+function processorBeside(file: string): string | null {
+  const processor = path.join(path.dirname(file), processorName);
+  return existsSync(processor) ? processor : null;
+}
+
+/** Lists the files that opening a model on this machine reads. `location` is how the job names it. */
+export async function onnxFilesAt(file: string, location: string): Promise<string[]> {
+  const what = `spec.model.source: file:${location}`;
+  const names = dataFileNames(decodeModel(await readModelFile(file, what), what), what);
+  const processor = processorBeside(file);
+  return [file, ...names.map((name) => path.join(path.dirname(file), name)), ...(processor ? [processor] : [])];
+}
+
+async function openRemote(source: string, options: OpenOptions): Promise<ModelSource> {
+  const { cacheDirectory, s3, fetching, inputShape } = options;
+  invariant(cacheDirectory !== undefined, 'what is fetched lies in a cache folder');
+  const address = parseAddress(source, s3);
+  const { file, shown, warning } = await fetchFile(address, { cacheDirectory, fetching });
+  const warnings = warning === null ? [] : [warning];
+  const beside = async (name: string): Promise<string> => {
+    const fetched = await fetchFile(addressBeside(address, name), { cacheDirectory, fetching });
+    warnings.push(`${fetched.shown} has the weights of ${address.name} and is taken as it is today; no digest pins it`);
+    return fetched.file;
+  };
+  const network = await openOnnx(
+    { what: `spec.model.source: ${shown}`, file, beside, processor: async () => null },
+    inputShape,
+  );
+  return { ...network, origin: `the ONNX model ${shown}`, warnings: [...network.warnings, ...warnings] };
+}

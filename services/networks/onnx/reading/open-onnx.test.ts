@@ -1,0 +1,199 @@
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
+import { inputShapeOf } from '@thaw/common/model/grid.ts';
+import { inflate } from '@thaw/common/model/inflate.ts';
+import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
+import { partitionFor } from '@thaw/common/model/stages/partition.ts';
+import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { usualFormats } from '../../require-formats.ts';
+import type { ModelSource } from '../../sources/model-source.ts';
+import { openModelSource } from '../../sources/open-model-source.ts';
+import { onnxProgram } from '../onnx-program.ts';
+import { onnxFile } from '../write-onnx.ts';
+import { decodeModel } from './onnx-model.ts';
+import { onnxFilesAt } from './onnx-places.ts';
+import { anOnnxFile, type FileWishes, someNumbers } from './testing/an-onnx-file.ts';
+
+const classifier: FileWishes = {
+  nodes: [
+    ['/stem/Conv', 'Conv', 'x stem.weight', { pads: [1, 1, 1, 1], strides: [2, 2] }],
+    ['/blocks.0/a/Conv', 'Conv', '/stem/Conv onnx::Conv_1 onnx::Conv_2'],
+    ['/blocks.0/b/Conv', 'Conv', '/blocks.0/a/Conv onnx::Conv_3', { pads: [1, 1, 1, 1], group: [4] }],
+    ['/blocks.0/Relu', 'Relu', '/blocks.0/b/Conv'],
+    ['/pool/Mean', 'GlobalAveragePool', '/blocks.0/Relu'],
+    ['/Flatten', 'Flatten', '/pool/Mean'],
+    ['/fc/Gemm', 'Gemm', '/Flatten fc.weight fc.bias', { transB: [1] }],
+  ],
+  weights: {
+    'stem.weight': [4, 3, 3, 3],
+    'onnx::Conv_1': [4, 4, 1, 1],
+    'onnx::Conv_2': [4],
+    'onnx::Conv_3': [4, 1, 3, 3],
+    'fc.weight': [5, 4],
+    'fc.bias': [5],
+  },
+};
+const withDataFile = { ...classifier, dataFile: 'net.onnx.data' };
+const data = viewBytes(someNumbers([200]).data);
+
+interface Beside {
+  readonly files?: Readonly<Record<string, string | Uint8Array>>;
+  readonly inputShape?: readonly number[];
+}
+
+async function opened(
+  context: TestContext,
+  wishes: FileWishes,
+  { files, inputShape }: Beside = {},
+): Promise<ModelSource> {
+  const baseDirectory = await temporaryFolder(context);
+  for (const [name, content] of Object.entries({ 'net.onnx': anOnnxFile(wishes), ...files })) {
+    await writeFile(path.join(baseDirectory, name), content);
+  }
+  return openModelSource('file:net.onnx', { baseDirectory, inputShape });
+}
+
+test('a classifier becomes the layers that a person would write, and is cut before its pooling', async (context) => {
+  const { graph, defaultCut, preprocessing } = await opened(context, classifier);
+  assert.deepEqual(
+    graph.layers.map(({ path: own, kind }) => `${own.replace('backbone/', '')} ${kind}`),
+    [
+      'input InputLayer',
+      'stem.zeropadding2d ZeroPadding2D',
+      'stem Conv2D',
+      'blocks.0.a Conv2D',
+      'blocks.0.b DepthwiseConv2D',
+      'blocks.0.relu ReLU',
+      'pool.globalaveragepool GlobalAveragePooling2D',
+      'fc.reshape Reshape',
+      'fc Dense',
+    ],
+  );
+  assert.deepEqual(blocksOf(graph).map(({ name }) => name), ['stem', 'blocks.0', 'fc']); // biome-ignore format: a line
+  assert.equal(defaultCut, 'blocks.0.relu');
+  assert.equal(preprocessing, undefined);
+  assert.deepEqual(usualFormats(graph), ['onnx', 'safetensors']);
+});
+
+test('is written back with the names of its input, weights and nodes, and weights in their shapes', async (context) => {
+  const { graph, weights } = await opened(context, classifier);
+  const model = { graph, weights, task: 'regression', preprocessing: { channelOrder: 'rgb' }, temperature: 1 } as const;
+  const [source, written] = [anOnnxFile(classifier), Buffer.concat(onnxFile(onnxProgram(model), {}))].map((file) => {
+    const { inputs, nodes, tensors } = decodeModel(file, 'net.onnx');
+    return {
+      input: inputs[0]?.name,
+      nodes: nodes.filter(({ opType }) => /Conv|Gemm/.test(opType)).map(({ name, input }) => [name, ...input.slice(1)]),
+      weights: tensors.filter(({ dataType }) => dataType === 1).map(({ name, dims, raw }) => [name, dims, [...raw]]),
+    };
+  });
+  assert.deepEqual(written, source);
+});
+
+test('a network without a classifier keeps all its layers, and its tokens become a map', async (context) => {
+  const nodes = [
+    ['patches', 'Conv', 'x kernel', { strides: [4, 4] }],
+    ['rows', 'ReduceMean', 'patches', { axes: [2], keepdims: [0] }],
+    ['tokens', 'Transpose', 'rows', { perm: [0, 2, 1] }],
+    ['normalised', 'LayerNormalization', 'tokens gamma'],
+  ] satisfies FileWishes['nodes'];
+  const { graph, defaultCut } = await opened(context, { nodes, weights: { kernel: [6, 3, 4, 4], gamma: [6] } });
+  assert.equal(defaultCut, 'layernormalization.as-map');
+  assert.deepEqual(graph.layers.at(-1)?.outputShape, [2, 1, 6]);
+  assert.throws(() => inflate(graph, new Map(), 4), { code: 'NotSupported', message: /\(Reduction\) for clips/ });
+});
+
+test('stored vectors and tables learn, but not what is computed or multiplied place by place', async (context) => {
+  const nodes = [
+    ['/scaled/Mul', 'Mul', 'x gamma'],
+    ['/placed/Add', 'Add', '/scaled/Mul places'],
+    ['/turned/Mul', 'Mul', '/placed/Add places'],
+    ['sines', 'Sin', 'places'],
+    ['/computed/Add', 'Add', '/turned/Mul sines'],
+  ] satisfies FileWishes['nodes'];
+  const { graph } = await opened(context, { nodes, weights: { gamma: [3, 1, 1], places: [1, 3, 8, 8] } });
+  assert.deepEqual(selectTrainable(graph, ['backbone/**']).layers, ['backbone/scaled.mul', 'backbone/placed.add']);
+});
+
+test('a stage is refused that would train through a dilated convolution', async (context) => {
+  const nodes = [
+    ['/near/Conv', 'Conv', 'x kernel'],
+    ['/far/Conv', 'Conv', '/near/Conv kernel', { dilations: [2, 2] }],
+  ] satisfies FileWishes['nodes'];
+  const { graph } = await opened(context, { nodes, weights: { kernel: [3, 3, 2, 2] } });
+  const message = /^backbone\/far \(Conv2D\): found dilation_rate \[2,2\], which has no gradient/;
+  assert.throws(() => partitionFor(graph, ['backbone/near/kernel']), { code: 'NotSupported', message });
+});
+
+test('the size is the job’s, else the file’s, else that of preprocessor_config.json', async (context) => {
+  const open = { ...classifier, input: [0, 0, 0, 0] };
+  const files = { 'preprocessor_config.json': JSON.stringify({ size: 12, image_mean: [0.5, 0.5, 0.5] }) };
+  const sizeOf = async (wishes: FileWishes, beside: Beside) =>
+    inputShapeOf((await opened(context, wishes, beside)).graph);
+  assert.deepEqual(await sizeOf(classifier, { files, inputShape: [6, 10, 3] }), [6, 10, 3]);
+  assert.deepEqual(await sizeOf(classifier, { files }), [8, 8, 3]);
+  assert.deepEqual(await sizeOf(open, { files }), [12, 12, 3]);
+  assert.deepEqual(Object((await opened(context, open, { files })).preprocessing).mean, [0.5, 0.5, 0.5]);
+});
+
+const after = (operation: string): FileWishes => ({
+  ...withDataFile,
+  nodes: [...classifier.nodes, ['last', operation, '/fc/Gemm']],
+});
+const placed: FileWishes = { nodes: [['sum', 'Add', 'x places']], weights: { places: [3, 8, 8] } };
+
+// Files with their weights beside them come without these, so that the refusal cannot have read any.
+const refusals: readonly (readonly [FileWishes, RegExp, Beside?])[] = [
+  [after('DequantizeLinear'), /a quantised network, which cannot learn \(DequantizeLinear, first at the node "last"\)/],
+  [after('com.microsoft:FusedConv'), /were fused for a runtime \(com\.microsoft\.FusedConv, /],
+  [after('NonMaxSuppression'), /that Thaw does not read \(NonMaxSuppression, /],
+  [after('constructor'), /that Thaw does not read \(constructor, /],
+  [{ ...withDataFile, version: 6 }, /found opset 6; expected at least 7/],
+  [{ ...withDataFile, input: [0, 0] }, /found the input x \(float32 \[\?, \?\]\); expected a network for pictures/],
+  [{ ...withDataFile, input: [8, 3, 8, 8] }, /expected a batch of 1 or an open one/],
+  [{ ...withDataFile, input: [1, 3, 0, 0] }, /takes pictures of any size; expected model\.input\.size/],
+  [
+    { ...classifier, dataFile: '../weights' },
+    /found weights in "\.\.\/weights"; expected the name of a file beside it/,
+  ],
+  [withDataFile, /net\.onnx\.data, which has its weights, cannot be read/],
+  [withDataFile, /stem\.weight: found 8 bytes in net\.onnx\.data/, { files: { 'net.onnx.data': data.subarray(0, 8) } }],
+  [withDataFile, /found NaN at element 0/, { files: { 'net.onnx.data': data.map(() => 255) } }],
+  [classifier, /is no whole ONNX file/, { files: { 'net.onnx': anOnnxFile(classifier).subarray(0, 500) } }],
+  [classifier, /found no graph with an output/, { files: { 'net.onnx': '' } }],
+  [{ nodes: [['whole', 'Floor', 'x']] }, /the node "whole" \(Floor\): found that its input "x" depends on the picture/],
+  [{ nodes: [['lost', 'Relu', 'y']] }, /found the input "y"|found no input/],
+  [placed, /\(Add\): found the shapes .* exported for pictures of 8 x 8; leave/, { inputShape: [6, 6, 3] }],
+];
+
+test('refusals name the file, what was found and what would be right', async (context) => {
+  for (const [wishes, message, beside] of refusals) {
+    await assert.rejects(opened(context, wishes, beside), (thrown: Error) => {
+      assert.match(thrown.message, /^spec\.model\.source: file:net\.onnx/);
+      assert.match(thrown.message, message);
+      return true;
+    });
+  }
+});
+
+test('weights beside the graph are read from disk and from the web, and sent to a cluster', async (context) => {
+  const files = { 'net.onnx': anOnnxFile(withDataFile), 'net.onnx.data': data };
+  const { digest } = await opened(context, classifier);
+  assert.equal((await opened(context, withDataFile, { files })).digest, digest);
+  const server = createServer(({ url = '' }, response) => response.end(Object(files)[path.basename(url)]));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  context.after(() => void server.close());
+  const folder = await temporaryFolder(context);
+  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/models/net.onnx`;
+  const fetched = await openModelSource(address, { baseDirectory: folder, cacheDirectory: folder });
+  assert.equal(fetched.digest, digest);
+  assert.match(fetched.warnings?.at(-1) ?? '', /net\.onnx\.data has the weights of net\.onnx .* no digest pins it/);
+  const file = path.join(folder, 'net.onnx');
+  await writeFile(file, files['net.onnx']);
+  assert.deepEqual(await onnxFilesAt(file, 'net.onnx'), [file, `${file}.data`]);
+});

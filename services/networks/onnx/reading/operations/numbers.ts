@@ -1,0 +1,165 @@
+// Operations that compute each number from those in the same place: arithmetic, functions and activations.
+
+import type { FunctionName } from '@thaw/common/layers/functions.ts';
+import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
+import type { ArithmeticOperation } from '@thaw/common/layers/tables.ts';
+import { isFloat, typeName } from '../stored-tensors.ts';
+import {
+  applied,
+  clipped,
+  combined,
+  difference,
+  product,
+  quotient,
+  rescaled,
+  stretched,
+  sum,
+} from '../values/arithmetic.ts';
+import { eachNumber } from '../values/arrange.ts';
+import { computed, isWhole, zeros } from '../values/constants.ts';
+import type { Network } from '../values/network.ts';
+import { isConstant, unsupported, type Value } from '../values/value.ts';
+import { withBias } from './bias.ts';
+import {
+  allInputs,
+  type Call,
+  constantOf,
+  floatOf,
+  inputOf,
+  intOf,
+  type Operation,
+  type Operations,
+  optionalConstant,
+  textOf,
+} from './call.ts';
+
+const arithmetic =
+  (operation: ArithmeticOperation) =>
+  (call: Call): Value =>
+    allInputs(call).reduce((result, operand) => combined(call.net, operation, result, operand));
+
+const pointwise =
+  (name: FunctionName): Operation =>
+  (call) =>
+    applied(call.net, name, inputOf(call));
+
+/** An activation of Thaw. `ofNumber` computes it of a constant, which otherwise becomes a layer. */
+const activation =
+  (name: ActivationName, ofNumber?: (x: number) => number): Operation =>
+  (call) => {
+    const x = inputOf(call);
+    if (ofNumber && isConstant(x)) return computed([x], ofNumber);
+    return eachNumber(call.net, x, 'Activation', { activation: name });
+  };
+
+export const numberOperations: Operations = {
+  Add: (call) => withBias(call) ?? arithmetic('add')(call),
+  Sum: arithmetic('add'),
+  Sub: arithmetic('sub'),
+  Mul: arithmetic('mul'),
+  Div: arithmetic('div'),
+  Max: arithmetic('maximum'),
+  Min: arithmetic('minimum'),
+  Mean: (call) => quotient(call.net, arithmetic('add')(call), call.inputs.length),
+  Neg: (call) => rescaled(call.net, inputOf(call), { scale: -1, offset: 0 }),
+  Reciprocal: (call) => quotient(call.net, 1, inputOf(call)),
+  Pow: power,
+  Abs: pointwise('abs'),
+  Erf: pointwise('erf'),
+  Exp: pointwise('exp'),
+  Log: pointwise('log'),
+  Softplus: pointwise('softplus'),
+  Sqrt: pointwise('sqrt'),
+  Relu: (call) => clipped(call.net, inputOf(call), 0),
+  Clip(call) {
+    const low = optionalConstant(call, 1)?.data[0] ?? floatOf(call, 'min', -Infinity);
+    return clipped(call.net, inputOf(call), low, optionalConstant(call, 2)?.data[0] ?? floatOf(call, 'max', Infinity));
+  },
+  LeakyRelu: (call) => eachNumber(call.net, inputOf(call), 'LeakyReLU', { alpha: floatOf(call, 'alpha', 0.01) }),
+  PRelu: (call) => twoSided(call, { slope: inputOf(call, 1), of: (below) => below }),
+  Elu: (call) => elu(call, floatOf(call, 'alpha', 1)),
+  Selu: (call) => product(call.net, elu(call, floatOf(call, 'alpha', 1.6732632)), floatOf(call, 'gamma', 1.050701)),
+  Sigmoid: activation('sigmoid', (x) => 1 / (1 + Math.exp(-x))),
+  Tanh: activation('tanh', Math.tanh),
+  Gelu: (call) => activation(textOf(call, 'approximate', 'none') === 'tanh' ? 'gelu_tanh' : 'gelu')(call),
+  Mish: activation('mish'),
+  HardSwish: activation('hard_swish'),
+  HardSigmoid(call) {
+    const [scale, offset] = [floatOf(call, 'alpha', 0.2), floatOf(call, 'beta', 0.5)];
+    if (Math.abs(scale - 1 / 6) < 1e-7 && offset === 0.5) return activation('hard_sigmoid6')(call);
+    return clipped(call.net, rescaled(call.net, inputOf(call), { scale, offset }), 0, 1);
+  },
+  Cast: (call) => cast(inputOf(call), intOf(call, 'to', 1)),
+  CastLike(call) {
+    const like = inputOf(call, 1);
+    return cast(inputOf(call), isConstant(like) && isWhole(like) ? int64 : float32);
+  },
+  // A run stops at its first NaN, so that a guard against one never acts.
+  IsNaN(call) {
+    const x = inputOf(call);
+    return isConstant(x) ? computed([x], (a) => Number(Number.isNaN(a)), true) : { shape: [], data: zeros([], true) };
+  },
+  Where: choose,
+};
+
+const [float32, int64] = [1, 7];
+
+function cast(x: Value, type: number): Value {
+  if (!isConstant(x)) {
+    if (isFloat(type)) return x;
+    throw unsupported(`a cast to ${typeName(type)} of what depends on the picture`, 'fractions throughout');
+  }
+  if (isFloat(type) && !isWhole(x)) return x;
+  return computed([x], (value) => (typeName(type) === 'bool' ? Number(value !== 0) : value), !isFloat(type));
+}
+
+/** The highest whole power that is computed by multiplying. Others go through a logarithm, and need a base above 0. */
+const factorsMax = 8;
+
+function power(call: Call): Value {
+  const { net } = call;
+  const [x, exponent] = [inputOf(call), inputOf(call, 1)];
+  if (isConstant(x) && isConstant(exponent)) return computed([x, exponent], (a, b) => a ** b, isWhole(x));
+  const times = isConstant(exponent) && exponent.data.length === 1 ? (exponent.data[0] as number) : Number.NaN;
+  const raised = plainPower(net, x, Math.abs(times));
+  if (raised) return times < 0 ? quotient(net, 1, raised) : raised;
+  return applied(net, 'exp', product(net, applied(net, 'log', x), exponent));
+}
+
+function plainPower(net: Network, x: Value, times: number): Value | null {
+  if (times === 0.5) return applied(net, 'sqrt', x);
+  if (!Number.isInteger(times) || times < 1 || times > factorsMax) return null;
+  return Array<Value>(times).fill(x).reduce((result, factor) => product(net, result, factor)); // biome-ignore format: a line
+}
+
+interface BelowZero {
+  readonly slope: Value | number;
+  of(below: Value): Value;
+}
+
+/** An activation that keeps what is above 0, and multiplies a function of what is below. */
+function twoSided(call: Call, { slope, of }: BelowZero): Value {
+  const { net } = call;
+  const above = clipped(net, inputOf(call), 0);
+  return sum(net, above, product(net, of(difference(net, inputOf(call), above)), slope));
+}
+
+function elu(call: Call, slope: number): Value {
+  const of = (x: Value): Value => eachNumber(call.net, x, 'Activation', { activation: 'elu' });
+  return slope === 1 ? of(inputOf(call)) : twoSided(call, { slope, of });
+}
+
+/** Chooses by a condition that is known, as a mask is. */
+function choose(call: Call): Value {
+  const { net } = call;
+  const [condition, then, otherwise] = [constantOf(call, 0), inputOf(call, 1), inputOf(call, 2)];
+  if (isConstant(then) && isConstant(otherwise)) {
+    return computed([condition, then, otherwise], (holds, a, b) => (holds ? a : b), isWhole(then));
+  }
+  const whereItIs = (truth: number, x: Value): Value => {
+    if (isConstant(x)) return computed([condition, x], (holds, a) => (holds === truth ? a : 0), false);
+    if (condition.data.every((holds) => holds === truth)) return stretched(net, x, condition.shape);
+    return product(net, x, computed([condition], (holds) => Number(holds === truth), false)); // biome-ignore format: a line
+  };
+  return sum(net, whereItIs(1, then), whereItIs(0, otherwise));
+}

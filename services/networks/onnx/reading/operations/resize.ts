@@ -1,0 +1,92 @@
+// Resizes a tensor axis by axis. Each new entry is a weighted sum of a few old ones, which is written with the
+// operations that there are for both constants and layers. Formulas: https://onnx.ai/onnx/operators/onnx__Resize.html
+
+import { product, sum } from '../values/arithmetic.ts';
+import { fractions } from '../values/constants.ts';
+import { taken } from '../values/move.ts';
+import { malformed, range, sizeOf, unsupported, type Value } from '../values/value.ts';
+import { axisIn, type Call, floatOf, inputOf, intOf, intsOf, optionalConstant, textOf } from './call.ts';
+
+interface Lengths {
+  readonly from: number;
+  readonly to: number;
+  readonly scale: number;
+}
+
+/** Where a new entry lies among the old ones, by `coordinate_transformation_mode`. */
+const coordinates: Readonly<Record<string, (entry: number, lengths: Lengths) => number>> = {
+  half_pixel: (entry, { scale }) => (entry + 0.5) / scale - 0.5,
+  pytorch_half_pixel: (entry, { to, scale }) => (to > 1 ? (entry + 0.5) / scale - 0.5 : 0),
+  align_corners: (entry, { from, to }) => (to > 1 ? (entry * (from - 1)) / (to - 1) : 0),
+  asymmetric: (entry, { scale }) => entry / scale,
+};
+
+/** Which old entry is the nearest, by `nearest_mode`. */
+const roundings: Readonly<Record<string, (place: number) => number>> = {
+  round_prefer_floor: (place) => Math.ceil(place - 0.5),
+  round_prefer_ceil: (place) => Math.floor(place + 0.5),
+  floor: Math.floor,
+  ceil: Math.ceil,
+};
+
+interface Filter {
+  /** How many old entries on each side count. */
+  readonly reach: number;
+  weight(distance: number, a: number): number;
+}
+
+/** The filters by `mode`. The cubic one is Keys' (1981), whose `a` the node names. */
+const filters: Readonly<Record<string, Filter | null>> = {
+  nearest: null,
+  linear: { reach: 1, weight: (distance) => 1 - distance },
+  cubic: {
+    reach: 2,
+    weight: (d, a) => (d <= 1 ? ((a + 2) * d - (a + 3)) * d * d + 1 : (((d - 5) * d + 8) * d - 4) * a),
+  },
+};
+
+/** The version from which the node has its present inputs and attributes. */
+const presentSince = 11;
+
+export function resize(call: Call): Value {
+  if (call.version < presentSince)
+    throw unsupported(`opset ${call.version}`, `at least ${presentSince} for a resizing`);
+  for (const name of ['antialias', 'exclude_outside']) {
+    if (intOf(call, name, 0) !== 0) throw unsupported(`the attribute ${name}`, 'a resizing without it');
+  }
+  chosen(call, 'keep_aspect_ratio_policy', { stretch: null });
+  const { shape } = inputOf(call);
+  const axes = intsOf(call, 'axes')?.map((axis) => axisIn(shape.length, axis)) ?? range(shape.length);
+  const [scales, sizes] = [optionalConstant(call, 2)?.data, optionalConstant(call, 3)?.data];
+  return axes.reduce((x: Value, axis, i) => {
+    const from = sizeOf(x, axis);
+    const to = sizes?.[i] ?? Math.floor(Math.fround(from * (scales?.[i] ?? 0)));
+    if (to < 1) throw malformed(`a length of ${to} for axis ${axis}`, 'scales or sizes for each axis');
+    return to === from ? x : resizedAlong(call, x, axis, { from, to, scale: scales?.[i] ?? to / from });
+  }, inputOf(call));
+}
+
+/** The entry of a table that an attribute names. The first entry is the usual one. */
+function chosen<T>(call: Call, name: string, table: Readonly<Record<string, T>>): T {
+  const known = Object.keys(table);
+  const key = textOf(call, name, known[0] as string);
+  if (known.includes(key)) return table[key] as T;
+  throw unsupported(`${name} "${key}"`, known.join(', '));
+}
+
+function resizedAlong(call: Call, x: Value, axis: number, lengths: Lengths): Value {
+  const { net } = call;
+  const placeOf = chosen(call, 'coordinate_transformation_mode', coordinates);
+  const places = range(lengths.to).map((entry) => Math.fround(placeOf(entry, lengths)));
+  const at = (entries: readonly number[]): Value =>
+    taken(net, x, axis, entries.map((entry) => Math.max(0, Math.min(lengths.from - 1, entry)))); // biome-ignore format: a line
+  const filter = chosen(call, 'mode', filters);
+  if (!filter) return at(places.map(chosen(call, 'nearest_mode', roundings)));
+  const a = floatOf(call, 'cubic_coeff_a', -0.75);
+  const terms = range(2 * filter.reach, 1 - filter.reach).map((offset) => {
+    const weights = places.map((place) => filter.weight(Math.abs(Math.floor(place) + offset - place), a));
+    const factors = fractions(weights, x.shape.map(() => 1).with(axis, lengths.to));
+    return product(net, at(places.map((place) => Math.floor(place) + offset)), factors);
+  });
+  return terms.reduce((total, term) => sum(net, total, term));
+}

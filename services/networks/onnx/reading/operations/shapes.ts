@@ -1,0 +1,149 @@
+// Operations that give a tensor another shape, take parts of it, or join several.
+
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { stretched, sum } from '../values/arithmetic.ts';
+import { fractions, integers } from '../values/constants.ts';
+import { joined, padded, reshaped, taken, transposed } from '../values/move.ts';
+import { isConstant, malformed, range, sizeOf, unsupported, type Value } from '../values/value.ts';
+import {
+  allInputs,
+  axisIn,
+  axisOf,
+  type Call,
+  constantOf,
+  floatOf,
+  inputOf,
+  intOf,
+  intsOf,
+  type Operations,
+  optionalConstant,
+  textOf,
+} from './call.ts';
+
+export const shapeOperations: Operations = {
+  Identity: (call) => inputOf(call),
+  // Networks are read as they answer, when nothing is dropped.
+  Dropout: (call) => inputOf(call),
+  Shape: (call) => integers(inputOf(call).shape.slice(intOf(call, 'start', 0), intOf(call, 'end', Infinity))),
+  Size: (call) => integers([elementsOf(inputOf(call).shape)], []),
+  Reshape(call) {
+    const x = inputOf(call);
+    const copiesZeros = intOf(call, 'allowzero', 0) === 0;
+    const sizes = Array.from(constantOf(call, 1).data, (size, axis) =>
+      size === 0 && copiesZeros ? sizeOf(x, axis) : size,
+    );
+    const rest = elementsOf(x.shape) / -elementsOf(sizes);
+    return reshaped(call.net, x, sizes.map((size) => (size === -1 ? rest : size))); // biome-ignore format: a line
+  },
+  Flatten(call) {
+    const x = inputOf(call);
+    const axis = intOf(call, 'axis', 1);
+    return reshaped(call.net, x, [elementsOf(x.shape.slice(0, axis)), elementsOf(x.shape.slice(axis))]);
+  },
+  Squeeze(call) {
+    const x = inputOf(call);
+    const axes = intsOf(call, 'axes', 1)?.map((axis) => axisIn(x.shape.length, axis));
+    return reshaped(call.net, x, x.shape.filter((size, axis) => !(axes?.includes(axis) ?? size === 1))); // biome-ignore format: a line
+  },
+  Unsqueeze(call) {
+    const sizes = [...inputOf(call).shape];
+    const given = intsOf(call, 'axes', 1) ?? [];
+    const rank = sizes.length + given.length;
+    const axes = given.map((axis) => axisIn(rank, axis));
+    const shape = range(rank).map((axis) => (axes.includes(axis) ? 1 : (sizes.shift() as number)));
+    return reshaped(call.net, inputOf(call), shape);
+  },
+  Transpose: (call) => transposed(inputOf(call), intsOf(call, 'perm') ?? range(inputOf(call).shape.length).reverse()),
+  Concat: (call) => joined(call.net, allInputs(call), axisOf(call, 0)),
+  Expand: (call) => stretched(call.net, inputOf(call), Array.from(constantOf(call, 1).data)),
+  Tile: (call) =>
+    Array.from(constantOf(call, 1).data).reduce((x: Value, times, axis) => {
+      const size = sizeOf(x, axis);
+      return taken(call.net, x, axis, range(size * times).map((index) => index % size)); // biome-ignore format: a line
+    }, inputOf(call)),
+  Gather(call) {
+    const [x, indices, axis] = [inputOf(call), constantOf(call, 1), axisOf(call, 0)];
+    const entries = taken(call.net, x, axis, Array.from(indices.data));
+    return reshaped(call.net, entries, x.shape.toSpliced(axis, 1, ...indices.shape));
+  },
+  Slice: slice,
+  Split: split,
+  Pad: pad,
+  SpaceToDepth(call) {
+    const [count = 0, channels = 0, height = 0, width = 0] = inputOf(call).shape;
+    const block = intOf(call, 'blocksize', 1);
+    const [rows, columns] = [height / block, width / block];
+    const blocks = reshaped(call.net, inputOf(call), [count, channels, rows, block, columns, block]);
+    return reshaped(call.net, transposed(blocks, [0, 3, 5, 1, 2, 4]), [count, channels * block ** 2, rows, columns]);
+  },
+  DepthToSpace(call) {
+    const [count = 0, depth = 0, height = 0, width = 0] = inputOf(call).shape;
+    const block = intOf(call, 'blocksize', 1);
+    const channels = depth / block ** 2;
+    const areChannelsFirst = textOf(call, 'mode', 'DCR') === 'CRD';
+    const parts = areChannelsFirst ? [channels, block, block] : [block, block, channels];
+    const blocks = reshaped(call.net, inputOf(call), [count, ...parts, height, width]);
+    const turned = transposed(blocks, areChannelsFirst ? [0, 1, 4, 2, 5, 3] : [0, 3, 4, 1, 5, 2]);
+    return reshaped(call.net, turned, [count, channels, height * block, width * block]);
+  },
+};
+
+function slice(call: Call): Value {
+  const [starts = [], ends = []] = [intsOf(call, 'starts', 1), intsOf(call, 'ends', 2)];
+  const [axes = range(starts.length), steps = []] = [intsOf(call, 'axes', 3), intsOf(call, 'steps', 4)];
+  return axes.reduce((x: Value, given, i) => {
+    const axis = axisIn(x.shape.length, given);
+    const [size, step] = [sizeOf(x, axis), steps[i] ?? 1];
+    if (step === 0) throw malformed('a step of 0', 'another one');
+    const [lowest, highest] = step > 0 ? [0, size] : [-1, size - 1];
+    const within = (index = 0): number => Math.max(lowest, Math.min(highest, index < 0 ? index + size : index));
+    const [start, end] = [Math.max(0, within(starts[i])), within(ends[i])];
+    return taken(call.net, x, axis, range(Math.max(0, Math.ceil((end - start) / step)), start, step));
+  }, inputOf(call));
+}
+
+function split(call: Call): Value[] {
+  const [x, axis, { length: count }] = [inputOf(call), axisOf(call, 0), call.node.output];
+  const even = Math.ceil(sizeOf(x, axis) / count);
+  const sizes = intsOf(call, 'split', 1) ?? range(count).map((part) => Math.min(even, sizeOf(x, axis) - part * even));
+  let end = 0;
+  return sizes.map((size) => {
+    end += size;
+    return taken(call.net, x, axis, range(size, end - size));
+  });
+}
+
+/** The entry that a place outside of an axis gets, for each way of padding with the tensor's own numbers. */
+export const ownPaddings: Readonly<Record<string, (place: number, size: number) => number>> = {
+  edge: (place, size) => Math.max(0, Math.min(size - 1, place)),
+  reflect: (place, size) => size - 1 - Math.abs(size - 1 - Math.abs(place)),
+  wrap: (place, size) => ((place % size) + size) % size,
+};
+
+function pad(call: Call): Value {
+  const { net } = call;
+  const { length: rank } = inputOf(call).shape;
+  const pads = intsOf(call, 'pads', 1) ?? [];
+  const axes = intsOf(call, 'axes', 3)?.map((axis) => axisIn(rank, axis)) ?? range(rank);
+  const mode = textOf(call, 'mode', 'constant');
+  const entryAt = Object.hasOwn(ownPaddings, mode) ? ownPaddings[mode] : undefined;
+  if (!entryAt && mode !== 'constant') throw unsupported(`the mode "${mode}"`, 'constant, edge, reflect or wrap');
+  const filling = optionalConstant(call, 2)?.data[0] ?? floatOf(call, 'value', 0);
+  return axes.reduce((x: Value, axis, i) => {
+    const [before = 0, after = 0, size = 0] = [pads[i], pads[i + axes.length], x.shape[axis]];
+    const places = range(before + size + after, -before);
+    if (entryAt) return taken(net, x, axis, places.map((place) => entryAt(place, size))); // biome-ignore format: a line
+    const isInside = (place: number): boolean => place >= 0 && place < size;
+    // A negative padding crops.
+    const withZeros = padded(
+      net,
+      taken(net, x, axis, places.filter(isInside)),
+      axis,
+      [before, after].map((side) => Math.max(0, side)),
+    );
+    if (filling === 0 || places.every(isInside)) return withZeros;
+    const margins = places.map((place) => (isInside(place) ? 0 : filling));
+    const numbers = isConstant(x) && x.data instanceof Float64Array ? integers : fractions;
+    return sum(net, withZeros, numbers(margins, x.shape.map(() => 1).with(axis, places.length)));
+  }, inputOf(call));
+}

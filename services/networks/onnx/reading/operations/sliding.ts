@@ -1,0 +1,139 @@
+// Convolutions and poolings. ONNX has channels first and pads each side as it likes; Thaw's layers have channels last
+// and pad as TensorFlow does or not at all, so that other paddings become a layer before them.
+
+import type { Settings } from '@thaw/common/layers/layer-kind.ts';
+import { sameSliding } from '@thaw/common/layers/window.ts';
+import type { Layer } from '@thaw/common/model/graph.ts';
+import { product } from '../values/arithmetic.ts';
+import { arranged } from '../values/arrange.ts';
+import { fractions, transposedConstant } from '../values/constants.ts';
+import { reshaped, taken } from '../values/move.ts';
+import type { NewLayer } from '../values/network.ts';
+import { meanAlong } from '../values/reduce.ts';
+import { isConstant, malformed, range, sizeOf, unsupported, type Value } from '../values/value.ts';
+import { viewOf } from '../values/views.ts';
+import { type Call, constantOf, inputOf, intOf, intsOf, namesOf, type Operations, optionalConstant } from './call.ts';
+import { type SlidingAxis, slidingAxes } from './window.ts';
+
+export const slidingOperations: Operations = {
+  Conv: (call) => onPictures(call, convolution),
+  MaxPool: (call) => onPictures(call, maxPooling),
+  AveragePool: (call) => onPictures(call, averagePooling),
+};
+
+/** The axes of [1, channels, height, width] in the order of Thaw's layers. */
+const channelsLast = [2, 3, 1];
+
+/** Gives an operation its input as one picture. A line, such as the channels that ECA convolves, is one row of pixels. */
+function onPictures(call: Call, slide: (call: Call, x: Value) => Value): Value {
+  const { net } = call;
+  const x = inputOf(call);
+  if (x.shape[0] !== 1 || x.shape.length < 3 || x.shape.length > 4) {
+    throw unsupported(`an input of the shape [${x.shape}] for one sample`, 'one picture or one line');
+  }
+  if (x.shape.length === 4) return slide(call, x);
+  const row = slide(call, reshaped(net, x, x.shape.toSpliced(2, 0, 1)));
+  return reshaped(net, row, row.shape.toSpliced(2, 1));
+}
+
+function convolution(call: Call, x: Value): Value {
+  const stored = constantOf(call, 1);
+  const [filters = 0, depth = 0, ...sizes] = stored.shape;
+  const window = [1, ...sizes].slice(-2);
+  const groups = intOf(call, 'group', 1);
+  if (depth * groups !== sizeOf(x, 1)) {
+    throw malformed(`a kernel of [${stored.shape}] in ${groups} groups for [${x.shape}]`, 'one for as many channels');
+  }
+  const kernel = transposedConstant({ ...stored, shape: [filters, depth, ...window] }, [2, 3, 1, 0]);
+  const bias = optionalConstant(call, 2);
+  const axes = slidingAxes(call, x, window);
+  const isByChannel = groups > 1 && depth === 1;
+  const name = isByChannel ? 'depthwise_kernel' : 'kernel';
+  return slid(call, x, axes, {
+    kind: isByChannel ? 'DepthwiseConv2D' : 'Conv2D',
+    config: {
+      ...(isByChannel ? { depth_multiplier: filters / groups } : { filters, ...(groups > 1 && { groups }) }),
+      kernel_size: window,
+      dilation_rate: axes.map(({ dilation }) => dilation),
+      use_bias: bias !== undefined,
+    },
+    weights: { [name]: kernel, bias },
+    names: namesOf(call, name, 'bias'),
+  });
+}
+
+function maxPooling(call: Call, x: Value): Value {
+  const axes = poolingAxes(call, x);
+  const layer = { kind: 'MaxPooling2D', config: { pool_size: axes.map(({ extent }) => extent) } };
+  // Zeros beside the picture change no largest value after a ReLU. Copies of its edges never do.
+  if (isSame(axes) || (!isConstant(x) && x.layer.kind === 'ReLU')) return slid(call, x, axes, layer);
+  const framed = axes.reduce((picture, { size, before, after }, i) => {
+    const places = range(before + size + after, -before).map((place) => Math.max(0, Math.min(size - 1, place)));
+    return taken(call.net, picture, i + 2, places);
+  }, x);
+  const inside = axes.map((axis) => ({ ...axis, size: axis.before + axis.size + axis.after, before: 0, after: 0 }));
+  return slid(call, framed, inside, layer);
+}
+
+function averagePooling(call: Call, x: Value): Value {
+  const { net } = call;
+  const axes = poolingAxes(call, x);
+  if (isUnpadded(axes) && axes.every(({ size, extent }) => size === extent)) return meanAlong(net, x, [2, 3]);
+  const countsPadding = intOf(call, 'count_include_pad', 0) === 1;
+  const layer = { kind: 'AveragePooling2D', config: { pool_size: axes.map(({ extent }) => extent) } };
+  if (isSame(axes) && !countsPadding) return slid(call, x, axes, layer);
+  const pooled = added(call, withZeros(call, x, axes), {
+    ...layer,
+    config: { ...layer.config, ...stepsOf(axes, 'valid') },
+  });
+  // The layer divides by the whole window, also where a part of it does not count.
+  const [rows = [], columns = []] = axes.map(({ size, extent, stride, before, after, beyond }, i) => {
+    const [first, end] = countsPadding ? [-before, size + after - beyond] : [0, size];
+    const starts = range(sizeOf(pooled, i + 2), -before, stride);
+    return starts.map((start) => extent / (Math.min(end, start + extent) - Math.max(first, start)));
+  });
+  const factors = rows.flatMap((row) => columns.map((column) => row * column));
+  return factors.every((factor) => factor === 1)
+    ? pooled
+    : product(net, pooled, fractions(factors, pooled.shape.slice(2)));
+}
+
+function poolingAxes(call: Call, x: Value): SlidingAxis[] {
+  const axes = slidingAxes(call, x, [1, ...(intsOf(call, 'kernel_shape') ?? [])].slice(-2));
+  if (axes.every(({ dilation }) => dilation === 1)) return axes;
+  throw unsupported('a dilated pooling', 'dilations of 1');
+}
+
+function isUnpadded(axes: readonly SlidingAxis[]): boolean {
+  return axes.every(({ before, after }) => before === 0 && after === 0);
+}
+
+/** Whether the padding is that which TensorFlow calls `same`. */
+function isSame(axes: readonly SlidingAxis[]): boolean {
+  return axes.every(
+    ({ size, extent, stride, before, after }) => sameSliding(size, extent, stride).pad.join() === `${before},${after}`,
+  );
+}
+
+function stepsOf(axes: readonly SlidingAxis[], padding: 'same' | 'valid'): Settings {
+  return { strides: axes.map(({ stride }) => stride), padding };
+}
+
+/** Adds a layer that slides over the picture, with the padding that the axes have. */
+function slid(call: Call, x: Value, axes: readonly SlidingAxis[], layer: Omit<NewLayer, 'inputs'>): Value {
+  const padsItself = isSame(axes) && !isUnpadded(axes);
+  const input = padsItself ? arranged(call.net, x, channelsLast) : withZeros(call, x, axes);
+  return added(call, input, { ...layer, config: { ...layer.config, ...stepsOf(axes, padsItself ? 'same' : 'valid') } });
+}
+
+function withZeros({ net }: Call, x: Value, axes: readonly SlidingAxis[]): Layer {
+  const picture = arranged(net, x, channelsLast);
+  if (isUnpadded(axes)) return picture;
+  return net.shared('ZeroPadding2D', { padding: axes.map(({ before, after }) => [before, after]) }, picture);
+}
+
+function added({ net }: Call, input: Layer, layer: Omit<NewLayer, 'inputs'>): Value {
+  const output = net.add({ ...layer, inputs: [input] });
+  const [height = 0, width = 0, channels = 0] = output.outputShape;
+  return viewOf(output, [1, channels, height, width], channelsLast);
+}

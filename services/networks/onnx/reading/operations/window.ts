@@ -1,0 +1,40 @@
+// Reads how the window of a convolution or a pooling slides along height and width.
+
+import { sameSliding } from '@thaw/common/layers/window.ts';
+import { sizeOf, type Value } from '../values/value.ts';
+import { type Call, intOf, intsOf, textOf } from './call.ts';
+
+export interface SlidingAxis {
+  /** The length of the input. */
+  readonly size: number;
+  /** The length of the window from its first position to its last. */
+  readonly extent: number;
+  readonly stride: number;
+  readonly dilation: number;
+  /** The positions that are added on each side. */
+  readonly before: number;
+  readonly after: number;
+  /** The part of `after` that is there only so that a last window fits (`ceil_mode`). */
+  readonly beyond: number;
+}
+
+/** `x` is [1, channels, height, width]. The attributes of a node for lines are those of the width. */
+export function slidingAxes(call: Call, x: Value, window: readonly number[]): SlidingAxis[] {
+  const pair = (given: readonly number[] = [], usual = 1): number[] => [usual, usual, ...given].slice(-2);
+  const [strides, dilations] = [pair(intsOf(call, 'strides')), pair(intsOf(call, 'dilations'))];
+  const pads = intsOf(call, 'pads') ?? [];
+  const [befores, afters] = [pair(pads.slice(0, pads.length / 2), 0), pair(pads.slice(pads.length / 2), 0)];
+  const rule = textOf(call, 'auto_pad', 'NOTSET');
+  return window.map((length, i) => {
+    const [size, stride = 1, dilation = 1] = [sizeOf(x, i + 2), strides[i], dilations[i]];
+    const extent = (length - 1) * dilation + 1;
+    const { pad: same } = sameSliding(size, extent, stride);
+    const sides = rule === 'SAME_UPPER' ? same : rule === 'SAME_LOWER' ? same.toReversed() : [befores[i], afters[i]];
+    const [before = 0, after = 0] = sides;
+    const lastStart = Math.ceil((before + size + after - extent) / stride) * stride;
+    // A window that would begin behind the input is left out.
+    const hasMore = intOf(call, 'ceil_mode', 0) === 1 && lastStart < before + size;
+    const beyond = hasMore ? lastStart + extent - (before + size + after) : 0;
+    return { size, extent, stride, dilation, before, after: after + beyond, beyond };
+  });
+}

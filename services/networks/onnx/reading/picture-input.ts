@@ -1,0 +1,35 @@
+// Finds the input of a file's network, which has to be pictures, and the size at which it is translated.
+
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { OnnxInput, OnnxModel } from './onnx-model.ts';
+import { isFloat, typeName } from './stored-tensors.ts';
+
+export interface PictureInput {
+  readonly name: string;
+  readonly areChannelsLast: boolean;
+  /** The height and width that the file names; null where it leaves them open. */
+  readonly size: readonly [number, number] | null;
+}
+
+/** Throws NotSupported for a network of other samples, or one for a batch of several pictures only. */
+export function pictureInput({ inputs }: OnnxModel, what: string): PictureInput {
+  const [input, ...others] = inputs;
+  const [batch, ...sizes] = input?.shape ?? [];
+  const areChannelsLast = sizes[2] === 3 && sizes[0] !== 3;
+  const [channels, height, width] = areChannelsLast ? [sizes[2], sizes[0], sizes[1]] : sizes;
+  if (!input || others.length > 0 || sizes.length !== 3 || (channels ?? 3) !== 3 || !isFloat(input.dataType)) {
+    const found =
+      inputs.length === 0 ? 'no input' : `the input${others.length > 0 ? 's' : ''} ${inputs.map(described).join(', ')}`;
+    const expected = 'a network for pictures, with one input of float32 [batch, 3, height, width]';
+    throw new ThawError('NotSupported', `${what}: found ${found}; expected ${expected}`);
+  }
+  if ((batch ?? 1) !== 1) {
+    const expected = 'a batch of 1 or an open one: export the network with one picture';
+    throw new ThawError('NotSupported', `${what}: found the input ${described(input)}; expected ${expected}`);
+  }
+  return { name: input.name, areChannelsLast, size: height && width ? [height, width] : null };
+}
+
+function described({ name, dataType, shape }: OnnxInput): string {
+  return `${name} (${typeName(dataType)} [${shape.map((size) => size ?? '?').join(', ')}])`;
+}

@@ -1,0 +1,88 @@
+// Reads the numbers of the tensors in a file of ONNX, or in the files beside it.
+
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { fromBfloat16, fromFloat16 } from '@thaw/common/tensors/half-precision.ts';
+import { isFileName } from '@thaw/fetching/remote-address.ts';
+import { byKey, type OnnxModel, type StoredTensor } from './onnx-model.ts';
+import type { Constant, Numbers } from './values/value.ts';
+
+/** The bytes of the files beside a model, by their names. */
+export type DataFiles = ReadonlyMap<string, Uint8Array>;
+
+interface ElementType {
+  readonly name: string;
+  readonly bytes: number;
+  /** Reads numbers from bytes that begin their buffer. */
+  read(bytes: Uint8Array): Numbers;
+}
+
+const whole = (name: string, bytes: number, list: (buffer: ArrayBufferLike) => Iterable<number | bigint>) => ({
+  name,
+  bytes,
+  read: ({ buffer }: Uint8Array) => Float64Array.from(list(buffer), Number),
+});
+
+/** The types of elements by ONNX' numbers for them. */
+const elementTypes: Readonly<Record<number, ElementType>> = {
+  1: { name: 'float32', bytes: 4, read: ({ buffer }) => new Float32Array(buffer) },
+  2: whole('uint8', 1, (buffer) => new Uint8Array(buffer)),
+  3: whole('int8', 1, (buffer) => new Int8Array(buffer)),
+  6: whole('int32', 4, (buffer) => new Int32Array(buffer)),
+  7: whole('int64', 8, (buffer) => new BigInt64Array(buffer)),
+  9: whole('bool', 1, (buffer) => new Uint8Array(buffer)),
+  10: { name: 'float16', bytes: 2, read: fromFloat16 },
+  11: { name: 'float64', bytes: 8, read: ({ buffer }) => Float32Array.from(new Float64Array(buffer)) },
+  16: { name: 'bfloat16', bytes: 2, read: fromBfloat16 },
+};
+
+export function typeName(dataType: number): string {
+  return elementTypes[dataType]?.name ?? `the type ${dataType}`;
+}
+
+export function isFloat(dataType: number): boolean {
+  return typeName(dataType).includes('float');
+}
+
+/** Names of the files in which the model has tensors. Throws ModelInvalid for one that would lie elsewhere. */
+export function dataFileNames({ tensors, nodes }: OnnxModel, what: string): string[] {
+  const ofNodes = nodes.flatMap(({ attribute }) => attribute.flatMap(({ tensor }) => tensor ?? []));
+  const names = new Set([...tensors, ...ofNodes].flatMap(({ external }) => byKey(external).get('location') ?? []));
+  for (const name of names) {
+    if (!isFileName(name)) throw invalid(`${what}: found weights in "${name}"; expected the name of a file beside it`);
+  }
+  return [...names];
+}
+
+/** Reads a tensor. Throws ModelInvalid or NotSupported, naming the tensor and not the file. */
+export function readTensor(tensor: StoredTensor, files: DataFiles): Constant {
+  const { name, dims: shape, dataType } = tensor;
+  const type = elementTypes[dataType];
+  if (!type) throw new ThawError('NotSupported', `${name}: found numbers of ${typeName(dataType)}; expected float32`);
+  const bytes = bytesOf(tensor, files);
+  const listed = [tensor.floats, tensor.ints, tensor.longs, tensor.doubles].find(({ length }) => length > 0);
+  const count = listed?.length ?? bytes.length / type.bytes;
+  if (count !== elementsOf(shape) || shape.some((size) => size < 0)) {
+    throw invalid(`${name}: found ${count} numbers; expected ${elementsOf(shape)} for the shape [${shape}]`);
+  }
+  // The bytes may begin anywhere in the file. A copy of them is aligned, as numbers must be.
+  if (!listed) return { shape, data: type.read(new Uint8Array(bytes)) };
+  // Numbers of 16 bits are listed by their bits.
+  if (type.bytes === 2) return { shape, data: type.read(new Uint8Array(Uint16Array.from(listed).buffer)) };
+  return { shape, data: isFloat(dataType) ? Float32Array.from(listed) : Float64Array.from(listed) };
+}
+
+function bytesOf({ name, raw, external, dims, dataType }: StoredTensor, files: DataFiles): Uint8Array {
+  const place = byKey(external);
+  const location = place.get('location');
+  if (location === undefined) return raw;
+  const file = files.get(location) ?? new Uint8Array();
+  const offset = Number(place.get('offset') ?? 0);
+  const end = offset + elementsOf(dims) * (elementTypes[dataType]?.bytes ?? 0);
+  if (offset >= 0 && end <= file.length) return file.subarray(offset, end);
+  throw invalid(`${name}: found ${file.length} bytes in ${location}; expected its numbers from ${offset} to ${end}`);
+}
+
+function invalid(message: string): ThawError {
+  return new ThawError('ModelInvalid', message);
+}

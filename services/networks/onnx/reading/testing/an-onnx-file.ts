@@ -1,0 +1,66 @@
+// Makes small files of ONNX for tests, and runs what was read from one.
+
+import * as tf from '@tensorflow/tfjs-core';
+import '@tensorflow/tfjs-backend-cpu';
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
+import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { layerOutput } from '../../../../../test/support/layer-gradients.ts';
+import { modelMessage } from '../onnx-model.ts';
+
+/** A node's name is that of its output too. An operation of another domain is `DOMAIN:OPERATION`. */
+export type NodeRow = readonly [name: string, operation: string, inputs: string, attributes?: Record<string, number[]>];
+
+export interface FileWishes {
+  readonly nodes: readonly NodeRow[];
+  /** The shapes of the weights, by their names. */
+  readonly weights?: Readonly<Record<string, readonly number[]>>;
+  /** The shape of the input `x`, with 0 for an open size. */
+  readonly input?: readonly number[];
+  /** The name of a file that has all weights, each from its first byte on. */
+  readonly dataFile?: string;
+  readonly version?: number;
+}
+
+export function someNumbers(shape: readonly number[]): Tensor {
+  return { shape, data: Float32Array.from({ length: elementsOf(shape) }, (_, i) => Math.sin(1 + 7 * i)) };
+}
+
+export function anOnnxFile({
+  nodes,
+  weights = {},
+  input = [1, 3, 8, 8],
+  dataFile,
+  version = 17,
+}: FileWishes): Uint8Array {
+  const graph = {
+    nodes: nodes.map(([name, operation, inputs, attributes = {}]) => ({
+      name,
+      opType: operation.replace(/.*:/, ''),
+      domain: operation.replace(/:?\w+$/, ''),
+      input: inputs.split(' '),
+      output: [name],
+      attribute: Object.entries(attributes).map(([key, ints]) => ({ name: key, ints, int: ints[0] })),
+    })),
+    tensors: Object.entries(weights).map(([name, dims]) => ({
+      name,
+      dims,
+      dataType: 1,
+      ...(dataFile ? { external: [{ key: 'location', value: dataFile }] } : { raw: viewBytes(someNumbers(dims).data) }),
+    })),
+    inputs: [{ name: 'x', type: { tensor: { dataType: 1, shape: { dims: input.map((size) => ({ size })) } } } }],
+    outputs: [{ name: nodes.at(-1)?.[0] }],
+  };
+  return modelMessage.encode(modelMessage.fromObject({ sets: [{ version }], graph })).finish();
+}
+
+/** What a network gives for a batch, in plain JavaScript. */
+export async function outputOf(
+  { graph, weights }: { readonly graph: Graph; readonly weights: Weights },
+  input: Tensor,
+): Promise<Float32Array> {
+  await tf.setBackend('cpu');
+  return layerOutput({ name: '', kinds: [], graph }, { input, weights: new Map(weights) }).get(
+    'output',
+  ) as Float32Array;
+}

@@ -1,0 +1,105 @@
+// Translates the graph of a file into Thaw's layers, node by node, for pictures of one size.
+
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { type Graph, graphVersion, type Layer, type Weights } from '@thaw/common/model/graph.ts';
+import { ancestorsOf } from '@thaw/common/model/head.ts';
+import { moduleOf } from './modules.ts';
+import { withBlocks } from './named-blocks.ts';
+import type { OnnxModel, OnnxNode } from './onnx-model.ts';
+import type { Call, Operation } from './operations/call.ts';
+import { operationOf } from './operations/operations.ts';
+import type { PictureInput } from './picture-input.ts';
+import { type DataFiles, readTensor } from './stored-tensors.ts';
+import { arranged } from './values/arrange.ts';
+import { type Network, startNetwork } from './values/network.ts';
+import { isConstant, malformed, type Value } from './values/value.ts';
+import { storedOrder, viewOf } from './values/views.ts';
+
+export interface Translated {
+  readonly graph: Graph;
+  readonly weights: Weights;
+}
+
+export interface TranslateOptions {
+  readonly input: PictureInput;
+  /** The height and width of the pictures. */
+  readonly size: readonly [number, number];
+  readonly files: DataFiles;
+}
+
+/**
+ * Translates a model whose operations are all known. Throws NotSupported or ModelInvalid, naming the node and not the
+ * file.
+ */
+export function translate(model: OnnxModel, { input, size, files }: TranslateOptions): Translated {
+  const net = startNetwork();
+  const { name, areChannelsLast } = input;
+  const onnx = { name, areChannelsLast };
+  const pictures = net.add({ kind: 'InputLayer', config: { batch_input_shape: [null, ...size, 3], onnx }, inputs: [] });
+  const values = new Map<string, Value>();
+  values.set(name, areChannelsLast ? viewOf(pictures, [1, ...size, 3]) : viewOf(pictures, [1, 3, ...size], [2, 3, 1]));
+  for (const tensor of model.tensors) values.set(tensor.name, { ...readTensor(tensor, files), weight: tensor.name });
+  translateNodes(model, { net, values, files });
+  const answer = values.get(model.output);
+  if (!answer || isConstant(answer))
+    throw malformed(`that ${model.output} does not depend on the picture`, 'a network');
+  const last = arranged(net, answer, storedOrder(answer));
+  return finished(net, pictures, last);
+}
+
+interface Translating {
+  readonly net: Network;
+  /** The values that are still to be read, by their names. */
+  readonly values: Map<string, Value>;
+  readonly files: DataFiles;
+}
+
+function translateNodes({ nodes, version, output }: OnnxModel, { net, values, files }: Translating): void {
+  const readers = new Map([[output, 1]]);
+  for (const name of nodes.flatMap(({ input }) => input)) readers.set(name, (readers.get(name) ?? 0) + 1);
+  const lastReader = new Map(nodes.flatMap((node) => node.input.map((name) => [name, node])));
+  const ofProducts = new Set(
+    nodes.filter(({ opType }) => /^(Conv|Gemm|MatMul)$/.test(opType)).flatMap((node) => node.output),
+  );
+  for (const node of nodes) {
+    net.begin({ module: moduleOf(node), operation: node.opType });
+    const isFresh: Call['isFresh'] = (index) => {
+      const name = node.input[index] ?? '';
+      return ofProducts.has(name) && readers.get(name) === 1;
+    };
+    const results = atNode(node, () => {
+      const inputs = node.input.map((name) => (name === '' ? undefined : valueNamed(name, values)));
+      const call: Call = { net, node, version, inputs, isFresh, readTensor: (tensor) => readTensor(tensor, files) };
+      return [(operationOf(node) as Operation)(call)].flat();
+    });
+    for (const name of node.input) if (lastReader.get(name) === node) values.delete(name);
+    for (const [index, result] of results.entries()) values.set(node.output[index] ?? '', result);
+  }
+}
+
+function valueNamed(name: string, values: ReadonlyMap<string, Value>): Value {
+  const value = values.get(name);
+  if (value) return value;
+  throw malformed(`the input "${name}"`, 'the first output of an earlier node, or a weight');
+}
+
+/** Adds the node to what translating it throws. A RangeError comes of sizes that no list can have. */
+function atNode<T>({ name, opType, output }: OnnxNode, work: () => T): T {
+  try {
+    return work();
+  } catch (cause) {
+    if (!(cause instanceof ThawError || cause instanceof RangeError)) throw cause;
+    const code = cause instanceof ThawError && cause.code === 'NotSupported' ? cause.code : 'ModelInvalid';
+    throw new ThawError(code, `the node "${name || output[0]}" (${opType}): ${cause.message}`, { cause });
+  }
+}
+
+/** Leaves out the layers of which only the shape was read. */
+function finished({ layers: all, weights, modules }: Network, input: Layer, output: Layer): Translated {
+  const layers = withBlocks(ancestorsOf({ layers: [...all.values()] }, output.path), modules);
+  const names = new Set(layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
+  return {
+    graph: { version: graphVersion, layers, input: input.path, output: output.path },
+    weights: new Map([...weights].filter(([name]) => names.has(name))),
+  };
+}

@@ -1,0 +1,123 @@
+// Computes with values of both kinds, number by number: constants at once, the others by the plainest layer that does.
+
+import type { FunctionName } from '@thaw/common/layers/functions.ts';
+import type { Shape } from '@thaw/common/layers/layer-kind.ts';
+import type { ArithmeticOperation } from '@thaw/common/layers/tables.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { arranged, eachNumber, learns, tableOf } from './arrange.ts';
+import { computed, erf, scalar, stretchedConstant, zeros } from './constants.ts';
+import { largestOf, withRank } from './move.ts';
+import type { Network } from './network.ts';
+import { type Constant, commonShape, type Flowing, isConstant, range, type Value } from './value.ts';
+import { sizesAlong, storedOrder, viewOf } from './views.ts';
+
+type Operand = Value | number;
+
+const ofNumbers: Readonly<Record<ArithmeticOperation, (a: number, b: number) => number>> = {
+  add: (a, b) => a + b,
+  sub: (a, b) => a - b,
+  mul: (a, b) => a * b,
+  div: (a, b) => a / b,
+  maximum: (a, b) => Math.max(a, b),
+  minimum: (a, b) => Math.min(a, b),
+};
+
+/** Operations for which Keras has a layer of two inputs. */
+const kerasKinds: Partial<Record<ArithmeticOperation, string>> = { add: 'Add', mul: 'Multiply' };
+
+export const sum = (net: Network, a: Operand, b: Operand): Value => combined(net, 'add', a, b);
+export const difference = (net: Network, a: Operand, b: Operand): Value => combined(net, 'sub', a, b);
+export const product = (net: Network, a: Operand, b: Operand): Value => combined(net, 'mul', a, b);
+export const quotient = (net: Network, a: Operand, b: Operand): Value => combined(net, 'div', a, b);
+
+/** Computes an operation of two values. Sizes of 1 are stretched, and the shorter shape counts from the end. */
+export function combined(net: Network, operation: ArithmeticOperation, left: Operand, right: Operand): Value {
+  const given = [left, right].map((one) => (typeof one === 'number' ? scalar(one) : one));
+  if (given.every(isConstant)) return computed(given, ofNumbers[operation]);
+  const shape = commonShape(given.map((one) => one.shape));
+  const operands = given.map((one) => withRank(net, one, shape.length));
+  const lead = largestOf(operands);
+  const order = storedOrder(lead, range(shape.length).filter((axis) => shape[axis] !== 1)); // biome-ignore format: a line
+  const constant = operands.find(isConstant);
+  if (constant)
+    return withConstant(net, lead, { operation, constant, reversed: constant === operands[0], shape, order });
+  const inputs = operands.map((one) => arranged(net, one, order));
+  const kind = kerasKinds[operation];
+  return viewOf(net.add(kind ? { kind, inputs } : { kind: 'Arithmetic', config: { operation }, inputs }), shape, order);
+}
+
+interface WithConstant {
+  readonly operation: ArithmeticOperation;
+  readonly constant: Constant;
+  /** Whether the constant is the left operand. */
+  readonly reversed: boolean;
+  /** The shape of the result, and the order of its axes. */
+  readonly shape: Shape;
+  readonly order: readonly number[];
+}
+
+function withConstant(net: Network, x: Flowing, { operation, constant, reversed, shape, order }: WithConstant): Value {
+  const rescaling = constant.data.length === 1 && rescalingBy(operation, constant.data[0] as number, reversed);
+  if (rescaling) return rescaled(net, x, rescaling);
+  const inputs = [arranged(net, x, order)];
+  const sizes = sizesAlong(constant, order);
+  const isOfChannels = sizes.at(-1) === elementsOf(sizes) && sizes.at(-1) === inputs[0]?.outputShape.at(-1);
+  if (operation === 'mul' && isOfChannels && learns(constant)) {
+    const names = { weights: { gamma: constant.weight } };
+    return viewOf(net.add({ kind: 'Scale', inputs, weights: { gamma: constant }, names }), shape, order);
+  }
+  const table = tableOf(constant, order, sizes);
+  // Tables that are multiplied are the sines of rotary places, or masks. No parameter has that form.
+  const isFixed = operation !== 'add' && !sizes.includes(elementsOf(sizes));
+  const config = { ...table.config, operation, reversed, ...(isFixed && { learns: false }) };
+  return viewOf(net.add({ ...table, kind: 'Arithmetic', config, inputs }), shape, order);
+}
+
+interface Rescaling {
+  readonly scale: number;
+  readonly offset: number;
+}
+
+function rescalingBy(operation: ArithmeticOperation, number: number, isLeft: boolean): Rescaling | null {
+  if (!Number.isFinite(number)) return null;
+  if (operation === 'add') return { scale: 1, offset: number };
+  if (operation === 'mul') return { scale: number, offset: 0 };
+  if (operation === 'sub') return isLeft ? { scale: -1, offset: number } : { scale: 1, offset: -number };
+  return operation === 'div' && !isLeft && number !== 0 ? { scale: 1 / number, offset: 0 } : null;
+}
+
+export function rescaled(net: Network, x: Value, { scale, offset }: Rescaling): Value {
+  if (isConstant(x)) return computed([x], (value) => value * scale + offset);
+  return scale === 1 && offset === 0 ? x : eachNumber(net, x, 'Rescaling', { scale, offset });
+}
+
+/** Stretches the axes of size 1 to a shape. */
+export function stretched(net: Network, x: Value, wanted: Shape): Value {
+  const shape = commonShape([x.shape, wanted]);
+  if (isConstant(x)) return stretchedConstant(x, shape);
+  const own = withRank(net, x, shape.length);
+  const missing = shape.map((size, axis) => (own.shape[axis] === size ? 1 : size));
+  return product(net, own, { shape: missing, data: zeros(missing, false).fill(1) });
+}
+
+const functions: Readonly<Record<FunctionName, (x: number) => number>> = {
+  abs: Math.abs,
+  erf,
+  exp: Math.exp,
+  log: Math.log,
+  softplus: (x) => Math.max(x, 0) + Math.log1p(Math.exp(-Math.abs(x))),
+  sqrt: Math.sqrt,
+};
+
+export function applied(net: Network, name: FunctionName, x: Value): Value {
+  return isConstant(x) ? computed([x], functions[name]) : eachNumber(net, x, 'Pointwise', { function: name });
+}
+
+const float32Max = 3.4028234663852886e38;
+
+export function clipped(net: Network, x: Value, low: number, high = Number.POSITIVE_INFINITY): Value {
+  if (isConstant(x)) return computed([x], (value) => Math.min(high, Math.max(low, value)));
+  const [min, max] = [Math.max(low, -float32Max), Math.min(high, float32Max)];
+  if (min !== 0) return eachNumber(net, x, 'Clip', { min, max });
+  return eachNumber(net, x, 'ReLU', max === float32Max ? {} : { max_value: max });
+}

@@ -1,0 +1,80 @@
+// Brings values into the order and shape in which a layer takes them.
+
+import type { Settings, Shape } from '@thaw/common/layers/layer-kind.ts';
+import type { Layer } from '@thaw/common/model/graph.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { transposedConstant } from './constants.ts';
+import type { Network, NewLayer } from './network.ts';
+import { type Constant, type Flowing, isConstant, range, sizeOf, type Value } from './value.ts';
+import { runsOf, sizesAlong, storedOrder, viewOf } from './views.ts';
+
+/**
+ * A layer whose output is the value with its axes in an `order`, which may leave out those of size 1, read as `shape`.
+ * Numbers move only if they lie otherwise.
+ */
+export function arranged(net: Network, x: Value, order: readonly number[], shape: Shape = sizesAlong(x, order)): Layer {
+  if (isConstant(x)) return net.add({ kind: 'Table', inputs: [net.latest()], ...tableOf(x, order, shape) });
+  const runs = runsOf(x, order);
+  if (runs.length <= 1) return inShape(net, x.layer, shape);
+  const stored = runs.toSorted((a, b) => b.stride - a.stride);
+  const apart = inShape(net, x.layer, stored.map(({ size }) => size)); // biome-ignore format: a line
+  return inShape(net, net.shared('Permute', { dims: runs.map((run) => stored.indexOf(run) + 1) }, apart), shape);
+}
+
+function inShape(net: Network, layer: Layer, shape: Shape): Layer {
+  return layer.outputShape.join() === shape.join() ? layer : net.shared('Reshape', { target_shape: shape }, layer);
+}
+
+/** Makes a layer of a constant, for an operation that is not computed while the file is read. */
+export function flowing(net: Network, x: Value): Flowing {
+  return isConstant(x) ? viewOf(arranged(net, x, range(x.shape.length)), x.shape) : x;
+}
+
+/** The numbers that stand for the infinities of a mask. They hide as well, and give no NaN when multiplied by 0. */
+const hugeNumber = 1e30;
+
+/** The settings and the weight of a layer that has a constant as its table. */
+export function tableOf(
+  x: Constant,
+  order: readonly number[],
+  shape: Shape,
+): Required<Pick<NewLayer, 'config' | 'weights'>> & Pick<NewLayer, 'names'> {
+  const left = range(x.shape.length).filter((axis) => !order.includes(axis));
+  const { data } = transposedConstant(x, [...left, ...order]);
+  const table = { ...x, data: data.map((value) => Math.max(-hugeNumber, Math.min(hugeNumber, value))) };
+  return {
+    config: { table: shape, learns: learns(x) },
+    weights: { table },
+    ...(x.weight !== undefined && { names: { weights: { table: x.weight } } }),
+  };
+}
+
+/**
+ * Whether a constant is a parameter, which ONNX does not say. Stored vectors are, and stored tables with more than two
+ * values: the others are masks.
+ */
+export function learns({ shape, data, weight }: Constant): boolean {
+  if (weight === undefined || data.length === 1) return false;
+  if (shape.includes(data.length)) return true;
+  const [one] = data;
+  const other = data.find((value) => value !== one);
+  return data.some((value) => value !== one && value !== other);
+}
+
+/** Adds a layer that computes each number from the one in its place, so that the order does not matter. */
+export function eachNumber(net: Network, x: Value, kind: string, config: Settings): Flowing {
+  const from = flowing(net, x);
+  return { ...from, layer: net.add({ kind, config, inputs: [from.layer] }) };
+}
+
+/** Adds a layer that works along its last axis, and may change its size, for any axis of a value. */
+export function alongAxis(net: Network, x: Value, axis: number, layer: Omit<NewLayer, 'inputs'>): Flowing {
+  const from = flowing(net, x);
+  const order = [...storedOrder(from).filter((other) => other !== axis), axis];
+  const own = from.layer.outputShape;
+  // A picture of one pixel stays a picture.
+  const isPixel = order.length === 1 && own.at(-1) === sizeOf(x, axis) && own.at(-1) === elementsOf(own);
+  const keepsShape = isPixel && layer.kind !== 'Dense';
+  const added = net.add({ ...layer, inputs: [arranged(net, from, order, keepsShape ? own : sizesAlong(x, order))] });
+  return viewOf(added, x.shape.with(axis, added.outputShape.at(-1) as number), order);
+}

@@ -1,0 +1,149 @@
+// Computes with constants: sizes, masks, tables of places, and weights that the graph changes before it uses them.
+
+import type { Shape } from '@thaw/common/layers/layer-kind.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { type Constant, commonShape, type Numbers, range, sizeOf, unsupported } from './value.ts';
+
+/** Most numbers of a computed constant: 1 GB in float32. */
+const elementsMax = 2 ** 28;
+
+export function scalar(value: number): Constant {
+  return { shape: [], data: Float32Array.of(value) };
+}
+
+export function fractions(values: readonly number[], shape: Shape = [values.length]): Constant {
+  return { shape, data: Float32Array.from(values) };
+}
+
+export function integers(values: readonly number[], shape: Shape = [values.length]): Constant {
+  return { shape, data: Float64Array.from(values) };
+}
+
+export function isWhole({ data }: Constant): boolean {
+  return data instanceof Float64Array;
+}
+
+/** Zeros for a shape, which are whole numbers or fractions. */
+export function zeros(shape: Shape, areWhole: boolean): Numbers {
+  const length = elementsOf(shape);
+  if (length <= elementsMax && shape.every((size) => Number.isInteger(size) && size >= 0)) {
+    return areWhole ? new Float64Array(length) : new Float32Array(length);
+  }
+  throw unsupported(`a constant of the shape [${shape}]`, `at most ${elementsMax} numbers`);
+}
+
+export function stridesOf(shape: Shape): number[] {
+  return shape.map((_, axis) => elementsOf(shape.slice(axis + 1)));
+}
+
+/** Reads a constant in a new shape. `offsets`: for each axis, how far each of its entries lies from the first number. */
+function read(x: Constant, offsets: readonly (readonly number[])[]): Constant {
+  const shape = offsets.map(({ length }) => length);
+  const data = zeros(shape, isWhole(x));
+  // Axes of one entry only move the start, and the innermost of the others is a plain loop.
+  const start = offsets.reduce((sum, along) => (along.length === 1 ? sum + (along[0] as number) : sum), 0);
+  const [innermost = [0], ...outer] = offsets.filter(({ length }) => length !== 1).reverse();
+  const from = x.data;
+  let at = 0;
+  const walk = (depth: number, offset: number): void => {
+    if (depth >= 0) for (const own of outer[depth] as readonly number[]) walk(depth - 1, offset + own);
+    else for (let i = 0; i < innermost.length; i++) data[at++] = from[offset + (innermost[i] as number)] as number;
+  };
+  walk(outer.length - 1, start);
+  return { shape, data };
+}
+
+function offsetsOf({ shape }: Constant): number[][] {
+  return stridesOf(shape).map((stride, axis) => range(shape[axis] as number, 0, stride));
+}
+
+export function transposedConstant(x: Constant, order: readonly number[]): Constant {
+  const moved = order.filter((axis) => sizeOf(x, axis) !== 1);
+  const isInOrder = moved.every((axis, i) => axis > (moved[i - 1] ?? -1));
+  if (isInOrder) return { ...x, shape: order.map((axis) => sizeOf(x, axis)) };
+  const offsets = offsetsOf(x);
+  return { ...read(x, order.map((axis) => offsets[axis] ?? [])), weight: x.weight }; // biome-ignore format: a line
+}
+
+export function takenConstant(x: Constant, axis: number, indices: readonly number[]): Constant {
+  const stride = stridesOf(x.shape)[axis] as number;
+  return read(x, offsetsOf(x).with(axis, indices.map((index) => index * stride))); // biome-ignore format: a line
+}
+
+export function stretchedConstant(x: Constant, shape: Shape): Constant {
+  if (elementsOf(shape) === x.data.length) return { ...x, shape };
+  const strides = stridesOf(x.shape);
+  const strideAt = (axis: number): number => (x.shape.at(axis) === 1 ? 0 : (strides.at(axis) ?? 0));
+  return read(x, shape.map((size, axis) => range(size, 0, strideAt(axis - shape.length)))); // biome-ignore format: a line
+}
+
+export function joinedConstants(parts: readonly Constant[], axis: number, shape: Shape): Constant {
+  const data = zeros(shape, parts.every(isWhole));
+  const rows = elementsOf(shape.slice(0, axis));
+  let at = 0;
+  for (let row = 0; row < rows; row++) {
+    for (const part of parts) {
+      const length = part.data.length / rows;
+      data.set(part.data.subarray(row * length, (row + 1) * length), at);
+      at += length;
+    }
+  }
+  return { shape, data };
+}
+
+/** Computes a function of up to three constants, number by number. Whole results are cut towards 0. */
+export function computed(
+  inputs: readonly Constant[],
+  compute: (a: number, b: number, c: number) => number,
+  areWhole = inputs.every(isWhole),
+): Constant {
+  const shape = commonShape(inputs.map((input) => input.shape));
+  const data = zeros(shape, areWhole);
+  const [a = data, b = a, c = a] = inputs.map((input) => stretchedConstant(input, shape).data);
+  for (let i = 0; i < data.length; i++) {
+    const value = compute(a[i] as number, b[i] as number, c[i] as number);
+    data[i] = areWhole ? Math.trunc(value) : value;
+  }
+  return { shape, data };
+}
+
+/** Folds the numbers along some axes, which keep a size of 1. */
+export function foldedConstant(x: Constant, axes: readonly number[], fold: (numbers: Numbers) => number): Constant {
+  const kept = range(x.shape.length).filter((axis) => !axes.includes(axis));
+  const rows = transposedConstant(x, [...kept, ...axes]).data;
+  const shape = x.shape.map((size, axis) => (axes.includes(axis) ? 1 : size));
+  const length = rows.length / elementsOf(shape);
+  return {
+    shape,
+    data: zeros(shape, isWhole(x)).map((_, row) => fold(rows.subarray(row * length, (row + 1) * length))),
+  };
+}
+
+/** Multiplies matrices: [count, rows, inner] with [count, inner, columns]. */
+export function multipliedConstants(left: Constant, right: Constant): Constant {
+  const [count = 0, rows = 0, inner = 0] = left.shape;
+  const columns = sizeOf(right, 2);
+  const data = zeros([count, rows, columns], false);
+  for (let row = 0; row < count * rows; row++) {
+    const matrix = Math.floor(row / rows) * inner * columns;
+    for (let column = 0; column < columns; column++) {
+      let sum = 0;
+      for (let i = 0; i < inner; i++) {
+        sum += (left.data[row * inner + i] as number) * (right.data[matrix + i * columns + column] as number);
+      }
+      data[row * columns + column] = sum;
+    }
+  }
+  return { shape: [count, rows, columns], data };
+}
+
+/** The error function by its power series, which is 1 in float32 from 4 on. */
+export function erf(x: number): number {
+  if (Math.abs(x) >= 4) return Math.sign(x);
+  let [sum, term] = [0, x];
+  for (let n = 0; n < 80; n++) {
+    sum += term / (2 * n + 1);
+    term *= (-x * x) / (n + 1);
+  }
+  return (2 / Math.sqrt(Math.PI)) * sum;
+}

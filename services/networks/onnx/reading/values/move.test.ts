@@ -1,0 +1,87 @@
+// A layer's output is seen through strides, and moved only when it has to be. Constants are moved at every step, which
+// makes them the slow twin.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { graphVersion } from '@thaw/common/model/graph.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import fc from 'fast-check';
+import { outputOf, someNumbers } from '../testing/an-onnx-file.ts';
+import { product, sum } from './arithmetic.ts';
+import { arranged } from './arrange.ts';
+import { joined, padded, reshaped, taken, transposed } from './move.ts';
+import { type Network, startNetwork } from './network.ts';
+import { maxAlong, meanAlong } from './reduce.ts';
+import { type Constant, range, sizeOf, type Value } from './value.ts';
+import { viewOf } from './views.ts';
+
+const shape = [4, 6, 3];
+
+/** A step changes a value; two numbers choose its axes and sizes. */
+type Step = (net: Network, x: Value, a: number, b: number) => Value;
+
+const axisBy = ({ shape: { length } }: Value, choice: number): number => choice % length;
+const divisorBy = (count: number, choice: number): number => {
+  const divisors = range(count, 1).filter((one) => count % one === 0);
+  return divisors[choice % divisors.length] as number;
+};
+const swapped = (x: Value, a: number, b: number): Value => {
+  const [one, other] = [axisBy(x, a), axisBy(x, b)];
+  return transposed(x, range(x.shape.length).with(one, other).with(other, one));
+};
+
+const steps: Readonly<Record<string, Step>> = {
+  reshape(net, x, a, b) {
+    const first = divisorBy(elementsOf(x.shape), a);
+    const second = divisorBy(elementsOf(x.shape) / first, b);
+    return reshaped(net, x, [first, second, elementsOf(x.shape) / first / second]);
+  },
+  transpose: (_, x, a, b) => swapped(x, a, b),
+  take: (net, x, a, b) => taken(net, x, axisBy(x, a), [b % sizeOf(x, axisBy(x, a)), -1]),
+  join: (net, x, a) => joined(net, [x, someNumbers(x.shape.with(axisBy(x, a), 1)), x], axisBy(x, a)),
+  pad: (net, x, a, b) => padded(net, x, axisBy(x, a), [b % 2, 1]),
+  centre: (net, x, a) => sum(net, meanAlong(net, x, [axisBy(x, a)]), x),
+  largest: (net, x, a) => maxAlong(net, x, [axisBy(x, a)]),
+  table: (net, x, a) => product(net, someNumbers(x.shape.with(axisBy(x, a), 1)), x),
+  mirror: (net, x, a, b) => sum(net, x, reshaped(net, swapped(x, a, b), x.shape)),
+};
+
+function started(): { readonly net: Network; readonly x: Value } {
+  const net = startNetwork();
+  const input = net.add({ kind: 'InputLayer', config: { batch_input_shape: [null, ...shape] }, inputs: [] });
+  return { net, x: viewOf(input, shape) };
+}
+
+test('layers give each sample what the same steps give of it as a constant', async () => {
+  const batch = someNumbers([2, ...shape]);
+  const length = elementsOf(shape);
+  const samples = [0, 1].map((i) => ({ shape, data: batch.data.slice(i * length, (i + 1) * length) }));
+  const anyStep = fc.tuple(fc.constantFrom(...Object.keys(steps)), fc.nat(50), fc.nat(50));
+  await fc.assert(
+    fc.asyncProperty(fc.array(anyStep, { minLength: 1, maxLength: 6 }), async (chosen) => {
+      const { net, x } = started();
+      const after = (from: Value): Value =>
+        chosen.reduce((y, [name, a, b]) => (steps[name] as Step)(net, y, a, b), from);
+      const last = after(x);
+      const { path: output } = arranged(net, last, range(last.shape.length));
+      const graph = {
+        version: graphVersion,
+        layers: [...net.layers.values()],
+        input: 'backbone/input',
+        output,
+      } as const;
+      const found = await outputOf({ graph, weights: net.weights }, batch);
+      const expected = samples.flatMap((sample) => Array.from((after(sample) as Constant).data));
+      assert.equal(found.length, expected.length);
+      assert.ok(expected.every((value, i) => Math.abs(value - (found[i] as number)) < 1e-4));
+    }),
+    { numRuns: 300 },
+  );
+});
+
+test('turns that cancel add no layer', () => {
+  const { net, x } = started();
+  const tokens = transposed(reshaped(net, transposed(x, [2, 0, 1]), [3, 24]), [1, 0]);
+  assert.equal(arranged(net, reshaped(net, tokens, shape), [0, 1, 2]).path, 'backbone/input');
+  assert.equal(net.layers.size, 1);
+});

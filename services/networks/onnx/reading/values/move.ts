@@ -1,0 +1,100 @@
+// Moves the numbers of values of both kinds: constants at once, the others by layers where seeing them otherwise is
+// not enough.
+
+import type { Shape } from '@thaw/common/layers/layer-kind.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { arranged } from './arrange.ts';
+import { isWhole, joinedConstants, takenConstant, transposedConstant, zeros } from './constants.ts';
+import type { Network } from './network.ts';
+import { type Flowing, isConstant, malformed, range, sizeOf, type Value } from './value.ts';
+import { reshapedView, sizesAlong, storedOrder, viewOf } from './views.ts';
+
+export function reshaped(net: Network, x: Value, shape: Shape): Value {
+  if (elementsOf(shape) !== elementsOf(x.shape) || !shape.every((size) => Number.isInteger(size) && size >= 0)) {
+    throw malformed(`the shape [${shape}] for a tensor of [${x.shape}]`, 'as many numbers in both');
+  }
+  if (isConstant(x)) return { ...x, shape };
+  const order = range(x.shape.length).filter((axis) => sizeOf(x, axis) > 1);
+  return reshapedView(x, shape) ?? viewOf(arranged(net, x, order), shape);
+}
+
+/** Puts axes of size 1 before the others. */
+export function withRank(net: Network, x: Value, rank: number): Value {
+  return reshaped(net, x, [...Array<number>(rank - x.shape.length).fill(1), ...x.shape]);
+}
+
+export function transposed(x: Value, order: readonly number[]): Value {
+  if (order.toSorted((a, b) => a - b).join() !== range(x.shape.length).join()) {
+    throw malformed(`the order [${order}] for a tensor of [${x.shape}]`, 'each axis once');
+  }
+  if (isConstant(x)) return transposedConstant(x, order);
+  return { ...x, shape: order.map((axis) => sizeOf(x, axis)), axes: order.map((axis) => x.axes[axis] ?? []) };
+}
+
+/** Takes entries along an axis. Negative indices count from the end. */
+export function taken(net: Network, x: Value, axis: number, wanted: readonly number[]): Value {
+  const size = sizeOf(x, axis);
+  const indices = wanted.map((index) => (index < 0 ? index + size : index));
+  const outside = indices.find((index) => !(index >= 0 && index < size));
+  if (outside !== undefined) throw malformed(`the index ${outside}`, `one of the ${size} entries`);
+  if (indices.length === size && indices.every((index, i) => index === i)) return x;
+  if (isConstant(x)) return takenConstant(x, axis, indices);
+  const shape = x.shape.with(axis, indices.length);
+  if (indices.length === 0) return { shape, data: new Float32Array() };
+  const order = storedOrder(x, [axis]);
+  const config = { axis: order.indexOf(axis), indices };
+  return viewOf(net.add({ kind: 'Take', config, inputs: [arranged(net, x, order)] }), shape, order);
+}
+
+export function joined(net: Network, all: readonly Value[], axis: number): Value {
+  const parts = all.filter((part) => sizeOf(part, axis) > 0);
+  const [one = all[0] as Value] = parts;
+  if (parts.length <= 1) return one;
+  const length = parts.reduce((sum, part) => sum + sizeOf(part, axis), 0);
+  const shape = one.shape.with(axis, length);
+  if (parts.some((part) => part.shape.with(axis, length).join() !== shape.join())) {
+    throw malformed(
+      `the shapes ${parts.map((part) => `[${part.shape}]`).join(', ')}`,
+      `a difference in axis ${axis} only`,
+    );
+  }
+  if (parts.every(isConstant)) return joinedConstants(parts, axis, shape);
+  const order = storedOrder(largestOf(parts), [axis]);
+  // Layers join along their last axis, so that the axes after the joined one become a part of it.
+  const at = order.indexOf(axis);
+  const inputs = parts.map((part) => {
+    const sizes = sizesAlong(part, order);
+    return arranged(net, part, order, [...sizes.slice(0, at), elementsOf(sizes.slice(at))]);
+  });
+  const whole = viewOf(net.add({ kind: 'Concatenate', inputs }), shape, order);
+  return viewOf(arranged(net, whole, order), shape, order);
+}
+
+/** Adds zeros before and after an axis. */
+export function padded(net: Network, x: Value, axis: number, [before = 0, after = 0]: readonly number[]): Value {
+  if (before === 0 && after === 0) return x;
+  if (isConstant(x)) {
+    const margin = (size: number): Value => {
+      const shape = x.shape.with(axis, size);
+      return { shape, data: zeros(shape, isWhole(x)) };
+    };
+    return joined(net, [margin(before), x, margin(after)], axis);
+  }
+  const order = storedOrder(x, [axis]);
+  const [sizes, at] = [sizesAlong(x, order), order.indexOf(axis)];
+  // Any axis is the width of some picture.
+  const isPicture = sizes.length === 3 && at < 2;
+  const picture = isPicture
+    ? sizes
+    : [elementsOf(sizes.slice(0, at)), sizeOf(x, axis), elementsOf(sizes.slice(at + 1))];
+  const padding = [[0, 0], [0, 0]].with(isPicture ? at : 1, [before, after]); // biome-ignore format: two pairs
+  const layer = net.add({ kind: 'ZeroPadding2D', config: { padding }, inputs: [arranged(net, x, order, picture)] });
+  return viewOf(layer, x.shape.with(axis, sizeOf(x, axis) + before + after), order);
+}
+
+/** Finds the operand whose numbers stay where they are. One of them has to depend on the sample. */
+export function largestOf(values: readonly Value[]): Flowing {
+  return values
+    .filter((value): value is Flowing => !isConstant(value))
+    .reduce((largest, value) => (elementsOf(value.shape) > elementsOf(largest.shape) ? value : largest));
+}

@@ -1,0 +1,104 @@
+// The network that grows while a graph is translated: its layers, their names, and the values of their weights.
+
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import type { Settings, Shape } from '@thaw/common/layers/layer-kind.ts';
+import type { Layer, Tensor } from '@thaw/common/model/graph.ts';
+import { addLayer } from '@thaw/common/model/infer.ts';
+import { requireFinite } from '@thaw/common/model/weights/finite-weights.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { uniqueNames } from '../../../program/file-names.ts';
+import type { SourceNames } from '../../source-names.ts';
+import { type Constant, malformed } from './value.ts';
+
+export interface NewLayer {
+  readonly kind: string;
+  readonly config?: Settings;
+  readonly inputs: readonly Layer[];
+  /** Values by the last parts of the weights' names, with their numbers in the layer's order. */
+  readonly weights?: Readonly<Record<string, Constant | undefined>>;
+  /** What the file calls the layer's node and weights, where the layer is the whole of a node. */
+  readonly names?: SourceNames;
+}
+
+/** The node that is being translated. */
+export interface Place {
+  /** The module of the network that the node is of, such as `blocks.3.attn`; empty where the file does not say. */
+  readonly module: string;
+  readonly operation: string;
+}
+
+export interface Network {
+  readonly layers: ReadonlyMap<string, Layer>;
+  readonly weights: ReadonlyMap<string, Tensor>;
+  /** The modules of the layers, by their paths. */
+  readonly modules: ReadonlyMap<string, string>;
+  /** Says which node the next layers are of. */
+  begin(place: Place): void;
+  add(layer: NewLayer): Layer;
+  /** Adds a layer of one input and no weights, unless the same one is there already. */
+  shared(kind: string, config: Settings, input: Layer): Layer;
+  /** Puts a layer with more settings and weights in the place of one that nothing reads yet. */
+  amend(layer: Layer, more: Pick<NewLayer, 'config' | 'weights'>): Layer;
+  /** The layer that was added last. */
+  latest(): Layer;
+}
+
+export function startNetwork(): Network {
+  const layers = new Map<string, Layer>();
+  const weights = new Map<string, Tensor>();
+  const modules = new Map<string, string>();
+  const known = new Map<string, Layer>();
+  const freeName = uniqueNames([]);
+  let place: Place = { module: '', operation: 'input' };
+  let latest = '';
+  const keep = (layer: Layer, values: NewLayer['weights'] = {}): Layer => {
+    for (const { name, shape } of layer.weights) {
+      const value = values[name.slice(layer.path.length + 1)];
+      if (value) weights.set(name, weightOf(value, name, shape));
+      invariant(weights.has(name), `${name} has a value`);
+    }
+    return layer;
+  };
+  const add: Network['add'] = ({ kind, config = {}, inputs, weights: values, names }) => {
+    latest = `backbone/${freeName(nameOf(place, kind, names))}`;
+    modules.set(latest, place.module);
+    const paths = inputs.map(({ path }) => path);
+    const layer = { path: latest, kind, config: { ...config, ...(names && { onnx: names }) }, inputs: paths };
+    return keep(addLayer(layers, layer), values);
+  };
+  return {
+    layers,
+    weights,
+    modules,
+    begin(next) {
+      place = next;
+    },
+    add,
+    shared(kind, config, input) {
+      const key = JSON.stringify([kind, config, input.path]);
+      const layer = known.get(key) ?? add({ kind, config, inputs: [input] });
+      known.set(key, layer);
+      return layer;
+    },
+    amend: (layer, more) =>
+      keep(addLayer(layers, { ...layer, config: { ...layer.config, ...more.config } }), more.weights),
+    latest: () => layers.get(latest) as Layer,
+  };
+}
+
+/** Layers that only bring numbers into the order that another layer needs. */
+const serving = new Set(['Reshape', 'Permute', 'ZeroPadding2D']);
+
+/** A layer that is the whole of a module has its name; others have that of their operation behind it. */
+function nameOf({ module, operation }: Place, kind: string, names: SourceNames | undefined): string {
+  const last = (serving.has(kind) ? kind : operation).toLowerCase();
+  const name = names?.node !== undefined && module !== '' ? module : `${module}.${last}`;
+  return name.replaceAll(/[^\w.-]+/g, '_').replace(/^[\W_]+/, '') || last;
+}
+
+function weightOf({ data, weight }: Constant, name: string, shape: Shape): Tensor {
+  if (data.length !== elementsOf(shape)) throw malformed(`${data.length} numbers for ${name}`, `the shape [${shape}]`);
+  const values = data instanceof Float32Array ? data : Float32Array.from(data);
+  requireFinite(values, weight ?? name);
+  return { shape, data: values };
+}

@@ -1,0 +1,63 @@
+// Reduces values of both kinds along some axes, which keep a size of 1.
+
+import type { ReducingOperation } from '@thaw/common/layers/reduction.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { applied, clipped, difference, product, quotient, sum } from './arithmetic.ts';
+import { arranged } from './arrange.ts';
+import { foldedConstant } from './constants.ts';
+import type { Network } from './network.ts';
+import { isConstant, type Numbers, type Value } from './value.ts';
+import { sizesAlong, storedOrder, viewOf } from './views.ts';
+
+export type Reduce = (net: Network, x: Value, axes: readonly number[]) => Value;
+
+function fold(numbers: Numbers, start: number, step: (a: number, b: number) => number): number {
+  let result = start;
+  for (const number of numbers) result = step(result, number);
+  return result;
+}
+
+const total = (numbers: Numbers): number => fold(numbers, 0, (a, b) => a + b);
+
+const ofNumbers: Readonly<Record<ReducingOperation, (numbers: Numbers) => number>> = {
+  mean: (numbers) => total(numbers) / numbers.length,
+  max: (numbers) => fold(numbers, Number.NEGATIVE_INFINITY, Math.max),
+};
+const poolings = { mean: 'GlobalAveragePooling2D', max: 'GlobalMaxPooling2D' } as const;
+
+function reducing(operation: ReducingOperation): Reduce {
+  return (net, x, axes) => {
+    if (isConstant(x)) return foldedConstant(x, axes, ofNumbers[operation]);
+    const order = storedOrder(x);
+    const stored = order.flatMap((axis, at) => (axes.includes(axis) ? [at] : []));
+    if (stored.length === 0) return x;
+    const inputs = [arranged(net, x, order)];
+    const isOfPlaces = order.length === 3 && stored.join() === '0,1';
+    const layer = isOfPlaces
+      ? net.add({ kind: poolings[operation], config: { keepdims: true }, inputs })
+      : net.add({ kind: 'Reduction', config: { operation, axes: stored }, inputs });
+    return viewOf(layer, x.shape.map((size, axis) => (axes.includes(axis) ? 1 : size)), order); // biome-ignore format: a line
+  };
+}
+
+export const meanAlong = reducing('mean');
+export const maxAlong = reducing('max');
+
+export const sumAlong: Reduce = (net, x, axes) => {
+  if (isConstant(x)) return foldedConstant(x, axes, total);
+  return product(net, meanAlong(net, x, axes), elementsOf(sizesAlong(x, axes)));
+};
+
+/** The least sum of squares that a root is taken of. The root has no gradient at 0, where PyTorch's length has 0. */
+const squaresMin = 1e-30;
+
+/** The Euclidean length. */
+export const lengthAlong: Reduce = (net, x, axes) =>
+  applied(net, 'sqrt', clipped(net, sumAlong(net, product(net, x, x), axes), squaresMin));
+
+/** Brings the numbers along some axes to a mean of 0 and a variance of 1. */
+export function standardised(net: Network, x: Value, axes: readonly number[], epsilon: number): Value {
+  const centred = difference(net, x, meanAlong(net, x, axes));
+  const variance = meanAlong(net, product(net, centred, centred), axes);
+  return quotient(net, centred, applied(net, 'sqrt', sum(net, variance, epsilon)));
+}

@@ -1,0 +1,66 @@
+// Reckons with the ways in which a layer's output is seen. It adds no layers.
+
+import type { Shape } from '@thaw/common/layers/layer-kind.ts';
+import type { Layer } from '@thaw/common/model/graph.ts';
+import { stridesOf } from './constants.ts';
+import { type Flowing, type Run, range, sizeOf } from './value.ts';
+
+/** Sees a layer's output in a shape. `order`: the axes as they lie in it; those of size 1 may be left out. */
+export function viewOf(layer: Layer, shape: Shape, order: readonly number[] = range(shape.length)): Flowing {
+  const strides = stridesOf(order.map((axis) => shape[axis] as number));
+  const axes = shape.map((size, axis) =>
+    size === 1 ? [] : [{ size, stride: strides[order.indexOf(axis)] as number }],
+  );
+  return { shape, layer, axes };
+}
+
+/** The runs of some axes one after the other, with those as one that continue each other. */
+export function runsOf({ axes }: Flowing, order: readonly number[]): Run[] {
+  const runs: Run[] = [];
+  for (const { size, stride } of order.flatMap((axis) => axes[axis] ?? [])) {
+    const outer = runs.at(-1)?.stride === size * stride ? runs.pop() : undefined;
+    runs.push({ size: size * (outer?.size ?? 1), stride });
+  }
+  return runs;
+}
+
+/** Sees a value in another shape; null where a new axis would end in the middle of a run. */
+export function reshapedView(x: Flowing, shape: Shape): Flowing | null {
+  const runs = runsOf(x, range(x.shape.length));
+  const axes: Run[][] = [];
+  for (const wanted of shape) {
+    const own: Run[] = [];
+    for (let missing = wanted; missing > 1; ) {
+      const { size, stride } = runs.shift() as Run;
+      const taken = Math.min(size, missing);
+      if (size % taken !== 0 || missing % taken !== 0) return null;
+      own.push({ size: taken, stride: (stride * size) / taken });
+      if (taken < size) runs.unshift({ size: size / taken, stride });
+      missing /= taken;
+    }
+    axes.push(own);
+  }
+  return { shape, layer: x.layer, axes };
+}
+
+/**
+ * The order of the axes that moves least: that in which they lie. Axes of size 1 are left out, but for the `kept` ones,
+ * which follow the axis before them.
+ */
+export function storedOrder(x: Flowing, kept: readonly number[] = []): number[] {
+  const innermost = (axis: number): number => Math.min(...(x.axes[axis] ?? []).map(({ stride }) => stride));
+  const order = range(x.shape.length)
+    .filter((axis) => sizeOf(x, axis) > 1)
+    .sort((a, b) => innermost(b) - innermost(a));
+  for (const axis of kept.toSorted((a, b) => a - b)) {
+    if (order.includes(axis)) continue;
+    const before = Math.max(...order.filter((other) => other < axis));
+    order.splice(order.indexOf(before) + 1, 0, axis);
+  }
+  return order;
+}
+
+/** The shape of a layer's output that has these axes of a value. A single number is a vector of one. */
+export function sizesAlong(x: Pick<Flowing, 'shape'>, order: readonly number[]): number[] {
+  return order.length === 0 ? [1] : order.map((axis) => sizeOf(x, axis));
+}

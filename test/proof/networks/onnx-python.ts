@@ -1,0 +1,17 @@
+// PyTorch with timm, torchvision and transformers, and what its exporters of ONNX import.
+
+import { spawnSync } from 'node:child_process';
+import path from 'node:path';
+import { onnxPython } from '../../support/onnx-python.ts';
+import { peftPython } from '../../support/torch.ts';
+
+/** Runs a script of this folder on one thread. It writes to the terminal. */
+export async function runPython(script: string, args: readonly string[]): Promise<void> {
+  const folders = [await peftPython(), await onnxPython()].map((python) => {
+    if (typeof python === 'string') throw new Error(python);
+    return python.env.PYTHONPATH;
+  });
+  const env = { ...process.env, PYTHONPATH: folders.join(path.delimiter), OMP_NUM_THREADS: '1' };
+  const { status } = spawnSync('python3', [path.join(import.meta.dirname, script), ...args], { env, stdio: 'inherit' });
+  if (status !== 0) throw new Error(`${script} ended with ${status}`);
+}
