@@ -51,8 +51,11 @@ export const arithmetic: LayerKind = {
   run(ops, call) {
     const { layer, inputs, weight } = call;
     const [x, other] = [first(call), hasTable(layer) ? weight('table') : (inputs[1] as tf.Tensor)];
-    const compute = ops[choiceOf(layer, 'operation', operations)];
-    return booleanOf(layer, 'reversed', false) ? compute(other, x) : compute(x, other);
+    const operation = choiceOf(layer, 'operation', operations);
+    const [a, b] = booleanOf(layer, 'reversed', false) ? [other, x] : [x, other];
+    if (operation !== 'maximum' && operation !== 'minimum') return ops[operation](a, b);
+    // tfjs has the gradients of these two for equal shapes only.
+    return ops[operation](ops.add(a, ops.mul(b, 0)), ops.add(b, ops.mul(a, 0)));
   },
   keras: ({ config: { operation, table, learns, reversed } }) => ({ operation, table, learns, reversed }),
   isOwn: true,
