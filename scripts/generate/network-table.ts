@@ -16,7 +16,7 @@ import { architectureOf } from '@thaw/networks/builtin/architectures.ts';
 import { lastName } from '@thaw/networks/keras/stored-layer.ts';
 import { possibleFormats } from '@thaw/networks/require-formats.ts';
 import { networkFor } from '@thaw/networks/sources/for-samples.ts';
-import { timmNetworks } from '@thaw/networks/timm/timm.ts';
+import { timmNetworks, transformersClasses } from '@thaw/networks/torch/families.ts';
 import { clipGraph } from '@thaw/networks/transformers/clip-graph.ts';
 import { families } from '@thaw/networks/transformers/families.ts';
 import { type Family, isOfClips, isOfPictures, type TransformerFacts } from '@thaw/networks/transformers/family.ts';
@@ -24,8 +24,9 @@ import { pictureGraph } from '@thaw/networks/transformers/picture-graph.ts';
 import { textGraph } from '@thaw/networks/transformers/text-graph.ts';
 import { tableOf } from './markdown-table.ts';
 
-const size = { height: 96, width: 96 };
-const [frames, tokens] = [4, 8];
+const size = { height: 224, width: 224 };
+const [frames, tokens] = [16, 8];
+const ofTimm = '[timm](https://huggingface.co/timm)';
 /** Settings of a very small transformer, under all names that the families have for them. */
 const smallest = {
   ...{ vocab_size: 8, max_position_embeddings: 16, n_positions: 16, patch_size: 16 },
@@ -37,30 +38,50 @@ const smallest = {
 /** The table. Networks of one origin that can do the same stand in one row. */
 export function networkTable(): string {
   const rows = new Map<string, string[]>();
+  const abilities = new Map<string, string>();
   for (const [from, name, graph, config] of knownNetworks()) {
-    const tasks = taskNames.filter((task) => canLearn(graph, task));
-    const formats = formatsOf(graph, tasks[0] as TaskName, config);
-    const about = [from, ...[tasks, formats].map((all) => all.map((one) => `\`${one}\``).join(', '))].join(' | ');
+    // Networks of timm that are made of the same layers can do the same, and asking takes its time.
+    const key = from === ofTimm ? partsOf(graph) : from + name;
+    const about =
+      abilities.get(key) ?? `${from} | ${abilitiesOf(graph, config, from === ofTimm ? 'transformers' : 'timm')}`;
+    abilities.set(key, about);
     rows.set(about, [...(rows.get(about) ?? []), name]);
   }
   const header = ['networks', 'of', 'can learn as `task`', 'can be written as'];
   return tableOf(header, [...rows].map(([about, names]) => [names.join(', '), about])); // biome-ignore format: one line
 }
 
+/** `other`: the format of the library that the network is not from, which has only some of the same row. */
+function abilitiesOf(graph: Graph, config: object | undefined, other: Format): string {
+  const tasks = taskNames.filter((task) => canLearn(graph, task));
+  const formats = formatsOf(graph, tasks[0] as TaskName, config).filter((format) => format !== other);
+  return [tasks, formats].map((all) => all.map((one) => `\`${one}\``).join(', ')).join(' | ');
+}
+
+function partsOf({ layers }: Graph): string {
+  const parts = layers.map(({ kind, config }) => [kind, config.activation, config.groups !== undefined].join());
+  return [...new Set(parts)].sort().join(' ');
+}
+
+const linked = (title: string, type: string): string => `[${title}](https://huggingface.co/models?other=${type})`;
+
 function knownNetworks(): [from: string, name: string, graph: Graph, config?: object][] {
   return [
-    ...[...timmNetworks].map(([name, network]): [string, string, Graph] => [
-      '[timm](https://huggingface.co/timm)',
-      name,
-      network.build(size),
-    ]),
+    ...[...timmNetworks].map(([name, build]): [string, string, Graph] => [ofTimm, name, build(size).graph]),
+    ...transformersClasses
+      .filter(({ type }) => !type.endsWith('_model'))
+      .map(({ type, className, config }): [string, string, Graph] => [
+        'transformers',
+        linked(className, type),
+        config.parse({})(size).graph,
+      ]),
     ...builtinNames.flatMap((name): [string, string, Graph][] => {
       const graph = architectureOf(name)?.build(size);
       return graph ? [['`builtin:`', name, graph]] : [];
     }),
     ...families.map((family): [string, string, Graph, object] => [
       'transformers',
-      `[${family.title}](https://huggingface.co/models?other=${family.type})`,
+      linked(family.title, family.type),
       smallGraph(family),
       { ...smallest, model_type: family.type },
     ]),
@@ -109,6 +130,6 @@ function formatsOf(graph: Graph, task: TaskName, transformersConfig?: object): F
   const head: HeadLayer[] = [{ kind: 'dense', units: 2, activation: 'softmax', useBias: true }];
   if (outputShapeOf(graph).length > 2) head.unshift({ kind: 'globalAveragePooling' });
   const ended = writes(graph) ? graph : replaceHead(graph, { cut: lastName(graph.output), head, inputShape });
-  const preprocessing = { ...pixelPresets.torch, ...size, frames, tokens };
+  const preprocessing = { ...pixelPresets.torch, ...size, resize: 'crop', frames, tokens };
   return possibleFormats({ graph: ended, task, preprocessing, transformersConfig }, formatNames);
 }

@@ -13,7 +13,7 @@ import { protobufBytesMax } from './large-fields.ts';
 import { sourceInput } from './onnx/source-names.ts';
 import { modelProgram } from './program/model-program.ts';
 import { isWriter, writerProgram } from './program/writer-program.ts';
-import { timmProblem } from './timm/timm-files.ts';
+import { timmProblem, transformersProblem } from './torch/torch-files.ts';
 
 /** Activations that Keras or TensorFlow.js does not have under that name. */
 const ownActivations = new Set<unknown>(['hard_sigmoid6', 'hard_swish', 'mish', 'quick_gelu']);
@@ -22,10 +22,11 @@ const layerFormats = new Set<Format>(['tfjs', 'h5', 'keras']);
 /** Formats that list the operations of a model, in one file. */
 const operationFormats = new Set<Format>(['onnx', 'savedModel']);
 /** Formats for other programs, which Thaw does not read itself. */
-const unreadFormats = new Set<Format>([...operationFormats, 'timm', 'gguf']);
+const unreadFormats = new Set<Format>([...operationFormats, 'timm', 'transformers', 'gguf']);
 /** Formats that hold some networks only, with what tells why they do not hold one. */
 const problems = [
   ['timm', timmProblem],
+  ['transformers', transformersProblem],
   ['gguf', ggufProblem],
 ] as const;
 

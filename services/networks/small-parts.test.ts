@@ -5,7 +5,7 @@ import '@tensorflow/tfjs-backend-cpu';
 import { chain } from '../../test/support/layer-cases.ts';
 import { caseValues, layerOutput } from '../../test/support/layer-gradients.ts';
 import { relativeDistance } from '../../test/support/tensor-distance.ts';
-import { areTorchNames, torchLayers, torchResnet50Layers, torchResnetModule } from './builtin/torch-layers.ts';
+import { areTorchNames } from './builtin/builtin-weights.ts';
 import { inKerasLayers } from './keras/in-keras-layers.ts';
 import { groupNames } from './keras/keras-group-names.ts';
 import { lastName, snakeCase, splitCounter } from './keras/stored-layer.ts';
@@ -80,34 +80,11 @@ test('layers are called and counted as Keras does it', () => {
   );
 });
 
-test("torchvision's ResNet has its weights in the layers that do the same", () => {
-  const names = ['conv1_conv', 'conv1_bn', 'conv2_block1_2_conv', 'conv5_block3_0_bn', 'predictions', 'other'];
-  assert.deepEqual(names.map(torchResnetModule), [
-    ...['conv1', 'bn1', 'layer1.0.conv2', 'layer4.2.downsample.1', 'fc', 'other'],
-  ]);
-  const tensor = (...shape: readonly number[]) => ({ shape, data: new Float32Array(shape.reduce((a, b) => a * b, 1)) });
-  const tensors = new Map([
-    ['module.layer1.0.conv3.weight', tensor(4, 2, 1, 1)],
-    ['module.layer1.0.bn3.weight', tensor(4)],
-    ['module.layer1.0.bn3.running_mean', tensor(4)],
-    ['module.layer1.0.bn3.num_batches_tracked', tensor(1)],
-    ['module.fc.weight', tensor(3, 4)],
-  ]);
-  const found = torchResnet50Layers(tensors, 'x')?.map(({ name, arrays }) => [
-    name,
-    ...arrays.map((one) => `${one.name} ${one.tensor.shape}`),
-  ]);
-  assert.deepEqual(found, [
-    ['conv2_block1_3_conv', 'kernel 1,1,2,4'],
-    ['conv2_block1_3_bn', 'gamma 4', 'moving_mean 4'],
-  ]);
-  assert.equal(torchResnet50Layers(new Map([['conv1.weight', tensor(1)]]), 'x'), null);
+test("PyTorch's names are told from those of Keras", () => {
   assert.deepEqual(
     [areTorchNames(['a.b.weight', 'bn.running_var']), areTorchNames(['a/kernel']), areTorchNames([])],
     [true, false, false],
   );
-  const byChannel = torchLayers(new Map([['a.weight', tensor(8, 1, 3, 3)]]), 'x', () => 'block_1_depthwise');
-  assert.deepEqual(byChannel[0]?.arrays[0]?.tensor.shape, [3, 3, 8, 1]);
 });
 
 test("matrices go to PyTorch's layout and back", () => {

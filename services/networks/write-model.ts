@@ -21,7 +21,7 @@ import { writePieces } from './large-fields.ts';
 import { writeOnnx } from './onnx/onnx-files.ts';
 import { modelProgram } from './program/model-program.ts';
 import { savedModelFile } from './saved-model/write-saved-model.ts';
-import { writeForTimm } from './timm/timm-files.ts';
+import { writeForTimm, writeTransformersFolder } from './torch/torch-files.ts';
 import { writeForTransformers } from './transformers/transformers-files.ts';
 
 export interface WrittenAs {
@@ -109,6 +109,9 @@ export async function writeFormats(
       }
       case 'timm':
         await writeForTimm(out, network);
+        break;
+      case 'transformers':
+        await writeTransformersFolder(out, network);
         break;
       case 'gguf':
         await writeGguf(out, network);

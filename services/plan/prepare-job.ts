@@ -172,7 +172,7 @@ async function assemble(parsed: ParsedJob, { job, network, cut, oldTask }: Parts
     ...jobWarnings(parsed, job, { graph, trainSamples: sampleCounts(manifest).train }),
     ...stages.flatMap((stage) => stage.warnings),
   ];
-  const { pretrained, tokenizer, transformersConfig, timmModules } = source;
+  const { pretrained, tokenizer, transformersConfig, torchModules } = source;
   return {
     job,
     jobDigest: digest,
@@ -193,7 +193,7 @@ async function assemble(parsed: ParsedJob, { job, network, cut, oldTask }: Parts
     plan: planJob({ job, digest, network, stages, manifest, missing, oldTask, prompts: cut.prompts, warnings }),
     ...(tokenizer && { tokenizer }),
     ...(transformersConfig && { transformersConfig }),
-    ...(timmModules && !source.isInflated && { timmModules }),
+    ...(torchModules && !source.isInflated && { torchModules }),
     ...(learned && { replaced: new Set(learned.weights.keys()) }),
   };
 }

@@ -11,6 +11,7 @@ import type { StageStatistics } from '@thaw/common/model/stages/batch-statistics
 import type { HeldOutQuestion } from '@thaw/common/results/held-out-questions.ts';
 import type { PretrainedFiles } from '@thaw/common/results/report.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
+import type { OriginModule } from '@thaw/networks/peft/peft-modules.ts';
 
 export interface PreparedJob {
   readonly job: ResolvedJob;
@@ -26,7 +27,7 @@ export interface PreparedJob {
   /** Content of config.json as the source has it, for a network of transformers. */
   readonly transformersConfig?: object;
   /** What timm calls the source's layers, where it is timm's as it stands. */
-  readonly timmModules?: ReadonlyMap<string, string>;
+  readonly torchModules?: ReadonlyMap<string, OriginModule>;
   /** The source's network with its own classifier; absent without retention. */
   readonly oldGraph?: Graph;
   /** Values of all weights: the source's, seeded ones of the head, and those of the old classifier if it is kept. */

@@ -8,8 +8,6 @@ import path from 'node:path';
 import * as tf from '@tensorflow/tfjs-core';
 import { type InflatedNetwork, inflate } from '@thaw/common/model/inflate.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
-import { torchResnet18 } from '@thaw/networks/builtin/resnet18.ts';
-import { torchResnet50 } from '@thaw/networks/builtin/resnet50.ts';
 import { writeKerasArchive } from '@thaw/networks/keras/write-archive.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { compileGraphs } from '@thaw/trainer/engine/tensorflow/compile-graph.ts';
@@ -17,6 +15,7 @@ import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorfl
 import { compile, execute } from '@thaw/trainer/model/execute.ts';
 import { disposeFolded, foldWeights } from '@thaw/trainer/model/folded-weights.ts';
 import { kerasPython } from '../support/keras.ts';
+import { timmGraph } from '../support/made-timm.ts';
 import type { BenchmarkOptions, Print } from './benchmark.ts';
 import { type ClipEpochs, clipEpochs } from './clip-epochs.ts';
 import { runPeer } from './peer.ts';
@@ -30,7 +29,7 @@ export interface ClipsResult {
   readonly ratio: { readonly frozen: number; readonly thawed: number };
 }
 
-const builders = { resnet18: torchResnet18, resnet50: torchResnet50 } as const;
+const builders = { resnet18: timmGraph('resnet18'), resnet50: timmGraph('resnet50') } as const;
 const clips = 2;
 const shape = [clips, 16, 112, 112, 3];
 const roundsPerPass = 3;

@@ -7,11 +7,10 @@ import * as tf from '@tensorflow/tfjs-core';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { inflate } from '@thaw/common/model/inflate.ts';
 import { type Architecture, architectures } from '@thaw/networks/builtin/architectures.ts';
-import { torchResnet18 } from '@thaw/networks/builtin/resnet18.ts';
-import { torchResnet50 } from '@thaw/networks/builtin/resnet50.ts';
 import { operationByOperation } from '@thaw/trainer/engine/tensor-function.ts';
 import { compile, execute } from '@thaw/trainer/model/execute.ts';
 import { disposeFolded, foldWeights } from '@thaw/trainer/model/folded-weights.ts';
+import { timmGraph } from '../support/made-timm.ts';
 import { relativeDistance } from '../support/tensor-distance.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 
@@ -20,8 +19,8 @@ const frames = 6;
 
 const { vgg16, inceptionV3, mobilenetV2, efficientnetB0 } = architectures;
 const networks: Readonly<Record<string, Architecture['build']>> = {
-  resnet18: torchResnet18,
-  resnet50: torchResnet50,
+  resnet18: timmGraph('resnet18'),
+  resnet50: timmGraph('resnet50'),
   vgg16: vgg16.build,
   inceptionV3: inceptionV3.build,
   mobilenetV2: mobilenetV2.build,

@@ -72,6 +72,8 @@ def by_pytorch(model):
     else:
         import transformers
 
+        if os.path.exists(os.path.join(model, "transformers")):
+            model = os.path.join(model, "transformers")
         with open(os.path.join(model, "config.json")) as file:
             kind = json.load(file)["architectures"][0]
         network = getattr(transformers, kind).from_pretrained(model).eval()

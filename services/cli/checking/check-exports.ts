@@ -15,6 +15,8 @@ import {
   storedQuestionsSchema,
   storedQuestionsVersion,
 } from '@thaw/common/results/held-out-questions.ts';
+import { readGraph } from '@thaw/common/results/read-graph.ts';
+import { readVersionedFile } from '@thaw/common/results/read-json-file.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { withInference } from '@thaw/trainer/inference/inference-process.ts';
 import type { Likeliest } from '@thaw/trainer/writing/likeliest-tokens.ts';
@@ -22,8 +24,6 @@ import { engineParts, needParts } from '../processes/needed-parts.ts';
 import { watchSignals } from '../processes/signals.ts';
 import { chosenEngine, type EngineChoice } from '../results/engine-choice.ts';
 import { openResult, type Result } from '../results/open-result.ts';
-import { readGraph } from '../results/read-graph.ts';
-import { readVersionedFile } from '../results/read-json-file.ts';
 import type { World } from '../world.ts';
 import { compareAnswer, compareQuestion, type Reading } from './compare-answers.ts';
 import type { Asking, ExportProgram, ProgramAnswer } from './export-program.ts';

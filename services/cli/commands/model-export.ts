@@ -60,6 +60,7 @@ function fileOf(files: ResultFiles, format: Exclude<Format, 'onnx'>): string {
     keras: files.kerasArchive,
     savedModel: path.dirname(files.savedModel),
     timm: path.dirname(files.timmConfig),
+    transformers: path.dirname(files.classifierConfig),
     gguf: files.gguf,
   };
   return opened[format];

@@ -2,12 +2,12 @@
 
 import { access } from 'node:fs/promises';
 import { withOneText } from '@thaw/common/model/texts-apart.ts';
+import { readJsonFile } from '@thaw/common/results/read-json-file.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { weightsDigest } from '@thaw/coordinator/output/final-weights.ts';
 import type { FinishedNetwork } from '@thaw/networks/finished-network.ts';
 import { z } from 'zod';
 import { openResult } from './open-result.ts';
-import { readJsonFile } from './read-json-file.ts';
 
 /** Opens the network. `out`: absolute. Throws as openResult() does. */
 export async function openNetwork(out: string): Promise<FinishedNetwork> {

@@ -6,6 +6,7 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { kerasName } from '@thaw/common/model/keras-name.ts';
+import { readJsonFile, readResultFile } from '@thaw/common/results/read-json-file.ts';
 import type { ResultFiles } from '@thaw/common/results/result-files.ts';
 import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
 import { readKerasWeights } from '@thaw/networks/keras/keras-file.ts';
@@ -15,7 +16,6 @@ import { transformerFacts } from '@thaw/networks/transformers/families.ts';
 import type { TransformerFacts } from '@thaw/networks/transformers/family.ts';
 import { transformerWeights } from '@thaw/networks/transformers/read-weights.ts';
 import { z } from 'zod';
-import { readJsonFile, readResultFile } from './read-json-file.ts';
 
 const problemsShownMax = 3;
 

@@ -1,6 +1,7 @@
 // Judges the test answers of all folds together, once each fold of a cross-validation is tested.
 
 import { foldField } from '@thaw/common/job/fold.ts';
+import { readVersionedFile } from '@thaw/common/results/read-json-file.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import {
@@ -11,7 +12,6 @@ import {
 } from '@thaw/common/results/tested-fold.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { z } from 'zod';
-import { readVersionedFile } from '../results/read-json-file.ts';
 import type { SweepRecord } from './sweep-folder.ts';
 
 /** Null for a sweep whose trials differ in more than the fold, or whose models cannot be judged together. */

@@ -42,19 +42,23 @@ export function gridEnd(graph: Graph, { stride, until }: GridOptions): GridEnd |
 }
 
 /**
- * The end of a transformer for pictures. Its patches come as one row of tokens, after the token of the whole picture:
+ * The end of a transformer for pictures. Its patches come as one row of tokens, after the tokens of the whole picture:
  * they are laid out again as they were cut.
  */
 function tokenGrid(graph: Graph): GridEnd | null {
   const patches = graph.layers.find(({ path }) => nameOf(path) === 'patches');
-  const last = graph.layers.findLast(({ kind }) => kind === 'LayerNormalization');
   const [rows = 0, columns = 0, width = 0] = patches?.outputShape ?? [];
-  if (!last || last.outputShape.join() !== [rows * columns + 1, width].join()) return null;
+  const last = graph.layers.findLast(
+    ({ kind, outputShape: [places = 0, ...vector] }) =>
+      kind === 'LayerNormalization' && places >= rows * columns && vector.join() === String(width),
+  );
+  if (!last) return null;
+  const places = last.outputShape[0] as number;
   const layers = new Map<string, Layer>(graph.layers.map((layer) => [layer.path, layer]));
   const add = (name: string, kind: string, from: string, config: object): string =>
     addLayer(layers, { path: `backbone/${name}`, kind, config: { ...config }, inputs: [from] }).path;
-  const column = add('grid_column', 'Reshape', last.path, { target_shape: [rows * columns + 1, 1, width] });
-  const only = add('grid_patches', 'Cropping2D', column, { cropping: [[1, 0], [0, 0]] }); // biome-ignore format: two pairs
+  const column = add('grid_column', 'Reshape', last.path, { target_shape: [places, 1, width] });
+  const only = add('grid_patches', 'Cropping2D', column, { cropping: [[places - rows * columns, 0], [0, 0]] }); // biome-ignore format: two pairs
   const grid = add('patch_grid', 'Reshape', only, { target_shape: [rows, columns, width] });
   return { graph: { ...graph, layers: [...layers.values()] }, cut: nameOf(grid), isOfTokens: true };
 }

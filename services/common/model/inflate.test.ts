@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Architecture, architectures } from '@thaw/networks/builtin/architectures.ts';
-import { torchResnet50 } from '@thaw/networks/builtin/resnet50.ts';
 import { readLayersModel } from '@thaw/networks/keras/layers-model.ts';
 import { convolution, functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
+import { timmGraph } from '../../../test/support/made-timm.ts';
 import type { Graph, Weights } from './graph.ts';
 import { inflate } from './inflate.ts';
 import { blocksOf } from './stages/blocks.ts';
@@ -22,7 +22,7 @@ const inflated = (graph: Graph, frames: number) => inflate(graph, ones(graph), f
 const shapeOf = ({ layers }: Graph, path: string) => layers.find((layer) => layer.path === path)?.outputShape;
 
 const outputs: readonly (readonly [name: string, build: Architecture['build'], output: readonly number[]])[] = [
-  ['ResNet50', torchResnet50, [2, 4, 4, 2048]],
+  ['ResNet50', timmGraph('resnet50'), [2, 4, 4, 2048]],
   ['VGG16', architectures.vgg16.build, [2, 3, 3, 512]],
   ['MobileNetV2', architectures.mobilenetV2.build, [2, 4, 4, 1280]],
   ['InceptionV3', architectures.inceptionV3.build, [2, 2, 2, 2048]],
@@ -39,7 +39,7 @@ for (const [name, build, output] of outputs) {
 }
 
 test('a kernel is repeated along time and divided by its length there', () => {
-  const graph = torchResnet50({ height: 64, width: 64 });
+  const graph = timmGraph('resnet50')({ height: 64, width: 64 });
   const { weights } = inflated(graph, 8);
   const kernel = weights.get('backbone/conv1_conv/kernel');
   assert.deepEqual(kernel?.shape, [7, 7, 7, 3, 64]);

@@ -1,5 +1,15 @@
 // The formats in which a finished model is written.
 
-export const formatNames = ['tfjs', 'safetensors', 'h5', 'keras', 'onnx', 'savedModel', 'timm', 'gguf'] as const;
+export const formatNames = [
+  'tfjs',
+  'safetensors',
+  'h5',
+  'keras',
+  'onnx',
+  'savedModel',
+  'timm',
+  'transformers',
+  'gguf',
+] as const;
 
 export type Format = (typeof formatNames)[number];

@@ -3,14 +3,14 @@
 
 import type { BuiltinName } from '@thaw/common/job/builtin-networks.ts';
 import { type PixelValues, pixelPresets } from '@thaw/common/modalities/pictures/settings.ts';
-import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
-import type { StoredLayer } from '../keras/stored-layer.ts';
+import type { Graph, Weights } from '@thaw/common/model/graph.ts';
+import { resnet50 as torchResnet50 } from '../torch/families/resnet.ts';
+import type { TorchNetwork } from '../torch/torch-network.ts';
 import { arePublished, efficientnetB0 } from './efficientnet-b0.ts';
 import { inceptionV3 } from './inception-v3.ts';
 import { mobilenetV2 } from './mobilenet-v2.ts';
 import type { BuildOptions } from './network.ts';
-import { resnet50, torchResnet50 } from './resnet50.ts';
-import { torchResnet50Layers } from './torch-layers.ts';
+import { resnet50 } from './resnet50.ts';
 import { vgg16, vgg19 } from './vgg.ts';
 
 export interface Architecture {
@@ -25,9 +25,10 @@ export interface Architecture {
   readonly torch?: TorchVariant;
 }
 
-export interface TorchVariant extends Pick<Architecture, 'build' | 'preprocessing'> {
-  /** The stored layers of such a file; null for tensors of another network. `file` names the file. */
-  readonly layers: (tensors: ReadonlyMap<string, Tensor>, file: string) => StoredLayer[] | null;
+export interface TorchVariant extends Pick<Architecture, 'preprocessing'> {
+  readonly build: TorchNetwork;
+  /** A tensor by which a file of this network is told from one of another. */
+  readonly typical: string;
 }
 
 const { caffe, tf, torch } = pixelPresets;
@@ -41,7 +42,7 @@ export const architectures = {
     build: resnet50,
     preprocessing: caffe,
     size: 224,
-    torch: { build: torchResnet50, preprocessing: torch, layers: torchResnet50Layers },
+    torch: { build: torchResnet50, preprocessing: torch, typical: 'layer1.0.conv3.weight' },
   },
   inceptionV3: { build: inceptionV3, preprocessing: tf, size: 299 },
   mobilenetV2: { build: mobilenetV2, preprocessing: tf, size: 224 },

@@ -12,6 +12,7 @@ import { matchLayers } from '../keras/match-layers.ts';
 import { lastName, type StoredLayer } from '../keras/stored-layer.ts';
 import { classifierCut } from '../sources/classifier-cut.ts';
 import type { ModelSource, OpenOptions } from '../sources/model-source.ts';
+import { readTorchWeights } from '../torch/torch-weights.ts';
 import { type Architecture, architectureOf } from './architectures.ts';
 import { readStoredWeights } from './builtin-weights.ts';
 
@@ -86,8 +87,7 @@ interface TorchModel {
 /** Weights from torchvision belong to torchvision's variant of the network, and to its preprocessing. */
 function torchModel(name: string, { architecture, inputSize, torch, what }: TorchModel): ModelSource {
   const variant = architecture.torch;
-  const layers = variant?.layers(torch, what);
-  if (!variant || !layers) {
+  if (!variant || !torch.has(variant.typical)) {
     const known = builtinNames.filter((one) => architectureOf(one)?.torch).map((one) => `builtin:${one}`);
     throw new ThawError(
       'NotSupported',
@@ -95,8 +95,9 @@ function torchModel(name: string, { architecture, inputSize, torch, what }: Torc
         `weights of torchvision's resnet50 for ${known.join(', ')}, or weights as Keras names them`,
     );
   }
-  const graph = variant.build(inputSize);
-  const weights = matchLayers(graph, layers, what);
+  const built = variant.build(inputSize);
+  const { graph } = built;
+  const weights = readTorchWeights({ ...built, unused: /^fc\./ }, torch, what);
   return {
     graph,
     weights,

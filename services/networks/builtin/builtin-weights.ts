@@ -16,7 +16,7 @@ import { decodeWeights } from '../keras/weights-manifest.ts';
 import { exampleWeights } from '../sources/example-weights.ts';
 import { fetchSource } from '../sources/fetch-source.ts';
 import { readModelFile } from '../sources/model-file.ts';
-import { areTorchNames, isTorchCounter } from './torch-layers.ts';
+import { isTorchBuffer } from '../torch/torch-weights.ts';
 
 export interface StoredWeights {
   readonly layers: readonly StoredLayer[];
@@ -55,13 +55,26 @@ export async function readStoredWeights(source: string, places: WeightsPlaces): 
   if (isKerasFile(source)) return readKerasWeights(file, location);
   if (file.endsWith('.safetensors')) {
     const bytes = await readModelFile(file, source);
-    const tensors = readFloatTensors(bytes, location, isTorchCounter);
+    const tensors = readFloatTensors(bytes, location, isTorchBuffer);
     for (const [name, { data }] of tensors) requireFinite(data, `${location}: ${name}`);
-    if (areTorchNames([...tensors.keys()])) return { layers: [], torch: tensors, what: location };
+    if (areTorchNames([...tensors.keys()])) return { layers: [], torch: unwrapped(tensors), what: location };
     return { layers: byLayer(tensors, location), what: location };
   }
   const { weightSpecs, weightBytes, weightsName } = await readLayersModelFile(location, baseDirectory);
   return { layers: byLayer(decodeWeights(weightSpecs, weightBytes, weightsName), location), what: location };
+}
+
+/** Whether names are PyTorch's: parts between dots, the last one a parameter's. */
+export function areTorchNames(names: readonly string[]): boolean {
+  return (
+    names.length > 0 &&
+    names.every((name) => /^[\w.]+\.(weight|bias|running_mean|running_var|num_batches_tracked)$/.test(name))
+  );
+}
+
+/** The tensors without the prefix that all names have after training in parallel. */
+function unwrapped(tensors: Weights): Weights {
+  return new Map([...tensors].map(([name, tensor]) => [name.replace(/^module\./, ''), tensor]));
 }
 
 /**

@@ -3,7 +3,7 @@
 // names in both. Momentum decides nothing in inference and is kept for whoever trains the normalisations.
 
 import type { Graph } from '@thaw/common/model/graph.ts';
-import { type BuildOptions, correctPad, evenPad, type Network, network } from './network.ts';
+import { type BuildOptions, correctPad, evenPad, type Network, network, roundedFilters } from './network.ts';
 
 const relu6 = { max_value: 6, negative_slope: 0, threshold: 0 };
 const pointwise = { kernel_size: [1, 1], use_bias: false };
@@ -70,7 +70,7 @@ export function mobilenetV2(options: BuildOptions): Graph {
 
 export function timmMobilenetV2(variant: Variant, options: BuildOptions): Graph {
   const net = network(options);
-  const filters = variant.keepsEnds ? 32 : roundedFilters(32, variant.width);
+  const filters = variant.keepsEnds ? 32 : roundedFilters(32 * variant.width);
   const padded = net.add('ZeroPadding2D', net.input, { padding: evenPad([], 3), name: 'Conv1_pad' });
   const stem = { filters, kernel_size: [3, 3], strides: [2, 2], use_bias: false };
   return build(net, net.add('Conv2D', padded, { ...stem, name: 'Conv1' }), { ...options, variant });
@@ -85,9 +85,9 @@ function build(net: Network, stem: string, { variant, classes }: BuildOptions & 
     Array.from({ length: depths[stage] as number }, (_, i) => ({ filters, stride: i === 0 ? stride : 1 })),
   );
   for (const [index, { filters, stride }] of blocks.entries()) {
-    x = invertedResidual(net, x, { index, filters: roundedFilters(filters, width), stride, variant });
+    x = invertedResidual(net, x, { index, filters: roundedFilters(filters * width), stride, variant });
   }
-  const last = keepsEnds ? 1280 : Math.max(1280, roundedFilters(1280, width));
+  const last = keepsEnds ? 1280 : Math.max(1280, roundedFilters(1280 * width));
   x = net.add('Conv2D', x, { ...pointwise, filters: last, name: 'Conv_1' });
   x = net.add('BatchNormalization', x, { ...normalization, name: 'Conv_1_bn' });
   x = net.add('ReLU', x, { ...relu6, name: 'out_relu' });
@@ -96,13 +96,6 @@ function build(net: Network, stem: string, { variant, classes }: BuildOptions & 
     x = net.add('Dense', x, { units: classes, activation: 'softmax', name: 'predictions' });
   }
   return net.graph(x);
-}
-
-/** A number of filters as the next multiple of 8, but none that takes away more than a tenth. */
-function roundedFilters(filters: number, width: number): number {
-  const wanted = filters * width;
-  const rounded = Math.max(8, Math.floor((wanted + 4) / 8) * 8);
-  return rounded < 0.9 * wanted ? rounded + 8 : rounded;
 }
 
 interface InvertedResidual {

@@ -13,6 +13,8 @@ export interface BuildOptions {
    * How many outputs the classifier has. Without one the network ends with its last feature map (`include_top=False`).
    */
   readonly classes?: number | undefined;
+  /** Is told each layer when it has been added, and may end the building by throwing. */
+  readonly onLayer?: (layer: Layer) => void;
 }
 
 /** A layer's Keras config, with keys in snake_case. The name is left out where Keras counts: `conv2d`, `conv2d_1`, … */
@@ -23,24 +25,28 @@ export interface Network {
   readonly input: string;
   /** Adds a layer and returns its path. */
   add(kind: string, inputs: string | readonly string[], settings?: LayerSettings): string;
+  layerAt(path: string): Layer;
   /** Output shape of a layer for one sample: [height, width, channels] or [features]. */
   shapeOf(path: string): readonly number[];
   /** The network with the layers that were added so far, ending in `output`. */
   graph(output: string): Graph;
 }
 
-export function network({ height, width }: BuildOptions): Network {
+export function network({ height, width, onLayer }: BuildOptions): Network {
   const layers = new Map<string, Layer>();
   const counts = new Map<string, number>();
   const add: Network['add'] = (kind, inputs, { name, ...config } = {}) => {
     const path = `backbone/${name ?? countedName(counts, kind)}`;
     invariant(!layers.has(path), `two layers are called ${path}`);
-    return addLayer(layers, { path, kind, config, inputs: [inputs].flat() }).path;
+    const layer = addLayer(layers, { path, kind, config, inputs: [inputs].flat() });
+    onLayer?.(layer);
+    return path;
   };
   const input = add('InputLayer', [], { batch_input_shape: [null, height, width, 3] });
   return {
     input,
     add,
+    layerAt: (path) => layers.get(path) as Layer,
     shapeOf: (path) => layers.get(path)?.outputShape ?? [],
     graph: (output) => ({ version: graphVersion, layers: [...layers.values()], input, output }),
   };
@@ -64,4 +70,10 @@ export function correctPad([height = 0, width = 0]: readonly number[], kernelSiz
 export function evenPad(_size: readonly number[], kernelSize: number): number[][] {
   const half = Math.floor(kernelSize / 2);
   return [0, 1].map(() => [half, half]);
+}
+
+/** A number of filters as the nearest multiple of 8, but no less than the share `kept` of it. */
+export function roundedFilters(wanted: number, kept = 0.9): number {
+  const rounded = Math.max(8, Math.floor((wanted + 4) / 8) * 8);
+  return rounded < kept * wanted ? rounded + 8 : rounded;
 }

@@ -5,7 +5,7 @@ import { channelsLast } from '@thaw/common/model/weights/channels-last.ts';
 import type { TransformerFacts } from '../transformers/family.ts';
 import { channelsFirst, transposed } from '../transformers/layouts.ts';
 import { originName } from '../transformers/tensor-names.ts';
-import type { OriginModuleOf } from './peft-modules.ts';
+import type { OriginModule, OriginModuleOf } from './peft-modules.ts';
 
 /** PyTorch's side of a network. */
 export interface Origin {
@@ -26,15 +26,10 @@ export function transformersOrigin(facts: TransformerFacts): Origin {
   };
 }
 
-/** `modules`: what timm calls the source's layers. */
-export function timmOrigin(modules: ReadonlyMap<string, string>): Origin {
-  const nameOf = (path: string): string | undefined =>
-    modules.get(path === 'head/output' ? 'predictions' : path.replace(/^backbone\//, ''));
+/** `modules`: PyTorch's modules by the names of the source's layers. */
+export function originByModules(modules: ReadonlyMap<string, OriginModule>): Origin {
   return {
-    moduleOf: (path) => {
-      const name = nameOf(path);
-      return name ? { name } : null;
-    },
+    moduleOf: (path) => modules.get(path === 'head/output' ? 'predictions' : path.replace(/^backbone\//, '')) ?? null,
     hasInputsFirst: false,
   };
 }
@@ -59,7 +54,7 @@ export function toOriginLayout(tensor: Tensor, { hasInputsFirst }: Pick<Origin, 
 }
 
 /** The reverse of toOriginLayout(). */
-export function fromOriginLayout(tensor: Tensor, { hasInputsFirst }: Origin): Tensor {
+export function fromOriginLayout(tensor: Tensor, { hasInputsFirst }: Pick<Origin, 'hasInputsFirst'>): Tensor {
   if (tensor.shape.length === 4) return channelsLast(tensor);
   return tensor.shape.length === 2 && !hasInputsFirst ? transposed(tensor) : tensor;
 }

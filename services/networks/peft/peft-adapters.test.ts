@@ -168,15 +168,15 @@ test('each adapter keeps its own factor, also where the name of one module is th
   assert.equal(adapters.length, 3);
   const names = ['conv0', 'conv1', 'layer1.conv1', 'fc'];
   const places = [...adapters.map(({ layer }) => layer.replace('backbone/', '')), 'predictions'];
-  const timmModules = new Map(places.map((place, i) => [place, names[i] as string]));
+  const torchModules = new Map(places.map((place, i) => [place, { name: names[i] as string }]));
   const graph = withAdapters(plain, adapters);
   const specs = new Map(graph.layers.flatMap(({ weights }) => weights.map(({ name, shape }) => [name, shape])));
   const kernels = adapters.flatMap(adapterKernels).map((name): [string, Tensor] => {
     const shape = specs.get(name) as readonly number[];
     return [name, { shape, data: new Float32Array(shape.reduce((product, size) => product * size, 1)).fill(0.5) }];
   });
-  const head = { ...network, graph, timmModules };
+  const head = { ...network, graph, torchModules };
   assert.ok(await written(folder, head, new Map([...network.weights, ...kernels])));
-  const read = await readPeftAdapters(source, { graph: plain, source: { timmModules }, baseDirectory: folder });
+  const read = await readPeftAdapters(source, { graph: plain, source: { torchModules }, baseDirectory: folder });
   assert.deepEqual(read.adapters, adapters);
 });

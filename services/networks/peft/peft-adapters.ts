@@ -17,8 +17,8 @@ import {
   fromOriginLayout,
   lastName,
   type Origin,
+  originByModules,
   originShape,
-  timmOrigin,
   transformersOrigin,
   wholeModule,
 } from './origin-modules.ts';
@@ -34,7 +34,7 @@ export interface FoundAdapters extends ReadAdapters {
 export interface PeftOptions {
   /** The network with the job's head. That head goes on from the adapters' where it has the same shape. */
   readonly graph: Graph;
-  readonly source: Pick<ModelSource, 'transformersConfig' | 'timmModules'>;
+  readonly source: Pick<ModelSource, 'transformersConfig' | 'torchModules'>;
   readonly baseDirectory: string;
 }
 
@@ -79,11 +79,11 @@ interface PeftFile {
 /** `usual`: the usual name of a tensor in a file of a network without its head. */
 function originOf({
   transformersConfig,
-  timmModules,
+  torchModules,
 }: PeftOptions['source']): Origin & { readonly usual: (name: string) => string } {
   const facts = transformersConfig && transformerFacts(transformersConfig, 'the source');
   if (facts) return { ...transformersOrigin(facts), usual: (name) => usualName(facts, name) };
-  if (timmModules) return { ...timmOrigin(timmModules), usual: (name) => name };
+  if (torchModules) return { ...originByModules(torchModules), usual: (name) => name };
   const found = 'found adapters of PEFT for a network that is neither of transformers nor of timm';
   throw new ThawError('NotSupported', `${found}; expected rank and layers in place of source`);
 }

@@ -11,12 +11,12 @@ import { exportedConfig } from '../transformers/exported-config.ts';
 import {
   lastName,
   type Origin,
-  timmOrigin,
+  originByModules,
   toOriginLayout,
   transformersOrigin,
   wholeModule,
 } from './origin-modules.ts';
-import { toPeftModules } from './peft-modules.ts';
+import { type OriginModule, toPeftModules } from './peft-modules.ts';
 
 const doing = 'writing the adapters';
 const prefix = 'base_model.model.';
@@ -28,7 +28,7 @@ interface Network {
   /** Names of weights that came with adapters of an earlier run, in place of the source's. */
   readonly replaced?: ReadonlySet<string>;
   readonly transformersConfig?: object;
-  readonly timmModules?: ReadonlyMap<string, string>;
+  readonly torchModules?: ReadonlyMap<string, OriginModule>;
   readonly manifest: { readonly classes: readonly string[] };
   readonly pretrained?: { readonly commit: string };
 }
@@ -93,8 +93,8 @@ function sourceOf({ job, pretrained }: Network): object {
   return { base_model_name_or_path: name, revision: pretrained?.commit ?? null };
 }
 
-function originOf({ transformersConfig, timmModules, manifest }: Network, plain: Graph): Origin | null {
-  if (timmModules) return timmOrigin(timmModules);
+function originOf({ transformersConfig, torchModules, manifest }: Network, plain: Graph): Origin | null {
+  if (torchModules) return originByModules(torchModules);
   const exported = transformersConfig && exportedConfig(plain, transformersConfig, manifest.classes);
   return exported ? transformersOrigin(exported.facts) : null;
 }

@@ -10,6 +10,7 @@ import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import type { PretrainedFiles } from '@thaw/common/results/report.ts';
 import type { MayFetch } from '@thaw/fetching/fetching.ts';
+import type { OriginModule } from '../peft/peft-modules.ts';
 
 export interface ModelSource {
   /** The network at the model's own input size, which replaceHead() changes. */
@@ -35,8 +36,8 @@ export interface ModelSource {
   readonly transformersConfig?: object;
   /** What transformers drops when it trains the network. */
   readonly dropout?: JobFacts['dropout'];
-  /** What timm calls its layers, of one that timm has written. */
-  readonly timmModules?: ReadonlyMap<string, string>;
+  /** PyTorch's modules by the names of its layers, for a network of torch/families.ts. */
+  readonly torchModules?: ReadonlyMap<string, OriginModule>;
   /** The head that its own classifiers have, where a job names neither cut nor head. */
   readonly usualHead?: JobFacts['usualHead'];
   /** What is usually stored of a clip at the default cut; absent where everything is. */

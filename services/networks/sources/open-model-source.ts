@@ -19,11 +19,11 @@ import { matchLayers } from '../keras/match-layers.ts';
 import type { RawLayersModel } from '../keras/raw-layers-model.ts';
 import { decodeWeights } from '../keras/weights-manifest.ts';
 import { isOnnxSource, openOnnxSource } from '../onnx/reading/onnx-places.ts';
-import { openTransformersFolder } from '../transformers/open-folder.ts';
 import { classifierCut } from './classifier-cut.ts';
 import { readExampleModel } from './example-model.ts';
 import { fetchSource } from './fetch-source.ts';
 import type { ModelSource, OpenOptions } from './model-source.ts';
+import { openFolder } from './open-folder.ts';
 
 /** Throws SourceNotFound, ModelInvalid or NotSupported. */
 export async function openModelSource(named: string, options: OpenOptions): Promise<ModelSource> {
@@ -33,8 +33,8 @@ export async function openModelSource(named: string, options: OpenOptions): Prom
   if (isOnnxSource(source)) return openOnnxSource(source, options);
   if (isRemote(source)) return openRemote(source, options);
   if (isKerasFile(source)) return openKerasFile(source.slice('file:'.length), options);
-  const transformer = await openTransformersFolder(source, options);
-  if (transformer) return transformer;
+  const ofFolder = await openFolder(source, options);
+  if (ofFolder) return ofFolder;
   const raw = await readSource(source, options);
   const read = readLayersModel(raw.topology, { prefix: 'backbone', inputShape: options.inputShape });
   const stored = decodeWeights(raw.weightSpecs, raw.weightBytes, raw.weightsName);

@@ -26,7 +26,9 @@ export interface BlockSizes {
 export interface BlockStyle {
   /** Whether a block normalises its input, or its output. */
   readonly norms: 'before' | 'after';
-  readonly activation: 'gelu' | 'gelu_tanh';
+  readonly activation: 'gelu' | 'gelu_tanh' | 'quick_gelu';
+  /** Set where a learned factor for each channel weighs what attention and the matrices add. */
+  readonly isScaled?: true;
   /** Set where no place sees a later one. */
   readonly causal?: true;
   /** Path of a text whose empty places are hidden. */
@@ -54,6 +56,7 @@ function addBlock(add: Add, name: string, { x, sizes, style }: Block): string {
     style.norms === when ? add(name + part, 'LayerNormalization', [input], { epsilon }) : input;
   const dense = (part: string, input: string, units: number, activation = 'linear'): string =>
     add(name + part, 'Dense', [input], { units, activation });
+  const scaled = (part: string, input: string): string => (style.isScaled ? add(name + part, 'Scale', [input]) : input);
   const seen = norm('before', 'norm1', x);
   const parts = ['query', 'key', 'value'].map((part) => dense(part, seen, width));
   const mixed = add(`${name}attention`, 'Attention', style.text === undefined ? parts : [...parts, style.text], {
@@ -61,7 +64,11 @@ function addBlock(add: Add, name: string, { x, sizes, style }: Block): string {
     ...(style.causal && { causal: true }),
     ...(style.grid && { grid: style.grid }),
   });
-  const attended = norm('after', 'norm1', add(`${name}add1`, 'Add', [x, dense('output', mixed, width)]));
+  const attended = norm(
+    'after',
+    'norm1',
+    add(`${name}add1`, 'Add', [x, scaled('scale1', dense('output', mixed, width))]),
+  );
   const wide = dense('mlp1', norm('before', 'norm2', attended), inner, style.activation);
-  return norm('after', 'norm2', add(`${name}add2`, 'Add', [attended, dense('mlp2', wide, width)]));
+  return norm('after', 'norm2', add(`${name}add2`, 'Add', [attended, scaled('scale2', dense('mlp2', wide, width))]));
 }

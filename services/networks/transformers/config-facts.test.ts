@@ -196,8 +196,8 @@ test('weights have the names of transformers, also where a file is older or of t
 test('places of a picture of another size lie between those that were trained', () => {
   // The row of the whole picture, then two by two places of one number.
   const table: Tensor = { shape: [5, 1], data: Float32Array.of(9, 0, 0, 1, 1) };
-  assert.equal(placesFor(table, 2, 2), table);
-  const { shape, data } = placesFor(table, 4, 2);
+  assert.equal(placesFor(table, [2, 2], { tokens: 1, smooths: false }), table);
+  const { shape, data } = placesFor(table, [4, 2], { tokens: 1, smooths: false });
   assert.deepEqual([shape, data[0]], [[9, 1], 9]);
   // Columns are alike, and rows go from one to the other, a little beyond both at the ends as cubic curves do.
   const rows = [1, 3, 5, 7].map((i) => data[i] as number);

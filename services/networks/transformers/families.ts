@@ -44,7 +44,7 @@ function titlesOf(some: readonly Family[], last: 'and' | 'or'): string {
   return `${titles.slice(0, -1).join(', ')} ${last} ${titles.at(-1)}`;
 }
 
-export const transformerFamilies = `transformers' ${titlesOf(families, 'and')}`;
+export const transformerFamilies = titlesOf(families, 'and');
 
 /**
  * Reads a config, before the weights are fetched; null for a network of another family, unless that writes texts.

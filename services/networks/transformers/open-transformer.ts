@@ -21,7 +21,7 @@ import {
 } from './family.ts';
 import { transposed } from './layouts.ts';
 import type { FetchFile, TransformerOptions } from './model-files.ts';
-import { patchesOf, pictureGraph } from './picture-graph.ts';
+import { pictureGraph, requirePatches } from './picture-graph.ts';
 import { readTensors } from './read-tensors.ts';
 import { type OriginFile, transformerWeights } from './read-weights.ts';
 import { separatorOf } from './separator.ts';
@@ -121,7 +121,7 @@ async function openForPictures<File extends { readonly file: string }>(
   const processor = file && readPictureProcessor(await readModelJson(file.file), `${what}: preprocessor_config.json`);
   const { size = facts.side, preprocessing, interpolation = 'bicubic' } = processor ?? {};
   const [height = size, width = size] = inputShape.slice(-3);
-  requirePatches(facts, patchesOf(facts, { height, width }));
+  requirePatches(facts.patch, { height, width });
   const { tensors, files } = await readTensors(fetch, what);
   const warnings = scaledOtherwise(what.replace(/^spec\.model\.source: /, ''), interpolation);
   return {
@@ -176,13 +176,5 @@ function requireClipPatches(facts: ClipFacts, size: ClipSize): void {
   throw new ThawError(
     'JobInvalid',
     `spec.model.input: found a height or width of ${found}; expected a multiple of ${patch}, such as ${near}`,
-  );
-}
-
-function requirePatches({ patch }: PictureFacts, patches: readonly number[]): void {
-  if (patches.every((count) => count > 0)) return;
-  throw new ThawError(
-    'JobInvalid',
-    `spec.model.input.size: found less than one patch; expected ${patch} pixels or more`,
   );
 }

@@ -2,8 +2,9 @@
 // text. Before them stands a place for the whole picture, which begins empty: its token is a part of the table of
 // places.
 
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Graph, graphVersion, type Layer } from '@thaw/common/model/graph.ts';
-import { addBlocks, addingTo } from './add-blocks.ts';
+import { type Add, addBlocks, addingTo } from './add-blocks.ts';
 import type { PictureFacts } from './family.ts';
 
 export interface PictureSize {
@@ -11,9 +12,40 @@ export interface PictureSize {
   readonly width: number;
 }
 
-/** How many patches there are along height and width. What is left over at the end is not seen. */
-export function patchesOf({ patch }: PictureFacts, { height, width }: PictureSize): readonly [number, number] {
-  return [Math.floor(height / patch), Math.floor(width / patch)];
+/**
+ * How many patches of `patch` pixels there are along height and width. What is left over at the end is not seen. Throws
+ * JobInvalid where there is none.
+ */
+export function requirePatches(patch: number, { height, width }: PictureSize): readonly [number, number] {
+  if (Math.min(height, width) >= patch) return [Math.floor(height / patch), Math.floor(width / patch)];
+  throw new ThawError(
+    'JobInvalid',
+    `spec.model.input.size: found less than one patch; expected ${patch} pixels or more`,
+  );
+}
+
+interface Patches {
+  readonly patch: number;
+  readonly width: number;
+  readonly grid: readonly [rows: number, columns: number];
+  /** How many empty places stand before the patches. */
+  readonly tokens: number;
+}
+
+/** Cuts a picture into a row of patches, and adds the table of places to them. */
+export function addPatches(
+  add: Add,
+  picture: string,
+  { patch, width, grid: [rows, columns], tokens }: Patches,
+): string {
+  const places = rows * columns + tokens;
+  let x = add('patches', 'Conv2D', [picture], { filters: width, kernel_size: [patch, patch], strides: [patch, patch] });
+  if (tokens > 0) {
+    x = add('patches_column', 'Reshape', [x], { target_shape: [rows * columns, 1, width] });
+    x = add('class_place', 'ZeroPadding2D', [x], { padding: [[tokens, 0], [0, 0]] }); // biome-ignore format: two pairs
+  }
+  x = add('patches_places', 'Reshape', [x], { target_shape: [places, width] });
+  return add('places', 'Positions', [x], { input_dim: places });
 }
 
 /** Builds the graph. It ends in a vector of features, or in the probabilities of its own classes. */
@@ -21,15 +53,10 @@ export function pictureGraph(facts: PictureFacts, size: PictureSize): Graph {
   const layers = new Map<string, Layer>();
   const add = addingTo(layers);
   const { width, patch, epsilon, labels } = facts;
-  const [rows, columns] = patchesOf(facts, size);
-  const places = rows * columns + 1;
+  const grid = requirePatches(patch, size);
+  const places = grid[0] * grid[1] + 1;
   const input = add('picture', 'InputLayer', [], { batch_input_shape: [null, size.height, size.width, 3] });
-  const window = { filters: width, kernel_size: [patch, patch], strides: [patch, patch] };
-  const patches = add('patches', 'Conv2D', [input], window);
-  const inOneColumn = add('patches_column', 'Reshape', [patches], { target_shape: [places - 1, 1, width] });
-  const begun = add('class_place', 'ZeroPadding2D', [inOneColumn], { padding: [[1, 0], [0, 0]] }); // biome-ignore format: two pairs
-  const tokens = add('patches_places', 'Reshape', [begun], { target_shape: [places, width] });
-  const placed = add('places', 'Positions', [tokens], { input_dim: places });
+  const placed = addPatches(add, input, { patch, width, grid, tokens: 1 });
   const seen = addBlocks(add, placed, facts, { norms: 'before', activation: 'gelu' });
   const normed = add('norm', 'LayerNormalization', [seen], { epsilon });
   const features = facts.family.features(add, normed, [places, width]);

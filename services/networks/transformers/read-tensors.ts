@@ -20,13 +20,14 @@ export interface ReadTensors<File> {
   readonly files: readonly File[];
 }
 
-/** Opens all weights; the large ones stay in their files. Throws NotSupported or ModelInvalid. */
+/** Opens all weights that are not ignored; the large ones stay in their files. Throws NotSupported or ModelInvalid. */
 export async function readTensors<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
   what: string,
+  isIgnored = isBuffer,
 ): Promise<ReadTensors<File>> {
   const whole = await fetch('model.safetensors');
-  if (whole) return { tensors: tensorsOf(whole, what), files: [whole] };
+  if (whole) return { tensors: tensorsOf(whole, what, isIgnored), files: [whole] };
   const list = await fetch(listName);
   if (!list) throw missing(what, 'model.safetensors');
   const { success, data } = listSchema.safeParse(await readModelJson(list.file));
@@ -42,14 +43,18 @@ export async function readTensors<File extends { readonly file: string }>(
   for (const name of names) {
     const part = await fetch(name);
     if (!part) throw missing(what, name);
-    for (const [tensor, value] of tensorsOf(part, `${what}: ${name}`)) tensors.set(tensor, value);
+    for (const [tensor, value] of tensorsOf(part, `${what}: ${name}`, isIgnored)) tensors.set(tensor, value);
     files.push(part);
   }
   return { tensors, files };
 }
 
-function tensorsOf({ file }: { readonly file: string }, what: string): ReadonlyMap<string, Tensor> {
-  const tensors = openSafetensors(file, what, isBuffer);
+function tensorsOf(
+  { file }: { readonly file: string },
+  what: string,
+  isIgnored: typeof isBuffer,
+): ReadonlyMap<string, Tensor> {
+  const tensors = openSafetensors(file, what, isIgnored);
   for (const [name, { data }] of tensors) requireFinite(data, `${what}: ${name}`);
   return tensors;
 }

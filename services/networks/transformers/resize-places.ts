@@ -1,28 +1,34 @@
 // Resizes the table of places of a network that was trained on pictures of another size, as PyTorch does: each place is
-// a weighted mean of the sixteen that are nearest to it (Keys, 1981, with a = -0.75), and what lies beyond the border
-// is like the border.
+// a weighted mean of those that are nearest to it (Keys, 1981).
 
 import type { Tensor } from '@thaw/common/model/graph.ts';
 
-/** The table of places for so many patches. Its first row is that of the whole picture, which stays. */
-export function placesFor(table: Tensor, rows: number, columns: number): Tensor {
-  const [all = 0, width = 0] = table.shape;
-  const side = Math.sqrt(all - 1);
-  if (rows === side && columns === side) return table;
-  const resized = resizePlaces({ shape: [all - 1, width], data: table.data.subarray(width) }, rows, columns);
-  const data = new Float32Array(width + resized.data.length);
-  data.set(table.data.subarray(0, width));
-  data.set(resized.data, width);
-  return { shape: [rows * columns + 1, width], data };
+interface Fitting {
+  /** How many rows stand before those of the patches. They stay as they are. */
+  readonly tokens: number;
+  /** Whether a smaller table takes the mean of all that it leaves out, which PyTorch calls antialiasing. */
+  readonly smooths: boolean;
 }
 
-/** Resizes `table`, [side * side, width], whose places are row by row. */
-function resizePlaces(table: Tensor, rows: number, columns: number): Tensor {
-  const [places = 0, width = 0] = table.shape;
-  const side = Math.sqrt(places);
-  const byRow = resizeAxis(table.data, { before: 1, from: side, to: rows, after: side * width });
-  const data = resizeAxis(byRow, { before: rows, from: side, to: columns, after: width });
-  return { shape: [rows * columns, width], data };
+/** The table of places for a grid of patches. One that fits, or is of no square grid, is returned as it is. */
+export function placesFor(table: Tensor, [rows, columns]: readonly [number, number], how: Fitting): Tensor {
+  const [all = 0, width = 0] = table.shape;
+  const side = Math.sqrt(all - how.tokens);
+  if ((rows === side && columns === side) || !Number.isInteger(side)) return table;
+  const [kept, tapsOf] = [how.tokens * width, how.smooths ? smoothTaps : nearestTaps];
+  const byRow = resizeAxis(table.data.subarray(kept), { before: 1, from: side, to: rows, after: side * width }, tapsOf);
+  const resized = resizeAxis(byRow, { before: rows, from: side, to: columns, after: width }, tapsOf);
+  const data = new Float32Array(kept + resized.length);
+  data.set(table.data.subarray(0, kept));
+  data.set(resized, kept);
+  return { shape: [rows * columns + how.tokens, width], data };
+}
+
+/** The table with the token of the whole picture added to its first row. A token of another width gives no table. */
+export function withTokenAdded({ shape, data }: Tensor, token: Tensor): Tensor {
+  const width = token.data.length;
+  if (width !== shape[1]) return token;
+  return { shape, data: data.map((value, i) => (i < width ? value + (token.data[i] as number) : value)) };
 }
 
 interface Axis {
@@ -33,19 +39,34 @@ interface Axis {
   readonly to: number;
 }
 
-function resizeAxis(data: Float32Array, { before, after, from, to }: Axis): Float32Array {
+/** The places that a new one is made of, each with its factor. `centre`: where it lies among the old ones. */
+type Taps = (centre: number, axis: Axis) => readonly (readonly [place: number, factor: number])[];
+
+/** The four nearest places; what lies beyond the border is like the border. */
+const nearestTaps: Taps = (centre, { from }) =>
+  [0, 1, 2, 3].map((tap) => {
+    const first = Math.floor(centre) - 1;
+    return [Math.min(Math.max(first + tap, 0), from - 1), weightAt(Math.abs(centre - first - tap), -0.75)];
+  });
+
+/** All places within two steps of the coarser grid; what lies beyond the border does not count. */
+const smoothTaps: Taps = (centre, { from, to }) => {
+  const factors = Array.from({ length: from }, (_, place) =>
+    weightAt(Math.abs(centre - place) / Math.max(1, from / to), -0.5),
+  );
+  const total = factors.reduce((sum, factor) => sum + factor, 0);
+  return factors.flatMap((factor, place) => (factor === 0 ? [] : [[place, factor / total] as const]));
+};
+
+function resizeAxis(data: Float32Array, axis: Axis, tapsOf: Taps): Float32Array {
+  const { before, after, from, to } = axis;
   const resized = new Float32Array(before * to * after);
   for (let place = 0; place < to; place++) {
-    const centre = ((place + 0.5) * from) / to - 0.5;
-    const first = Math.floor(centre) - 1;
-    const factors = [0, 1, 2, 3].map((tap) => weightAt(Math.abs(centre - first - tap)));
-    const taps = factors.map((_, tap) => Math.min(Math.max(first + tap, 0), from - 1));
+    const taps = tapsOf(((place + 0.5) * from) / to - 0.5, axis);
     for (let outer = 0; outer < before; outer++) {
       for (let inner = 0; inner < after; inner++) {
         let sum = 0;
-        for (let tap = 0; tap < 4; tap++) {
-          sum += (factors[tap] as number) * (data[(outer * from + (taps[tap] as number)) * after + inner] as number);
-        }
+        for (const tap of taps) sum += tap[1] * (data[(outer * from + tap[0]) * after + inner] as number);
         resized[(outer * to + place) * after + inner] = sum;
       }
     }
@@ -53,8 +74,7 @@ function resizeAxis(data: Float32Array, { before, after, from, to }: Axis): Floa
   return resized;
 }
 
-function weightAt(distance: number): number {
-  const a = -0.75;
+function weightAt(distance: number, a: number): number {
   if (distance <= 1) return ((a + 2) * distance - (a + 3)) * distance ** 2 + 1;
   return distance < 2 ? a * (((distance - 5) * distance + 8) * distance - 4) : 0;
 }

@@ -155,6 +155,9 @@ function useLines({ task, model, output }: ResolvedJob, isForPeft: boolean): str
     ...(output.formats.includes('timm')
       ? ['- PyTorch: `timm.create_model("local-dir:model/timm", pretrained=True)`.']
       : []),
+    ...(output.formats.includes('transformers')
+      ? ['- transformers: `AutoModelForImageClassification.from_pretrained("model/transformers")`.']
+      : []),
     ...(output.formats.includes('gguf')
       ? ['- llama.cpp: `llama-server -m model/model.gguf`. Ollama: `ollama create NAME -f model/Modelfile`.']
       : []),

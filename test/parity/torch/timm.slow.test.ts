@@ -1,63 +1,34 @@
-// The networks of timm that Thaw builds compute what timm computes, from weights by timm's names, for even and odd
-// lengths. timm.golden.json is what timm_networks.py wrote.
+// Networks of timm and transformers compute here what they compute there, from weights by their names. One stands for
+// each way of building; test/proof/networks/every-name.ts compares all.
 
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
-import path from 'node:path';
 import { describe, it } from 'node:test';
-import type { Graph } from '@thaw/common/model/graph.ts';
-import { readFloatTensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
-import { isTorchCounter } from '@thaw/networks/builtin/torch-layers.ts';
-import { matchLayers } from '@thaw/networks/keras/match-layers.ts';
-import { type TimmNetwork, timmNetworks } from '@thaw/networks/timm/timm.ts';
-import { withoutSoftmax } from '../../support/hub-logits.ts';
+import { timmNetworks } from '@thaw/networks/torch/families.ts';
+import { distanceFrom, recordedNetworks } from '../../support/made-timm.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';
-import { assertSame, type Output, run, type Sampled, type TorchShapes, torchState } from './made-weights.ts';
 
-interface Golden {
-  readonly networks: Readonly<
-    Record<
-      string,
-      {
-        readonly shapes: TorchShapes;
-        readonly cases: readonly {
-          readonly height: number;
-          readonly width: number;
-          readonly outputs: Readonly<Record<'features' | 'logits', Sampled>>;
-        }[];
-      }
-    >
-  >;
-}
-
-const classes = 10;
-/** The deepest has 80 convolutions. */
 const tolerance = 1e-3;
-const { networks } = JSON.parse(await readFile(path.join(import.meta.dirname, 'timm.golden.json'), 'utf8')) as Golden;
+// biome-ignore format: a line for each family
+const compared = new Set([
+  'resnet18', 'seresnext26d_32x4d',
+  'mobilenetv2_050', 'mobilenetv2_100', 'mobilenetv2_110d', 'mobilenetv2_120d', 'mobilenetv2_140',
+  'mobilenetv3_large_100', 'tf_mobilenetv3_small_075', 'mobilenetv4_conv_small',
+  'efficientnet_b0', 'efficientnet_b2', 'efficientnetv2_rw_t', 'mnasnet_100',
+  'convnextv2_atto', 'convnext_tiny', 'regnetx_002', 'regnety_002', 'densenet121', 'vgg11_bn',
+  'vit_tiny_patch16_224', 'deit3_small_patch16_224', 'vit_small_patch14_reg4_dinov2',
+  'vit_base_patch32_clip_quickgelu_224', 'vit_base_patch16_siglip_224', 'swin_tiny_patch4_window7_224',
+]);
+const recorded = await recordedNetworks();
 
-describe("timm's networks", { skip: await skipWithoutTensorflow() }, () => {
-  for (const [name, { shapes, cases }] of Object.entries(networks)) {
+describe('networks of timm and transformers', { skip: await skipWithoutTensorflow() }, () => {
+  for (const [name, logits] of [...recorded].filter(([one]) => compared.has(one) || !timmNetworks.has(one))) {
     it(`${name} computes the same`, () => {
-      const { build, layers } = timmNetworks.get(name) as TimmNetwork;
-      const tensors = readFloatTensors(writeSafetensors(torchState(shapes)), name, isTorchCounter);
-      for (const { height, width, outputs } of cases) {
-        const graph = withoutSoftmax(build({ height, width, classes }));
-        const weights = matchLayers(graph, layers(tensors, name), name);
-        const wanted = { features: lastMapOf(graph), logits: graph.output };
-        const found = run({ graph, weights }, Object.values(wanted));
-        for (const part of ['features', 'logits'] as const) {
-          assertSame(`${part} of ${height} x ${width}`, found.get(wanted[part]) as Output, outputs[part], tolerance);
-        }
-      }
+      const distance = distanceFrom(name, logits);
+      assert.ok(distance <= tolerance, `${distance.toExponential(1)} apart`);
     });
   }
 
-  it('are all compared, but the ResNets, which have published weights here', () => {
-    const others = [...timmNetworks.keys()].filter((name) => !name.startsWith('resnet'));
-    assert.deepEqual(Object.keys(networks).sort(), others.sort());
+  it('were all recorded', () => {
+    assert.deepEqual([...timmNetworks.keys(), ...compared].filter((name) => !recorded.has(name)), []); // biome-ignore format: one line
   });
 });
-
-function lastMapOf({ layers }: Graph): string {
-  return layers.findLast(({ outputShape }) => outputShape.length === 3)?.path ?? assert.fail('no map of features');
-}

@@ -1,7 +1,7 @@
 // What onnxruntime, TensorFlow and, where timm or transformers have the network, PyTorch answer with the exported files of trained
 // networks, beside `thaw predict` on the same samples. Each family
 // of networks is trained for an epoch on a few made samples, and exported by the run itself.
-// By hand: `node --import tsx test/proof/exports/beside-predict.ts [--only NAME]`, twenty minutes and 3 GB of networks from the hub.
+// By hand: `node --import tsx test/proof/exports/beside-predict.ts [--only PATTERN]`, twenty minutes and 3 GB of networks from the hub.
 
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -33,7 +33,7 @@ interface Case {
   readonly task: string;
   readonly model: object;
   /** The format that PyTorch opens; absent where neither timm nor transformers has the network. */
-  readonly torch?: 'timm' | 'safetensors';
+  readonly torch?: 'timm' | 'transformers' | 'safetensors';
   readonly data: string;
   /** What `thaw predict` is asked about. */
   readonly files: readonly string[];
@@ -48,9 +48,17 @@ const ofShapes = { source: 'hf:timm/resnet18.a1_in1k', input: { width: 128, heig
 
 const cases: Readonly<Record<string, Case>> = {
   'ResNet': classifier('hf:timm/resnet18.a1_in1k'),
-  'ResNet of transformers': classifier('hf:microsoft/resnet-50'),
+  'ResNet of transformers': { ...classifier('hf:microsoft/resnet-50'), torch: 'transformers' },
   'MobileNetV2': classifier('hf:timm/mobilenetv2_100.ra_in1k'),
   'EfficientNet': classifier('hf:timm/efficientnet_b0.ra_in1k'),
+  'MobileNetV3': classifier('hf:timm/mobilenetv3_small_100.lamb_in1k'),
+  'ResNeXt': classifier('hf:timm/resnext50_32x4d.a1h_in1k'),
+  'ConvNeXt': classifier('hf:timm/convnext_tiny.in12k_ft_in1k'),
+  'Swin': classifier('hf:timm/swin_tiny_patch4_window7_224.ms_in1k'),
+  'ViT of timm': classifier('hf:timm/vit_tiny_patch16_224.augreg_in21k_ft_in1k'),
+  'Swin of transformers': { ...pictures, torch: 'transformers', model: { source: 'hf:microsoft/swin-tiny-patch4-window7-224' } },
+  'SigLIP of transformers': { ...pictures, torch: 'transformers', model: { source: 'hf:google/siglip-base-patch16-224', input: { size: 96 } } },
+  'clips by ConvNeXt': { task: 'videoClassification', data: 'clips', files: ['clips/slow', 'clips/fast/0.mp4'], model: { source: 'hf:timm/convnext_tiny.in12k_ft_in1k', input: { size: 64, frames: 8 } } },
   'VGG': { ...pictures, model: { source: 'builtin:vgg16', weights: { none: {} }, input: { size: 96, preset: 'caffe' } } },
   'ViT': classifier('hf:google/vit-base-patch16-224', {}),
   'DINOv2': classifier('hf:facebook/dinov2-small', { size: 98 }),
@@ -79,7 +87,9 @@ try {
     await mkdir(path.join(folder, 'clips', name), { recursive: true });
     for (let i = 0; i < 10; i++) await writeVideo(path.join(folder, 'clips', name), { name: `${i}.mp4`, rate, filter: `hue=h=${36 * i}` }); // biome-ignore format: a line
   }
-  const chosen = Object.entries(cases).filter(([name]) => values.only === undefined || name === values.only);
+  const chosen = Object.entries(cases).filter(
+    ([name]) => values.only === undefined || new RegExp(values.only).test(name),
+  );
   for (const [name, one] of chosen) await compare(name, one);
 } finally {
   await rm(folder, { recursive: true });

@@ -13,6 +13,7 @@ import type { SampleWishes } from '@thaw/datasets/formats/sample-format.ts';
 import { layersModelFiles } from '@thaw/networks/keras/layers-model-file.ts';
 import { isOnnxSource, onnxFilesAt } from '@thaw/networks/onnx/reading/onnx-places.ts';
 import { peftFileNames } from '@thaw/networks/peft/peft-adapters.ts';
+import { folderFiles } from '@thaw/networks/sources/open-folder.ts';
 import { localDigests } from './local-digests.ts';
 import type { FileToSend } from './send-files.ts';
 
@@ -60,7 +61,7 @@ async function filesToSend(
   const main = place.location;
   if (kind === 'model' && /\.(h5|hdf5|keras|safetensors)$/i.test(main)) return [main];
   if (kind === 'model' && isOnnxSource(`file:${main}`)) return onnxFilesAt(main, location);
-  if (kind === 'model') return layersModelFiles(main, location);
+  if (kind === 'model') return (await folderFiles(main)) ?? layersModelFiles(main, location);
   if (kind === 'adapters') return peftFileNames.map((name) => path.join(main, name));
   if (kind === 'place' && !main.endsWith('.csv')) return place.isFile ? [main] : [];
   return (await findData(place, wishes)).files();

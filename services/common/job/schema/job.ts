@@ -118,8 +118,8 @@ export const outputSchema = z
       .min(1)
       .optional()
       .describe(
-        'Formats of the model: onnx for onnxruntime and transformers.js, savedModel for TensorFlow and TF Serving, timm for PyTorch, gguf for llama.cpp and Ollama. Default: tfjs and ' +
-          'safetensors; safetensors alone for networks of transformers, and beside onnx, savedModel, timm and gguf, which Thaw does not read.',
+        'Formats of the model: onnx for onnxruntime and transformers.js, savedModel for TensorFlow and TF Serving, timm and transformers for PyTorch, gguf for llama.cpp and Ollama. Default: tfjs and ' +
+          'safetensors; safetensors alone for networks with layers that Keras lacks. It is added to a list without tfjs, h5 and keras.',
       ),
     weights: z
       .enum(['best', 'last'])

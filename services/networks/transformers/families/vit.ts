@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { count, encoderFacts, patchEncoder } from '../config-fields.ts';
 import type { PictureFacts, PictureFamily } from '../family.ts';
 import { nothing } from '../layouts.ts';
-import { placesFor } from '../resize-places.ts';
+import { placesFor, withTokenAdded } from '../resize-places.ts';
 
 const namesOf = ({ family }: PictureFacts): { readonly places: string; readonly token: string } => {
   const embeddings = `${family.names.network}embeddings`;
@@ -43,9 +43,8 @@ export const vit: PictureFamily = {
     const [, all = 0, width = 0] = places?.shape ?? [];
     if (!places || token?.data.length !== width || !Number.isInteger(Math.sqrt(all - 1))) return;
     const [rows = 0, columns = 0] = graph.layers.find(({ kind }) => kind === 'Conv2D')?.outputShape ?? [];
-    const table = placesFor({ shape: [all, width], data: places.data }, rows, columns);
-    const data = table.data.map((value, i) => (i < width ? value + (token.data[i] as number) : value));
-    tensors.set(`${names.places}.weight`, { ...table, data });
+    const table = placesFor({ shape: [all, width], data: places.data }, [rows, columns], { tokens: 1, smooths: false });
+    tensors.set(`${names.places}.weight`, withTokenAdded(table, token));
   },
   unfold(tensors, facts: PictureFacts) {
     const names = namesOf(facts);

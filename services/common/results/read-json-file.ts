@@ -1,10 +1,10 @@
 // Reads one JSON file of a result and parses it by its schema: typed and checked from there on.
 
 import { readFile } from 'node:fs/promises';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { printPath } from '@thaw/common/job/parse.ts';
-import { problemsOf } from '@thaw/common/job/problems.ts';
 import { z } from 'zod';
+import { ThawError } from '../errors/thaw-error.ts';
+import { printPath } from '../job/parse.ts';
+import { problemsOf } from '../job/problems.ts';
 
 const problemsShownMax = 3;
 

@@ -1,10 +1,10 @@
 // Reads graph.json and infers every layer again from its kind, config and inputs: a file whose shapes or weight names
 // are not what its layers give is refused, so that no other network is run silently.
 
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { type Graph, graphVersion, type Layer } from '@thaw/common/model/graph.ts';
-import { addLayer } from '@thaw/common/model/infer.ts';
 import { z } from 'zod';
+import { ThawError } from '../errors/thaw-error.ts';
+import { type Graph, graphVersion, type Layer } from '../model/graph.ts';
+import { addLayer } from '../model/infer.ts';
 import { readVersionedFile } from './read-json-file.ts';
 
 const shape = z.array(z.int().positive());

@@ -1,11 +1,17 @@
-// Translates timm's names for the layers of its MobileNetV2 and EfficientNet (`blocks.2.0.conv_pw`) into the names that
-// they have here.
+// timm's MobileNetV2 and EfficientNet-B0, which are built as those of Keras and have their layers' names: job files
+// select layers by them. This file says which of timm's modules (`blocks.2.0.conv_pw`) each layer is.
 
-/**
- * Names of layers by timm's name of the module, without its parameter. A module that is not in the list keeps its name,
- * and is reported as surplus.
- */
-export type LayerNames = ReadonlyMap<string, string>;
+import type { Graph } from '@thaw/common/model/graph.ts';
+import { efficientnetDepths, timmEfficientnetB0 } from '../../builtin/efficientnet-b0.ts';
+import { mobilenetDepths, timmMobilenets, timmMobilenetV2 } from '../../builtin/mobilenet-v2.ts';
+import type { BuildOptions } from '../../builtin/network.ts';
+import { lastName } from '../../keras/stored-layer.ts';
+import { classifierCut } from '../../sources/classifier-cut.ts';
+import type { TorchNetwork } from '../torch-network.ts';
+import { plainWeight } from '../torch-weights.ts';
+
+/** Names of timm's modules by the names of layers. */
+type Modules = ReadonlyMap<string, string>;
 
 /** timm's names for the parts of a block, by the number of its convolutions: a block that does not expand has two. */
 interface BlockParts {
@@ -39,8 +45,27 @@ const efficientnetParts: BlockParts = {
   plain: { conv_dw: 'dwconv', bn1: 'bn', ...squeeze, conv_pw: 'project_conv', bn2: 'project_bn' },
 };
 
+export const efficientnetB0 = withModules(timmEfficientnetB0, efficientnetNames(efficientnetDepths));
+
+export const mobilenetsV2: Readonly<Record<string, TorchNetwork>> = Object.fromEntries(
+  Object.entries(timmMobilenets).map(([name, variant]) => [
+    name,
+    withModules((options) => timmMobilenetV2(variant, options), mobilenetNames(mobilenetDepths(variant))),
+  ]),
+);
+
+function withModules(build: (options: BuildOptions) => Graph, modules: Modules): TorchNetwork {
+  return (options) => {
+    const graph = build(options);
+    const stored = graph.layers.flatMap(({ path, weights }) =>
+      weights.map(({ name }) => [name, plainWeight(name, { name: modules.get(lastName(path)) ?? '' })] as const),
+    );
+    return { graph, cut: classifierCut(graph), stored: new Map(stored) };
+  };
+}
+
 /** Names for MobileNetV2. `depths`: how many blocks each stage has. */
-export function mobilenetNames(depths: readonly number[]): LayerNames {
+function mobilenetNames(depths: readonly number[]): Modules {
   const before = (stage: number): number => depths.slice(0, stage).reduce((sum, count) => sum + count, 0);
   const ends = {
     conv_stem: 'Conv1',
@@ -56,7 +81,7 @@ export function mobilenetNames(depths: readonly number[]): LayerNames {
 }
 
 /** Names for EfficientNet. `depths`: how many blocks each stage has. */
-export function efficientnetNames(depths: readonly number[]): LayerNames {
+function efficientnetNames(depths: readonly number[]): Modules {
   const ends = {
     conv_stem: 'stem_conv',
     bn1: 'stem_bn',
@@ -76,14 +101,14 @@ interface Naming {
   readonly depths: readonly number[];
 }
 
-function namesOf({ ends, parts, depths }: Naming, blockName: (stage: number, block: number) => string): LayerNames {
+function namesOf({ ends, parts, depths }: Naming, blockName: (stage: number, block: number) => string): Modules {
   const blocks = depths.flatMap((count, stage) =>
     Array.from({ length: count }, (_, block) => {
       const own = Object.entries(stage === 0 ? parts.plain : parts.expanding);
       return own.map(
-        ([part, name]) => [`blocks.${stage}.${block}.${part}`, `${blockName(stage, block)}_${name}`] as const,
+        ([part, name]) => [`${blockName(stage, block)}_${name}`, `blocks.${stage}.${block}.${part}`] as const,
       );
     }).flat(),
   );
-  return new Map([...Object.entries(ends), ...blocks]);
+  return new Map([...Object.entries(ends).map(([module, name]) => [name, module] as const), ...blocks]);
 }

@@ -1,0 +1,58 @@
+// Opens a network for pictures in the files that timm or transformers writes. They come from a folder or a hub.
+
+import type { Weights } from '@thaw/common/model/graph.ts';
+import { digestOfNetwork } from '../builtin/builtin-model.ts';
+import { readPictureProcessor, scaledOtherwise } from '../hub/picture-processor.ts';
+import { readModelJson } from '../sources/model-file.ts';
+import type { ModelSource } from '../sources/model-source.ts';
+import type { FetchFile, TransformerOptions } from '../transformers/model-files.ts';
+import { readTensors } from '../transformers/read-tensors.ts';
+import { readTorchConfig } from './read-config.ts';
+import { isTorchBuffer, readTorchWeights, torchModules } from './torch-weights.ts';
+
+interface Opened<File> extends ModelSource {
+  /** The name of the architecture. */
+  readonly kind: string;
+  readonly files: readonly File[];
+}
+
+/** Opens the network that `config`, its config.json, describes. Throws NotSupported, JobInvalid or ModelInvalid. */
+export async function openTorchNetwork<File extends { readonly file: string }>(
+  config: File,
+  fetch: FetchFile<File>,
+  { what, inputShape = [] }: TransformerOptions,
+): Promise<Opened<File>> {
+  const { build, kind, classes, processor, prefix } = readTorchConfig(await readModelJson(config.file), what);
+  const file = await fetch('preprocessor_config.json');
+  const { size, preprocessing, interpolation } =
+    processor ?? readPictureProcessor(file && (await readModelJson(file.file)), `${what}: preprocessor_config.json`);
+  const [height = size, width = size] = inputShape.slice(-3);
+  // A size that the network cannot have is refused before its weights are fetched.
+  const bare = build({ height, width });
+  const read = await readTensors(fetch, what, (name) => isTorchBuffer(name) || bare.unused?.test(name) === true);
+  const tensors = prefix === undefined ? read.tensors : withPrefix(read.tensors, prefix);
+  const isClassifier =
+    prefix === undefined ? classes > 0 : [...tensors.keys()].some((name) => !name.startsWith(prefix));
+  const whole = build({ height, width, classes: Math.max(1, classes) });
+  const built = isClassifier ? whole : bare;
+  const weights = readTorchWeights(built, tensors, what);
+  const warnings = scaledOtherwise(what.replace(/^spec\.model\.source: /, ''), interpolation);
+  return {
+    graph: built.graph,
+    weights,
+    digest: digestOfNetwork(built.graph, weights),
+    preprocessing,
+    defaultCut: built.cut,
+    torchModules: torchModules(whole),
+    origin: `the ${kind} ${what}`,
+    kind,
+    files: [config, ...(file ? [file] : []), ...read.files],
+    ...(warnings.length > 0 && { warnings }),
+  };
+}
+
+/** The tensors as a class with a head names them: the network alone has no prefix. */
+function withPrefix(tensors: Weights, prefix: string): Weights {
+  if ([...tensors.keys()].some((name) => name.startsWith(prefix))) return tensors;
+  return new Map([...tensors].map(([name, tensor]) => [prefix + name, tensor]));
+}

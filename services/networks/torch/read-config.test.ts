@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readTorchConfig } from './read-config.ts';
+
+const [mean, std] = [
+  [0.485, 0.456, 0.406],
+  [0.229, 0.224, 0.225],
+];
+const pretrained = { input_size: [3, 224, 224], interpolation: 'bicubic', crop_pct: 0.95, mean, std };
+const ofTimm = { architecture: 'resnet18', num_classes: 1000, pretrained_cfg: pretrained };
+const ofTransformers = {
+  architectures: ['ResNetForImageClassification'],
+  model_type: 'resnet',
+  layer_type: 'bottleneck',
+  depths: [3, 4, 6, 3],
+  hidden_sizes: [256, 512, 1024, 2048],
+  id2label: { 0: 'tench', 1: 'goldfish' },
+};
+const pixels = { channelOrder: 'rgb', scale: 1 / 255, mean, std };
+
+/** What a configuration says, without the function that builds the network. */
+function read(config: unknown): object {
+  const { build: _build, ...facts } = readTorchConfig(config, 'm');
+  return facts;
+}
+
+test("timm's configuration says network, classes, size and pixels", () => {
+  const preprocessing = { ...pixels, resize: 'crop', cropFraction: 0.95 };
+  const processor = { size: 224, preprocessing, interpolation: 'bicubic' };
+  assert.deepEqual(read(ofTimm), { kind: 'resnet18', classes: 1000, processor });
+});
+
+test('pictures are squashed or padded where timm does so with the whole of them', () => {
+  const resizing = (mode: string, kept: number) => {
+    const config = { ...ofTimm, pretrained_cfg: { ...pretrained, crop_mode: mode, crop_pct: kept } };
+    return readTorchConfig(config, 'm').processor?.preprocessing.resize;
+  };
+  assert.deepEqual([resizing('squash', 1), resizing('border', 1), resizing('squash', 0.9)], ['squash', 'pad', 'crop']);
+});
+
+test("transformers' says its network; two classes without names of their own are left out of it", () => {
+  const { id2label: _labels, ...config } = ofTransformers;
+  assert.deepEqual(read(config), { kind: 'resnet', classes: 2, prefix: 'resnet.' });
+});
+
+for (const [what, config, message] of [
+  [
+    'another of timm',
+    { ...ofTimm, architecture: 'resnet50t' },
+    /^m: found resnet50t; expected one of timm's ResNet, .* Swin, such as resnet50.* read from ONNX/,
+  ],
+  ['settings of its own', { ...ofTimm, model_args: { stem_width: 32 } }, /found resnet18 with the settings stem_width/],
+  [
+    'another of transformers',
+    { architectures: ['BeitForImageClassification'], model_type: 'beit' },
+    /^m: found BeitForImageClassification; expected one of transformers' ResNet, .* Llama, .* and VideoMAE\. Another/,
+  ],
+  ['the stride elsewhere', { ...ofTransformers, downsample_in_bottleneck: true }, /^m: downsample_in_bottleneck: /],
+  ['no object', [], /^m: found a network without a name; expected/],
+] as const) {
+  test(`refused: ${what}`, () => {
+    assert.throws(() => readTorchConfig(config, 'm'), { code: 'NotSupported', message });
+  });
+}

@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { test } from 'node:test';
+import { pixelPresets } from '@thaw/common/modalities/pictures/settings.ts';
+import type { Tensor } from '@thaw/common/model/graph.ts';
+import { replaceHead } from '@thaw/common/model/head.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { readSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { madeTensors, timmGraph, timmNetwork } from '../../../test/support/made-timm.ts';
+import { requireFormats } from '../require-formats.ts';
+import { openModelSource } from '../sources/open-model-source.ts';
+import { writeModel } from '../write-model.ts';
+import { readTorchConfig } from './read-config.ts';
+import { writeForTimm } from './torch-files.ts';
+import { readTorchWeights } from './torch-weights.ts';
+
+const graph = timmGraph('mobilenetv2_050')({ height: 96, width: 96, classes: 2 });
+const weights = new Map(graph.layers.flatMap((layer) => layer.weights.map(({ name, shape }) => [name, { shape, data: new Float32Array(shape.reduce((a, b) => a * b, 1)) }]))); // biome-ignore format: one line
+const network = {
+  ...{
+    graph,
+    weights,
+    weightsDigest: 'sha256:0',
+    classes: ['cat', 'dog'],
+    task: 'imageClassification' as const,
+    temperature: 1,
+  },
+  preprocessing: { ...pixelPresets.tf, height: 96, width: 96, resize: 'pad' as const },
+};
+
+test('timm gets its own names, and pixels as fractions of 255', async () => {
+  const out = await mkdtemp(path.join(tmpdir(), 'thaw-timm-'));
+  requireFormats(network, ['timm']);
+  await writeForTimm(out, network);
+  const { timmConfig, timmWeights } = resultFiles(out);
+  const { pretrained_cfg: how, ...config } = JSON.parse(await readFile(timmConfig, 'utf8'));
+  assert.deepEqual(config, { architecture: 'mobilenetv2_050', num_classes: 2, label_names: ['cat', 'dog'] });
+  // Bytes that are divided by 127.5, minus 1, are fractions minus a half, divided by a half.
+  assert.deepEqual([how.crop_mode, how.mean, how.std], ['border', [0.5, 0.5, 0.5], [0.5, 0.5, 0.5]]);
+  const { tensors } = readSafetensors(await readFile(timmWeights), 'it');
+  assert.ok(tensors.has('classifier.weight') && tensors.has('blocks.0.0.conv_dw.weight'));
+  await rm(out, { recursive: true });
+});
+
+test('refused: pixels in another order, and a network that timm does not have', () => {
+  const turned = { ...network, preprocessing: { ...network.preprocessing, channelOrder: 'bgr' } } as const;
+  assert.throws(() => requireFormats(turned, ['timm']), { code: 'NotSupported', message: /found timm for a model that takes blue/ }); // biome-ignore format: one line
+  const cut = { ...network, graph: timmGraph('resnet18')({ height: 96, width: 96 }) };
+  assert.throws(() => requireFormats(cut, ['timm']), { code: 'NotSupported', message: /^spec\.output\.formats: .*does not have/ }); // biome-ignore format: one line
+});
+
+const stages = { hidden_sizes: [8, 16, 24, 32], depths: [1, 2, 1, 1] };
+const sizes = { hidden_size: 8, intermediate_size: 12, num_hidden_layers: 1, num_attention_heads: 2 };
+const ofTransformers = (config: object) => readTorchConfig(config, 'it').build;
+
+for (const [name, format, build] of [
+  ['MobileNetV3', 'timm', timmNetwork('mobilenetv3_small_050')],
+  ['ResNet', 'transformers', ofTransformers({ model_type: 'resnet', embedding_size: 4, ...stages })],
+  ['ConvNeXt', 'transformers', ofTransformers({ model_type: 'convnext', ...stages })],
+  ['ConvNeXt V2', 'transformers', ofTransformers({ model_type: 'convnextv2', ...stages })],
+  [
+    'Swin',
+    'transformers',
+    ofTransformers({ model_type: 'swin', embed_dim: 4, depths: [2, 1], num_heads: [1, 2], window_size: 4 }),
+  ],
+  ['SigLIP', 'transformers', ofTransformers({ model_type: 'siglip', vision_config: sizes })],
+] as const) {
+  test(`a trained ${name} opens again as a source, from Thaw's own files and from those for ${format}`, async (context) => {
+    const out = await temporaryFolder(context);
+    const built = build({ height: 96, width: 96, classes: 2 });
+    const values = [...readTorchWeights(built, madeTensors(built), name).values()];
+    const pooling = built.graph.layers.at(-2)?.path.endsWith(built.cut)
+      ? []
+      : [{ kind: 'globalAveragePooling' } as const];
+    const head = [...pooling, { kind: 'dense', units: 2, activation: 'softmax', useBias: true } as const];
+    const trained = replaceHead(built.graph, { cut: built.cut, head, inputShape: [96, 96, 3] });
+    const names = trained.layers.flatMap((layer) => layer.weights.map((one) => one.name));
+    const preprocessing = { ...network.preprocessing, resize: 'squash' };
+    const finished = {
+      ...network,
+      graph: trained,
+      weights: new Map(names.map((one, i) => [one, values[i] as Tensor])),
+      preprocessing,
+    };
+    requireFormats(finished, [format]);
+    await writeModel(out, finished, { formats: ['safetensors', format], endedAt: 0 });
+    for (const folder of ['.', `model/${format}`]) {
+      const opened = await openModelSource(`file:${folder}`, { baseDirectory: out });
+      assert.deepEqual([...opened.weights.values()], values, folder);
+      assert.equal(opened.defaultCut, built.cut);
+      assert.equal(Object(opened.preprocessing).resize, 'squash');
+    }
+  });
+}
+
+test("transformers' folder is refused for a Swin whose last windows are smaller, and where safetensors has its names", () => {
+  const small = ofTransformers({ model_type: 'swin' })({ height: 96, width: 96, classes: 2 }).graph;
+  assert.throws(
+    () => requireFormats({ ...network, graph: small }, ['transformers']),
+    /that transformers does not have/,
+  );
+  assert.throws(
+    () => requireFormats({ ...network, transformersConfig: {} }, ['transformers']),
+    /of transformers already/,
+  );
+});

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Tensor } from '@thaw/common/model/graph.ts';
+import { madeTensors, timmNetwork } from '../../../test/support/made-timm.ts';
+import { readTorchConfig } from './read-config.ts';
+import { readTorchWeights, torchModules } from './torch-weights.ts';
+
+const swin = readTorchConfig(
+  { model_type: 'swin', embed_dim: 4, depths: [1], num_heads: [1], window_size: 3 },
+  'it',
+).build;
+
+test('what is missing, misshapen and surplus is listed at once, by the names in the file', () => {
+  const built = swin({ height: 12, width: 12 });
+  const tensors = new Map(madeTensors(built));
+  tensors.delete('swin.layernorm.bias');
+  tensors.set('swin.embeddings.norm.weight', { shape: [5], data: new Float32Array(5) });
+  tensors.set('swin.more', { shape: [1], data: new Float32Array(1) });
+  assert.throws(() => readTorchWeights(built, tensors, 'it'), {
+    code: 'ModelInvalid',
+    message:
+      'it: weights do not fit the layers:\n  swin.embeddings.norm.weight: found shape [5] for backbone/stem_norm/gamma; ' +
+      'expected [4]\n  swin.layernorm.bias is missing\n  swin.more belongs to no layer',
+  });
+});
+
+test('a window that a small picture makes smaller keeps the biases of its distances', () => {
+  const tensors = new Map(madeTensors(swin({ height: 12, width: 12 })));
+  const name = [...tensors.keys()].find((one) => one.endsWith('bias_table')) as string;
+  tensors.set(name, { shape: [25, 1], data: Float32Array.from({ length: 25 }, (_, i) => i) });
+  const weights = readTorchWeights(swin({ height: 8, width: 8 }), tensors, 'it');
+  const { data } = weights.get('backbone/block_0_attention/distances') as Tensor;
+  assert.deepEqual([...data], [6, 7, 8, 11, 12, 13, 16, 17, 18]);
+});
+
+test('adapters know the module of a layer, and which part of it', () => {
+  const modules = torchModules(timmNetwork('vit_tiny_patch16_224')({ height: 32, width: 32, classes: 2 }));
+  assert.deepEqual(modules.get('block_3_value'), { name: 'blocks.3.attn.qkv', part: { index: 2, count: 3 } });
+  assert.deepEqual([modules.get('predictions'), modules.get('places')], [{ name: 'head' }, undefined]);
+});

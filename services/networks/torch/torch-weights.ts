@@ -1,0 +1,133 @@
+// Turns the tensors of a file of PyTorch into the weights of a graph, and back, to the last bit.
+
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
+import { misfit } from '@thaw/common/model/weights/match-weights.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { lastName } from '../keras/stored-layer.ts';
+import { fromOriginLayout, toOriginLayout } from '../peft/origin-modules.ts';
+import type { OriginModule } from '../peft/peft-modules.ts';
+import type { StoredTensor, StoredWeight, TorchGraph } from './torch-network.ts';
+
+/** What PyTorch calls the weights of a module, by their last names here. */
+const parameters: Readonly<Record<string, string>> = {
+  kernel: 'weight',
+  depthwise_kernel: 'weight',
+  bias: 'bias',
+  gamma: 'weight',
+  beta: 'bias',
+  moving_mean: 'running_mean',
+  moving_variance: 'running_var',
+};
+
+const outputsFirst = { hasInputsFirst: false };
+
+/** Whether a tensor is no weight: a counter of batches, or a constant that older files keep. */
+export function isTorchBuffer(name: string): boolean {
+  return /\.(num_batches_tracked|relative_position_index|attn_mask|position_ids)$/.test(name);
+}
+
+/** A weight under its usual name and layout in a module. */
+export function plainWeight(weight: string, module: OriginModule): StoredWeight {
+  const last = lastName(weight);
+  const parameter = parameters[last];
+  invariant(module.name !== '' && parameter !== undefined, `${weight} has a place in PyTorch`);
+  // A convolution of each channel by itself has its channels as outputs there, and as inputs here.
+  const swapped = ({ shape, data }: Tensor, axis: number): Tensor => ({
+    shape: shape.toSpliced(axis, 2, ...shape.slice(axis, axis + 2).reverse()),
+    data,
+  });
+  const isByChannel = last === 'depthwise_kernel';
+  return {
+    tensors: [{ ...module, name: `${module.name}.${parameter}` }],
+    read(tensor) {
+      const own = fromOriginLayout(tensor, outputsFirst);
+      return isByChannel ? swapped(own, 2) : own;
+    },
+    write(own) {
+      const tensor = toOriginLayout(own, outputsFirst);
+      return [isByChannel ? swapped(tensor, 0) : tensor];
+    },
+  };
+}
+
+/** A weight that files have as it is. */
+export function sameWeight(tensor: StoredTensor): StoredWeight {
+  return { tensors: [tensor], read: (found) => found, write: (weight) => [weight] };
+}
+
+/** Makes the weights. Throws ModelInvalid, listing what is missing, surplus or misshapen; `what` names the file. */
+export function readTorchWeights({ graph, stored, unused }: TorchGraph, file: Weights, what: string): Weights {
+  const weights = new Map<string, Tensor>();
+  const problems = new Set<string>();
+  const left = new Set([...file.keys()].filter((name) => !unused?.test(name)));
+  for (const { name, shape } of graph.layers.flatMap((layer) => layer.weights)) {
+    const { tensors, read } = stored.get(name) as StoredWeight;
+    const missing = tensors.filter((tensor) => !file.has(tensor.name));
+    for (const tensor of tensors) left.delete(tensor.name);
+    for (const tensor of missing) problems.add(`${tensor.name} is missing`);
+    if (missing.length > 0) continue;
+    const weight = read(...tensors.map((tensor) => partOf(file.get(tensor.name) as Tensor, tensor)));
+    if (weight.shape.join() === shape.join()) weights.set(name, weight);
+    else problems.add(`${tensors[0]?.name}: found shape [${weight.shape}] for ${name}; expected [${shape}]`);
+  }
+  for (const name of left) problems.add(`${name} belongs to no layer`);
+  if (problems.size > 0) throw misfit(what, [...problems]);
+  return weights;
+}
+
+/** What belongs to one weight of a file's tensor, without the axes that only files have. */
+function partOf(tensor: Tensor, { part, rank }: StoredTensor): Tensor {
+  const [first = 0, ...others] = tensor.shape;
+  if (part) {
+    const length = elementsOf(tensor.shape) / part.count;
+    const data = tensor.data.slice(part.index * length, (part.index + 1) * length);
+    return { shape: [first / part.count, ...others], data };
+  }
+  if (rank === undefined) return tensor;
+  const from = tensor.shape.findIndex((size) => size !== 1);
+  return { shape: tensor.shape.slice(from), data: tensor.data };
+}
+
+/** Makes the tensors of the file. `weights` have the names of the network's graph. */
+export function torchTensors({ stored }: TorchGraph, weights: Weights): Weights {
+  const parts = new Map<string, Tensor[]>();
+  for (const [name, { tensors, write }] of stored) {
+    const written = write(weights.get(name) as Tensor);
+    for (const [i, { name: key, part, rank }] of tensors.entries()) {
+      const all = parts.get(key) ?? [];
+      all[part?.index ?? 0] = ofRank(written[i] as Tensor, rank);
+      parts.set(key, all);
+    }
+  }
+  return new Map([...parts].map(([name, all]) => [name, joined(all)]));
+}
+
+function ofRank(tensor: Tensor, rank = tensor.shape.length): Tensor {
+  const { shape } = tensor;
+  return rank === shape.length
+    ? tensor
+    : { shape: [...Array(rank - shape.length).fill(1), ...shape], data: tensor.data };
+}
+
+/** Joins equal parts along their first axis. */
+function joined(parts: readonly Tensor[]): Tensor {
+  const [first] = parts as readonly [Tensor];
+  if (parts.length === 1) return first;
+  const [rows = 0, ...others] = first.shape;
+  const length = elementsOf(first.shape);
+  const data = new Float32Array(parts.length * length);
+  for (const [index, part] of parts.entries()) data.set(part.data, index * length);
+  return { shape: [parts.length * rows, ...others], data };
+}
+
+/** PyTorch's module of each layer that has one, by the layer's name. PEFT knows adapters by these. */
+export function torchModules({ graph, stored }: TorchGraph): ReadonlyMap<string, OriginModule> {
+  return new Map(
+    graph.layers.flatMap(({ path, weights }): [string, OriginModule][] => {
+      const { name = '', part } = stored.get(weights[0]?.name ?? '')?.tensors[0] ?? {};
+      if (!name.endsWith('.weight')) return [];
+      return [[lastName(path), { name: name.slice(0, -'.weight'.length), ...(part && { part }) }]];
+    }),
+  );
+}
