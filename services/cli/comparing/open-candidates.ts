@@ -5,8 +5,8 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
 import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
-import { hubNetwork } from '@thaw/networks/hub/hub-network.ts';
 import { readModelJson } from '@thaw/networks/sources/model-file.ts';
+import { readTorchConfig } from '@thaw/networks/torch/read-config.ts';
 import { transformerFacts } from '@thaw/networks/transformers/families.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { prepareFile, requireLocalData } from '../commands/prepare-file.ts';
@@ -59,12 +59,9 @@ async function requireKnown(world: World, source: string): Promise<void> {
   const snapshot = await openSnapshot(source, { cacheDirectory, hub, fetching: sayFetching(world) });
   // A configuration decides only how weights in safetensors are read.
   if (!snapshot.files.some(({ name }) => name.endsWith('.safetensors'))) return;
-  const read = async (name: string): Promise<unknown> => {
-    const found = await snapshot.fetch(name);
-    return found && readModelJson(found.file);
-  };
-  const config = await read('config.json');
-  if (config && !transformerFacts(config, source)) hubNetwork(config, await read('preprocessor_config.json'), source);
+  const file = await snapshot.fetch('config.json');
+  const config = file && (await readModelJson(file.file));
+  if (config && !transformerFacts(config, source)) readTorchConfig(config, source);
 }
 
 /** Makes errors begin with the network, in place of the field that the user has not typed. */

@@ -2,7 +2,7 @@
 
 import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
 import { evenPad } from '../builtin/network.ts';
-import type { TorchBuilder } from './torch-network.ts';
+import type { TorchBuilder } from './torch-builder.ts';
 
 export interface Convolution {
   /** Beginning of the names of its layers. */

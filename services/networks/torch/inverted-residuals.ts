@@ -4,7 +4,7 @@
 import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
 import { roundedFilters } from '../builtin/network.ts';
 import { type Convolution, excited, normalizedConvolution } from './convolutions.ts';
-import type { TorchBuilder } from './torch-network.ts';
+import type { TorchBuilder } from './torch-builder.ts';
 
 /** Blocks of one kind in a row. Only the first block of a stage has the stride. */
 export type Blocks = readonly [

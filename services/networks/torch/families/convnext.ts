@@ -3,16 +3,9 @@
 
 import { z } from 'zod';
 import { count } from '../../transformers/config-fields.ts';
-import {
-  type Renaming,
-  renamed,
-  stagesOf,
-  type TorchBuilder,
-  type TorchFamily,
-  type TorchNetwork,
-  type TransformersClass,
-  torchBuilder,
-} from '../torch-network.ts';
+import { type Renaming, renamed, stagesOf } from '../in-transformers.ts';
+import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
+import type { TorchFamily, TorchNetwork, TransformersClass } from '../torch-network.ts';
 import { sameWeight } from '../torch-weights.ts';
 
 interface Design {

@@ -2,7 +2,8 @@
 // called as in Keras' DenseNet.
 
 import { convolution, normalized, normalizedConvolution, stemPooling } from '../convolutions.ts';
-import { type TorchFamily, type TorchNetwork, torchBuilder } from '../torch-network.ts';
+import { torchBuilder } from '../torch-builder.ts';
+import type { TorchFamily, TorchNetwork } from '../torch-network.ts';
 
 /** `growth`: how many channels a block adds. `depths`: how many blocks each stage has. */
 function densenetOf(growth: number, depths: readonly number[]): TorchNetwork {

@@ -5,7 +5,8 @@ import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
 import { roundedFilters } from '../../builtin/network.ts';
 import { normalizedConvolution } from '../convolutions.ts';
 import { addBody, type Blocks } from '../inverted-residuals.ts';
-import { type TorchFamily, type TorchNetwork, torchBuilder } from '../torch-network.ts';
+import { torchBuilder } from '../torch-builder.ts';
+import type { TorchFamily, TorchNetwork } from '../torch-network.ts';
 import { efficientnetB0 } from './keras-names.ts';
 
 interface Design {

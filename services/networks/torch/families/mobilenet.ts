@@ -4,7 +4,8 @@
 import { roundedFilters } from '../../builtin/network.ts';
 import { normalizedConvolution } from '../convolutions.ts';
 import { addBody, type Blocks, type Body } from '../inverted-residuals.ts';
-import { type TorchBuilder, type TorchFamily, type TorchNetwork, torchBuilder } from '../torch-network.ts';
+import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
+import type { TorchFamily, TorchNetwork } from '../torch-network.ts';
 import { mobilenetsV2 } from './keras-names.ts';
 
 type Design = Pick<Body, 'stem' | 'stages'> & { readonly top: number };

@@ -2,7 +2,8 @@
 // excitation. A name says the work for a picture, in hundreds of millions of products.
 
 import { excited, normalizedConvolution } from '../convolutions.ts';
-import { type TorchBuilder, type TorchFamily, type TorchNetwork, torchBuilder } from '../torch-network.ts';
+import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
+import type { TorchFamily, TorchNetwork } from '../torch-network.ts';
 
 /** How many channels a group has, and how many blocks and channels each stage. */
 type Design = readonly [group: number, depths: readonly number[], widths: readonly number[]];

@@ -6,15 +6,9 @@ import { z } from 'zod';
 import { evenPad, roundedFilters } from '../../builtin/network.ts';
 import { count } from '../../transformers/config-fields.ts';
 import { excited, normalized, normalizedConvolution, stemPooling } from '../convolutions.ts';
-import {
-  type Renaming,
-  renamed,
-  stagesOf,
-  type TorchBuilder,
-  type TorchFamily,
-  type TorchNetwork,
-  torchBuilder,
-} from '../torch-network.ts';
+import { type Renaming, renamed, stagesOf } from '../in-transformers.ts';
+import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
+import type { TorchFamily, TorchNetwork } from '../torch-network.ts';
 
 interface Design {
   /** How many blocks each stage has. */

@@ -4,17 +4,9 @@
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { z } from 'zod';
 import { count } from '../../transformers/config-fields.ts';
-import {
-  type Renaming,
-  renamed,
-  type StoredWeight,
-  stagesOf,
-  type TorchBuilder,
-  type TorchFamily,
-  type TorchNetwork,
-  type TransformersClass,
-  torchBuilder,
-} from '../torch-network.ts';
+import { type Renaming, renamed, stagesOf } from '../in-transformers.ts';
+import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
+import type { StoredWeight, TorchFamily, TorchNetwork, TransformersClass } from '../torch-network.ts';
 import { sameWeight } from '../torch-weights.ts';
 
 interface Design {

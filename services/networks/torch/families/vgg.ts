@@ -2,7 +2,8 @@
 // convolutions there, the first of 7x7: for pictures of less than 224 pixels the network ends before them.
 
 import { normalized } from '../convolutions.ts';
-import { type TorchFamily, type TorchNetwork, torchBuilder } from '../torch-network.ts';
+import { torchBuilder } from '../torch-builder.ts';
+import type { TorchFamily, TorchNetwork } from '../torch-network.ts';
 
 /** How many convolutions each stage has, by the number in the network's name. */
 const depths = { 11: [1, 1, 2, 2, 2], 13: [2, 2, 2, 2, 2], 16: [2, 2, 3, 3, 3], 19: [2, 2, 4, 4, 4] } as const;

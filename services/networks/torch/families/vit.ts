@@ -8,18 +8,9 @@ import { count } from '../../transformers/config-fields.ts';
 import { nothing } from '../../transformers/layouts.ts';
 import { addPatches, requirePatches } from '../../transformers/picture-graph.ts';
 import { placesFor, withTokenAdded } from '../../transformers/resize-places.ts';
-import {
-  type ModuleSettings,
-  type Renaming,
-  renamed,
-  type StoredWeight,
-  stagesOf,
-  type TorchBuilder,
-  type TorchFamily,
-  type TorchNetwork,
-  type TransformersClass,
-  torchBuilder,
-} from '../torch-network.ts';
+import { type Renaming, renamed, stagesOf } from '../in-transformers.ts';
+import { type ModuleSettings, type TorchBuilder, torchBuilder } from '../torch-builder.ts';
+import type { StoredWeight, TorchFamily, TorchNetwork, TransformersClass } from '../torch-network.ts';
 import { sameWeight } from '../torch-weights.ts';
 
 interface Design extends BlockSizes, Pick<BlockStyle, 'activation' | 'isScaled'> {
@@ -68,9 +59,12 @@ function inBlock(layer: string): ModuleSettings {
   return part in modules ? { module: `${within}.${modules[part]}` } : {};
 }
 
+const places = { name: 'pos_embed', rank: 3 };
+const token = { name: 'cls_token', rank: 3 };
+const registerTokens = { name: 'reg_token', rank: 3 };
+
 /** The table of places, fitted to the grid of patches. The tokens before the patches begin as its first rows. */
 function placesOf({ features, registers, width }: Design, grid: readonly [number, number]): StoredWeight {
-  const [places, token, others] = ['pos_embed', 'cls_token', 'reg_token'].map((name) => ({ name, rank: 3 })) as Three;
   // timm smooths a table that it makes smaller. Only transformers takes the mean of patches, and it does not.
   const fitted = (table: Tensor, tokens: number): Tensor =>
     placesFor(table, grid, { tokens, smooths: features !== 'mean' });
@@ -85,21 +79,19 @@ function placesOf({ features, registers, width }: Design, grid: readonly [number
   }
   const ends = registers === 0 ? [width] : [width, (1 + registers) * width];
   return {
-    tensors: [places, token, others].slice(0, 1 + ends.length),
+    tensors: [places, token, registerTokens].slice(0, 1 + ends.length),
     read: (table, ...before) => rows(Float32Array.from([...before, fitted(table, 0)].flatMap(({ data }) => [...data]))),
     write: ({ data }) =>
       [data.slice(ends.at(-1)), ...ends.map((end, i) => data.slice(ends[i - 1] ?? 0, end))].map(rows),
   };
 }
 
-type Three = [StoredWeight['tensors'][number], StoredWeight['tensors'][number], StoredWeight['tensors'][number]];
-
 function featuresOf(net: TorchBuilder, normed: string, design: Design): string {
   if (design.features === 'token') return net.add('TakeToken', normed, { name: 'class_token' });
   if (design.features === 'attention')
     return net.add('TakeToken', pooledByAttention(net, normed, design), { name: 'features' });
-  const [places, width] = net.shapeOf(normed);
-  const column = net.add('Reshape', normed, { target_shape: [places, 1, width], name: 'features_column' });
+  const [patches, width] = net.shapeOf(normed);
+  const column = net.add('Reshape', normed, { target_shape: [patches, 1, width], name: 'features_column' });
   return net.add('GlobalAveragePooling2D', column, { name: 'features' });
 }
 

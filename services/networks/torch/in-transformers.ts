@@ -1,0 +1,42 @@
+// Helps a family that is written with timm's names to say what it is in transformers.
+
+import type { Graph, Layer } from '@thaw/common/model/graph.ts';
+import type { StoredTensor, StoredWeight, TorchGraph } from './torch-network.ts';
+
+/**
+ * Replaces a part of timm's names. A list stands for a tensor that timm has in one piece and the other library in so
+ * many. `rank`: as in StoredTensor.
+ */
+export type Renaming = readonly [
+  pattern: RegExp,
+  replacement: string | readonly string[] | ((match: string, ...groups: string[]) => string),
+  rank?: number,
+];
+
+/** The network under another library's names. All renamings are applied, one after the other. */
+export function renamed(built: TorchGraph, renamings: readonly Renaming[]): TorchGraph {
+  const rename = (tensor: StoredTensor, [pattern, replacement, rank]: Renaming): StoredTensor => {
+    const { name, part } = tensor;
+    if (!pattern.test(name)) return tensor;
+    if (typeof replacement === 'function') return { ...tensor, name: name.replace(pattern, replacement) };
+    if (typeof replacement !== 'string')
+      return { name: name.replace(pattern, replacement[part?.index ?? 0] as string) };
+    return { ...tensor, name: name.replace(pattern, replacement), ...(rank !== undefined && { rank }) };
+  };
+  const stored = [...built.stored].map(([name, weight]): [string, StoredWeight] => [
+    name,
+    { ...weight, tensors: weight.tensors.map((tensor) => renamings.reduce(rename, tensor)) },
+  ]);
+  return { ...built, stored: new Map(stored) };
+}
+
+/** The layers of a kind, stage by stage: a stage lasts while the number of channels stays. */
+export function stagesOf({ layers }: Graph, kind: string): { readonly channels: number; readonly layers: Layer[] }[] {
+  const stages: { channels: number; layers: Layer[] }[] = [];
+  for (const layer of layers.filter((one) => one.kind === kind)) {
+    const channels = layer.outputShape.at(-1) as number;
+    if (stages.at(-1)?.channels !== channels) stages.push({ channels, layers: [] });
+    stages.at(-1)?.layers.push(layer);
+  }
+  return stages;
+}

@@ -1,0 +1,54 @@
+// Builds a network layer by layer, and notes where PyTorch keeps each weight.
+
+import { type BuildOptions, type LayerSettings, type Network, network } from '../builtin/network.ts';
+import { lastName } from '../keras/stored-layer.ts';
+import type { OriginModule } from '../peft/peft-modules.ts';
+import type { StoredWeight, TorchGraph } from './torch-network.ts';
+import { plainWeight } from './torch-weights.ts';
+
+export type ModuleSettings = LayerSettings & {
+  /** PyTorch's module that has the layer's weights, under their usual names. */
+  readonly module?: string | OriginModule;
+  /** Weights that are kept in another way, by the last parts of their names. */
+  readonly stored?: Readonly<Record<string, StoredWeight>>;
+};
+
+export interface TorchBuilder extends Pick<Network, 'input' | 'shapeOf'> {
+  /** Adds a layer and returns its path. */
+  add(kind: string, inputs: string | readonly string[], settings: ModuleSettings): string;
+  /** Length of the last axis of a layer's output. */
+  channelsOf(path: string): number;
+  /** Ends the network in its classifier `module`, which pools a map first; without one, or classes, in `features`. */
+  end(features: string, module: string | null): TorchGraph;
+}
+
+export function torchBuilder(options: BuildOptions): TorchBuilder {
+  const net = network(options);
+  const stored = new Map<string, StoredWeight>();
+  const add: TorchBuilder['add'] = (kind, inputs, { module = '', stored: own, ...settings }) => {
+    const path = net.add(kind, inputs, settings);
+    for (const { name } of net.layerAt(path).weights) {
+      stored.set(
+        name,
+        own?.[lastName(name)] ?? plainWeight(name, typeof module === 'string' ? { name: module } : module),
+      );
+    }
+    return path;
+  };
+  const classified = (features: string, module: string): string => {
+    const isMap = net.shapeOf(features).length > 1;
+    const pooled = isMap ? add('GlobalAveragePooling2D', features, { name: 'avg_pool' }) : features;
+    return add('Dense', pooled, { units: options.classes, activation: 'softmax', name: 'predictions', module });
+  };
+  return {
+    input: net.input,
+    shapeOf: net.shapeOf,
+    add,
+    channelsOf: (path) => net.shapeOf(path).at(-1) as number,
+    end: (features, module) => ({
+      graph: net.graph(options.classes === undefined || module === null ? features : classified(features, module)),
+      cut: lastName(features),
+      stored,
+    }),
+  };
+}
