@@ -31,9 +31,10 @@ def by_onnxruntime(model):
 
     session = onnxruntime.InferenceSession(os.path.join(model, "model.onnx"))
     names = [output.name for output in session.get_outputs()]
+    pictures = session.get_inputs()[0].name
 
     def ask(sample):
-        inputs = text_inputs(sample) if sample.ndim == 1 else {"pixel_values": pixel_values(sample[None], model)}
+        inputs = text_inputs(sample) if sample.ndim == 1 else {pictures: pixel_values(sample[None], model)}
         outputs = dict(zip(names, session.run(None, inputs)))
         return {name: np.moveaxis(one, 1, -1) if one.ndim == 4 else one for name, one in outputs.items()}
 

@@ -72,7 +72,8 @@ def randomise(model, size):
     if norms:
         model(pictures(4, size))
     for norm in norms:
-        norm.running_var.mul_(torch.empty_like(norm.running_var).uniform_(1, 1.5)).add_(0.1)
+        variance = norm.running_var
+        variance.add_(0.02 * variance.mean() + 1e-3).mul_(torch.empty_like(variance).uniform_(0.8, 1.2))
     # Some networks keep tables from the moment when they are told to evaluate.
     model.train().eval()
 

@@ -59,7 +59,7 @@ function lineOf(given: string): string {
   if (name === undefined) return given;
   // The older exporter fails on rotary places.
   const exporter = /eva02|dinov3/.test(name) ? 'dynamo' : 'traced';
-  const needsItsSize = /swin|maxvit|coatnet|efficientformer|vgg/.test(name);
+  const needsItsSize = /swin|maxvit|coatnet|efficientformer|^vgg/.test(name);
   const size = /patch14/.test(name) ? 56 : /ception|mobilevit/.test(name) ? 128 : 64;
   return `timm:${name} ${exporter} fixed${needsItsSize ? '' : ` ${size}`}`;
 }

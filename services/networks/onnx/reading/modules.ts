@@ -18,8 +18,8 @@ function ofKernel({ opType, input: [, kernel = ''] }: OnnxNode): string | undefi
 
 /** PyTorch's exporter notes "['', 'layer4', 'layer4.1', 'layer4.1.conv2', 'conv2d_19']". */
 function ofScopes({ metadata }: OnnxNode): string | undefined {
-  const scopes = byKey(metadata).get('pkg.torch.onnx.name_scopes');
-  return scopes?.match(/'[^']*'/g)?.at(-2)?.slice(1, -1); // biome-ignore format: a line
+  const scopes = byKey(metadata).get('pkg.torch.onnx.name_scopes') ?? '';
+  return /'([^']*)', '[^']*'\]$/.exec(scopes)?.[1];
 }
 
 /**

@@ -18,7 +18,7 @@ import {
 import { eachNumber } from '../values/arrange.ts';
 import { computed, isWhole, zeros } from '../values/constants.ts';
 import type { Network } from '../values/network.ts';
-import { isConstant, unsupported, type Value } from '../values/value.ts';
+import { isConstant, range, unsupported, type Value } from '../values/value.ts';
 import { withBias } from './bias.ts';
 import {
   allInputs,
@@ -129,7 +129,7 @@ function power(call: Call): Value {
 function plainPower(net: Network, x: Value, times: number): Value | null {
   if (times === 0.5) return applied(net, 'sqrt', x);
   if (!Number.isInteger(times) || times < 1 || times > factorsMax) return null;
-  return Array<Value>(times).fill(x).reduce((result, factor) => product(net, result, factor)); // biome-ignore format: a line
+  return range(times - 1).reduce((result: Value) => product(net, result, x), x);
 }
 
 interface BelowZero {
@@ -159,7 +159,8 @@ function choose(call: Call): Value {
   const whereItIs = (truth: number, x: Value): Value => {
     if (isConstant(x)) return computed([condition, x], (holds, a) => (holds === truth ? a : 0), false);
     if (condition.data.every((holds) => holds === truth)) return stretched(net, x, condition.shape);
-    return product(net, x, computed([condition], (holds) => Number(holds === truth), false)); // biome-ignore format: a line
+    const mask = computed([condition], (holds) => Number(holds === truth), false);
+    return product(net, x, mask);
   };
   return sum(net, whereItIs(1, then), whereItIs(0, otherwise));
 }

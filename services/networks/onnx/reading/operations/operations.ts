@@ -3,6 +3,7 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isStandard, type OnnxModel, type OnnxNode } from '../onnx-model.ts';
 import type { Operation, Operations } from './call.ts';
+import { einsum } from './einsum.ts';
 import { knownOperations } from './known.ts';
 import { numberOperations } from './numbers.ts';
 import { productOperations } from './products.ts';
@@ -18,6 +19,7 @@ export const operations: Operations = {
   ...numberOperations,
   ...shapeOperations,
   ...knownOperations,
+  Einsum: einsum,
   Resize: resize,
 };
 

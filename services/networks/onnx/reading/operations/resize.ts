@@ -78,8 +78,8 @@ function resizedAlong(call: Call, x: Value, axis: number, lengths: Lengths): Val
   const { net } = call;
   const placeOf = chosen(call, 'coordinate_transformation_mode', coordinates);
   const places = range(lengths.to).map((entry) => Math.fround(placeOf(entry, lengths)));
-  const at = (entries: readonly number[]): Value =>
-    taken(net, x, axis, entries.map((entry) => Math.max(0, Math.min(lengths.from - 1, entry)))); // biome-ignore format: a line
+  const inside = (entry: number): number => Math.max(0, Math.min(lengths.from - 1, entry));
+  const at = (entries: readonly number[]): Value => taken(net, x, axis, entries.map(inside));
   const filter = chosen(call, 'mode', filters);
   if (!filter) return at(places.map(chosen(call, 'nearest_mode', roundings)));
   const a = floatOf(call, 'cubic_coeff_a', -0.75);

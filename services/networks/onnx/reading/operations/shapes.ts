@@ -33,7 +33,8 @@ export const shapeOperations: Operations = {
       size === 0 && copiesZeros ? sizeOf(x, axis) : size,
     );
     const rest = elementsOf(x.shape) / -elementsOf(sizes);
-    return reshaped(call.net, x, sizes.map((size) => (size === -1 ? rest : size))); // biome-ignore format: a line
+    const shape = sizes.map((size) => (size === -1 ? rest : size));
+    return reshaped(call.net, x, shape);
   },
   Flatten(call) {
     const x = inputOf(call);
@@ -43,7 +44,8 @@ export const shapeOperations: Operations = {
   Squeeze(call) {
     const x = inputOf(call);
     const axes = intsOf(call, 'axes', 1)?.map((axis) => axisIn(x.shape.length, axis));
-    return reshaped(call.net, x, x.shape.filter((size, axis) => !(axes?.includes(axis) ?? size === 1))); // biome-ignore format: a line
+    const shape = x.shape.filter((size, axis) => !(axes?.includes(axis) ?? size === 1));
+    return reshaped(call.net, x, shape);
   },
   Unsqueeze(call) {
     const sizes = [...inputOf(call).shape];
@@ -59,7 +61,8 @@ export const shapeOperations: Operations = {
   Tile: (call) =>
     Array.from(constantOf(call, 1).data).reduce((x: Value, times, axis) => {
       const size = sizeOf(x, axis);
-      return taken(call.net, x, axis, range(size * times).map((index) => index % size)); // biome-ignore format: a line
+      const indices = range(size * times).map((index) => index % size);
+      return taken(call.net, x, axis, indices);
     }, inputOf(call)),
   Gather(call) {
     const [x, indices, axis] = [inputOf(call), constantOf(call, 1), axisOf(call, 0)];

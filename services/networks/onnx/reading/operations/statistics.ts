@@ -30,7 +30,8 @@ const reduction =
     const axes = given.length === 0 ? range(x.shape.length) : given;
     const reduced = reduce(call.net, x, axes);
     if (intOf(call, 'keepdims', 1) === 1) return reduced;
-    return reshaped(call.net, reduced, x.shape.filter((_, axis) => !axes.includes(axis))); // biome-ignore format: a line
+    const shape = x.shape.filter((_, axis) => !axes.includes(axis));
+    return reshaped(call.net, reduced, shape);
   };
 
 const axesFrom = ({ shape }: Value, first: number): number[] => range(shape.length - first, first);

@@ -37,7 +37,8 @@ export function combined(net: Network, operation: ArithmeticOperation, left: Ope
   const shape = commonShape(given.map((one) => one.shape));
   const operands = given.map((one) => withRank(net, one, shape.length));
   const lead = largestOf(operands);
-  const order = storedOrder(lead, range(shape.length).filter((axis) => shape[axis] !== 1)); // biome-ignore format: a line
+  const longAxes = range(shape.length).filter((axis) => shape[axis] !== 1);
+  const order = storedOrder(lead, longAxes);
   const constant = operands.find(isConstant);
   if (constant)
     return withConstant(net, lead, { operation, constant, reversed: constant === operands[0], shape, order });

@@ -17,7 +17,8 @@ export function arranged(net: Network, x: Value, order: readonly number[], shape
   const runs = runsOf(x, order);
   if (runs.length <= 1) return inShape(net, x.layer, shape);
   const stored = runs.toSorted((a, b) => b.stride - a.stride);
-  const apart = inShape(net, x.layer, stored.map(({ size }) => size)); // biome-ignore format: a line
+  const sizes = stored.map(({ size }) => size);
+  const apart = inShape(net, x.layer, sizes);
   return inShape(net, net.shared('Permute', { dims: runs.map((run) => stored.indexOf(run) + 1) }, apart), shape);
 }
 

@@ -62,19 +62,22 @@ export function transposedConstant(x: Constant, order: readonly number[]): Const
   const isInOrder = moved.every((axis, i) => axis > (moved[i - 1] ?? -1));
   if (isInOrder) return { ...x, shape: order.map((axis) => sizeOf(x, axis)) };
   const offsets = offsetsOf(x);
-  return { ...read(x, order.map((axis) => offsets[axis] ?? [])), weight: x.weight }; // biome-ignore format: a line
+  const turned = order.map((axis) => offsets[axis] ?? []);
+  return { ...read(x, turned), weight: x.weight };
 }
 
 export function takenConstant(x: Constant, axis: number, indices: readonly number[]): Constant {
   const stride = stridesOf(x.shape)[axis] as number;
-  return read(x, offsetsOf(x).with(axis, indices.map((index) => index * stride))); // biome-ignore format: a line
+  const offsets = indices.map((index) => index * stride);
+  return read(x, offsetsOf(x).with(axis, offsets));
 }
 
 export function stretchedConstant(x: Constant, shape: Shape): Constant {
   if (elementsOf(shape) === x.data.length) return { ...x, shape };
   const strides = stridesOf(x.shape);
   const strideAt = (axis: number): number => (x.shape.at(axis) === 1 ? 0 : (strides.at(axis) ?? 0));
-  return read(x, shape.map((size, axis) => range(size, 0, strideAt(axis - shape.length)))); // biome-ignore format: a line
+  const offsets = shape.map((size, axis) => range(size, 0, strideAt(axis - shape.length)));
+  return read(x, offsets);
 }
 
 export function joinedConstants(parts: readonly Constant[], axis: number, shape: Shape): Constant {

@@ -17,7 +17,7 @@ export interface NewLayer {
   /** Values by the last parts of the weights' names, with their numbers in the layer's order. */
   readonly weights?: Readonly<Record<string, Constant | undefined>>;
   /** What the file calls the layer's node and weights, where the layer is the whole of a node. */
-  readonly names?: SourceNames;
+  readonly names?: SourceNames | undefined;
 }
 
 /** The node that is being translated. */

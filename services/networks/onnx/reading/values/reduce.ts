@@ -36,7 +36,8 @@ function reducing(operation: ReducingOperation): Reduce {
     const layer = isOfPlaces
       ? net.add({ kind: poolings[operation], config: { keepdims: true }, inputs })
       : net.add({ kind: 'Reduction', config: { operation, axes: stored }, inputs });
-    return viewOf(layer, x.shape.map((size, axis) => (axes.includes(axis) ? 1 : size)), order); // biome-ignore format: a line
+    const shape = x.shape.map((size, axis) => (axes.includes(axis) ? 1 : size));
+    return viewOf(layer, shape, order);
   };
 }
 

@@ -1,0 +1,59 @@
+// Translates a product of two tensors in Einstein's notation into one of matrices.
+
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { reshaped, transposed } from '../values/move.ts';
+import type { Network } from '../values/network.ts';
+import { sumAlong } from '../values/reduce.ts';
+import { sizeOf, unsupported, type Value } from '../values/value.ts';
+import { type Call, inputOf, textOf } from './call.ts';
+import { multiplied } from './products.ts';
+
+type Letters = readonly string[];
+
+/** A tensor with a letter for each axis. */
+interface Term {
+  readonly value: Value;
+  readonly letters: Letters;
+}
+
+export function einsum(call: Call): Value {
+  const { net } = call;
+  const [ofLeft = [], ofRight = [], wanted = []] = lettersOf(textOf(call, 'equation', ''));
+  const left = { value: inputOf(call, 0), letters: ofLeft };
+  const right = { value: inputOf(call, 1), letters: ofRight };
+  const outer = ofLeft.filter((letter) => ofRight.includes(letter) && wanted.includes(letter));
+  const inner = ofLeft.filter((letter) => ofRight.includes(letter) && !wanted.includes(letter));
+  const rows = ofLeft.filter((letter) => !ofRight.includes(letter));
+  const columns = ofRight.filter((letter) => !ofLeft.includes(letter));
+  const each = outer.map((letter) => [letter]);
+  const flat = multiplied(
+    net,
+    grouped(net, left, [...each, rows, inner]),
+    grouped(net, right, [...each, inner, columns]),
+  );
+  const shape = [...flat.shape.slice(0, -2), ...sizesOf(left, rows), ...sizesOf(right, columns)];
+  const whole = { value: reshaped(net, flat, shape), letters: [...outer, ...rows, ...columns] };
+  // A letter that only one tensor has, and the result has not, is summed over last.
+  const summed = whole.letters.filter((letter) => !wanted.includes(letter));
+  const ordered = grouped(net, whole, [...wanted.map((letter) => [letter]), summed]);
+  return reshaped(net, sumAlong(net, ordered, [wanted.length]), sizesOf(whole, wanted));
+}
+
+/** The letters of both tensors and of the result. */
+function lettersOf(equation: string): Letters[] {
+  const [, ...parts] = /^([a-z]+),([a-z]+)->([a-z]*)$/i.exec(equation.replaceAll(' ', '')) ?? [];
+  if (parts.length > 0 && parts.every((part) => new Set(part).size === part.length))
+    return parts.map((part) => [...part]);
+  throw unsupported(`the equation "${equation}"`, 'a product of two tensors with a letter for each axis');
+}
+
+function sizesOf({ value, letters }: Term, some: Letters): number[] {
+  return some.map((letter) => sizeOf(value, letters.indexOf(letter)));
+}
+
+/** The tensor with one axis for each group of letters. */
+function grouped(net: Network, term: Term, groups: readonly Letters[]): Value {
+  const order = groups.flat().map((letter) => term.letters.indexOf(letter));
+  const shape = groups.map((group) => elementsOf(sizesOf(term, group)));
+  return reshaped(net, transposed(term.value, order), shape);
+}
