@@ -68,6 +68,8 @@ CASES = [
     "y = LayerNormalization<axis=2>(x, w_7_6, p_7_6)",
     "y = Conv<pads=[1,0,2,1], strides=[2,1]>(x, w_4_3_3_2, w_4)",
     "y = Conv<dilations=[2,2], pads=[2,2,2,2], group=3>(x, w_6_1_3_3)",
+    "y = Conv<dilations=[2,2], pads=[2,2,2,2], strides=[2,2]>(x, w_4_3_3_3)",
+    "y = Conv<strides=[1,3], group=3>(x, w_3_1_2_2)",
     'y = Conv<auto_pad="SAME_LOWER">(x, w_4_3_2_2)',
     'y = Conv<auto_pad="SAME_UPPER", strides=[2,2]>(x, w_4_3_3_3)',
     "a = Conv(x, w_4_3_1_1) b = Add(a, w_4_1_1) y = Conv<group=2>(b, w_6_2_3_3)",

@@ -38,9 +38,9 @@ function beforeClassifier(graph: Graph, layers: ReadonlyMap<string, Layer>): Lay
   const cuts = new Set(cutPointsOf(graph));
   const cut = graph.layers.findLastIndex(({ path }, index) => index < last && cuts.has(path));
   const after = graph.layers.slice(cut + 1);
-  // A distilled network has two classifiers side by side.
+  // A distilled network has two classifiers side by side. SqueezeNet has a convolution, which only its name gives away.
   const classifies = (layer: Layer): boolean =>
-    layer.outputShape.at(-1) === elementsOf(output.outputShape) && isVector(layer);
+    layer.outputShape.at(-1) === elementsOf(output.outputShape) && (isVector(layer) || /classifier/.test(layer.path));
   const isNormalised = graph.layers.slice(last + 1).some(({ kind }) => kind === 'LayerNormalization');
   const isClassifier = cut >= 0 && !isNormalised && after.filter((layer) => kindOf(layer).affine).every(classifies);
   return isClassifier ? (graph.layers[cut] as Layer) : output;

@@ -49,7 +49,7 @@ function convolution(call: Call, x: Value): Value {
   const axes = slidingAxes(call, x, window);
   const isByChannel = groups > 1 && depth === 1;
   const name = isByChannel ? 'depthwise_kernel' : 'kernel';
-  return slid(call, x, axes, {
+  const layer = {
     kind: isByChannel ? 'DepthwiseConv2D' : 'Conv2D',
     config: {
       ...(isByChannel ? { depth_multiplier: filters / groups } : { filters, ...(groups > 1 && { groups }) }),
@@ -59,7 +59,16 @@ function convolution(call: Call, x: Value): Value {
     },
     weights: { [name]: kernel, bias },
     names: namesOf(call, name, 'bias'),
-  });
+  };
+  const [down, across] = axes.map(({ stride }) => stride);
+  const hasStrides = axes.every(({ dilation }) => dilation === 1) && (!isByChannel || down === across);
+  if (hasStrides) return slid(call, x, axes, layer);
+  // TensorFlow has no such strides, so that all places are computed and some of them are kept.
+  const everywhere = axes.map((axis) => ({ ...axis, stride: 1 }));
+  return axes.reduce(
+    (map, { stride }, i) => taken(call.net, map, i + 2, range(Math.ceil(sizeOf(map, i + 2) / stride), 0, stride)),
+    slid(call, x, everywhere, layer),
+  );
 }
 
 function maxPooling(call: Call, x: Value): Value {
