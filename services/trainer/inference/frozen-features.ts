@@ -39,7 +39,7 @@ export async function frozenFeatures(subject: FeatureSubject, tell: (notice: Not
   const trainable = selectTrainable(graph, stage.select).tensors.map(({ name }) => name);
   const blockSeconds: number[] = [];
   const options = programOptions(context, { trainable, microBatch: stage.microBatch });
-  const program = timed(network.model.stageProgram(options), blockSeconds);
+  const program = timed(network.model.stageProgram(options), blockSeconds, job.trainers.gpus > 0);
   const counts = noFeatureCounts();
   const board = progressBoard(newBoardBuffer());
   const log = { info: () => undefined, warn: () => undefined };
@@ -75,14 +75,19 @@ export async function frozenFeatures(subject: FeatureSubject, tell: (notice: Not
   return { rows, computed: samplesComputed(counts), sampleSeconds };
 }
 
-/** The program, which adds the time of each block that goes through its frozen layers to `seconds`. */
-function timed(program: StageProgram, seconds: number[]): StageProgram {
+/**
+ * The program, which adds the time of each block that goes through its frozen layers to `seconds`. Where processors
+ * compute, a block counts at most with the time that they gave to this process, so that a busy machine slows no network.
+ */
+function timed(program: StageProgram, seconds: number[], isOnCard: boolean): StageProgram {
   return {
     ...program,
     features(rows) {
-      const began = performance.now();
+      const [began, usedBefore] = [performance.now(), process.cpuUsage()];
       const features = program.features(rows);
-      seconds.push((performance.now() - began) / 1000);
+      const passed = (performance.now() - began) / 1000;
+      const { user, system } = process.cpuUsage(usedBefore);
+      seconds.push(isOnCard ? passed : Math.min(passed, (user + system) / 1e6));
       return features;
     },
   };
