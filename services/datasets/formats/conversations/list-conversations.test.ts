@@ -49,3 +49,34 @@ test('a group that is most of the list leaves samples for every set, and is said
   const { warnings } = await divided(context, { 'chat.jsonl': lines(40, (i) => ({ group: i < 36 ? 'a' : 'b' })) });
   assert.match(warnings, /^2 of 2 groups of conversations .* lie in more than one set \(".*chat\.jsonl:1"\)/);
 });
+
+/** The lines of the conversations in the test set. */
+async function tested(context: TestContext, list: string, spec: Partial<DataSpec> = {}, dataRules?: 3) {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { 'chat.jsonl': list });
+  const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), ...(dataRules && { dataRules }) };
+  const data = { source: 'file:chat.jsonl', split, of: texts, labels: 'replies', ...spec } as const;
+  const { manifest } = await indexDataSet(data, places);
+  return Array.from(manifest.sets.test.ids, (id) => Number(id.split(':')[1])).sort((a, b) => a - b);
+}
+
+const setOfLine = (i: number): string => ['Test', 'test', 'val'][i] ?? 'train';
+
+test('a field called split, or the one that the job names, says the set of each conversation', async (context) => {
+  const usual = lines(40, (i) => ({ split: setOfLine(i) }));
+  assert.deepEqual(await tested(context, usual), [1, 2]);
+  const other = lines(40, (i) => ({ part: setOfLine(i) }));
+  assert.deepEqual(await tested(context, other, { columns: { split: 'part' } }), [1, 2]);
+  assert.deepEqual(await tested(context, usual, {}, 3), await tested(context, other, {}, 3), 'by earlier rules');
+});
+
+test('a split that is no set, is missing or tears a group is refused with its line', async (context) => {
+  for (const [fields, message] of [
+    [{ split: 'holdout' }, /chat\.jsonl:6: split: found "holdout"; expected train, validation, test$/],
+    [{}, /chat\.jsonl:6: split: found none; expected train/],
+    [{ split: 'train', topic: 0 }, /chat\.jsonl:6: group "0" is in train here and in test above; expected one set$/],
+  ] as const) {
+    const list = lines(40, (i) => (i === 5 ? fields : { split: setOfLine(i), topic: i }));
+    await assert.rejects(tested(context, list, { split: { ...split, group: 'topic' } }), { message });
+  }
+});

@@ -1,6 +1,7 @@
 // Lists conversations as samples, in whichever form a list has them. A sample holds its turns as JSON.
 
-import type { SplitName } from '@thaw/common/data/manifest.ts';
+import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import {
   conversationForms,
@@ -10,6 +11,7 @@ import {
 } from '@thaw/common/modalities/texts/conversation.ts';
 import { type Listed, SampleList } from '../../sample-list.ts';
 import { eachByItself } from '../../sets/likely-groups.ts';
+import { setNamed } from '../folders/set-words.ts';
 import type { ListedPlace } from '../listed-place.ts';
 import { objectLists, objectsOf } from '../lists/json-objects.ts';
 import type { SampleFormat, SampleWishes } from '../sample-format.ts';
@@ -33,13 +35,16 @@ interface Found extends ToGroup {
   readonly bytes?: number;
   /** File and line. */
   readonly place: string;
+  /** The set that its file is named after. */
   readonly set?: SplitName | undefined;
+  /** The value of its field that names a set. */
+  readonly split: unknown;
 }
 
 async function listConversations(
   lists: AsyncIterable<TextList>,
   { location }: ListedPlace,
-  { group: named, written }: SampleWishes,
+  { group: named, columns, dataRules, written }: SampleWishes,
 ): Promise<Listed> {
   const found: Found[] = [];
   const samples = new SampleList(location);
@@ -54,7 +59,8 @@ async function listConversations(
       if (typeof turns === 'string') throw new ThawError('DataInvalid', `${place}: found ${turns}; expected ${title}`);
       const group = groupIn(object[named ?? 'group']);
       const paragraphs = longParagraphs(turns);
-      found.push({ id, place, set, group, paragraphs, file, ...written?.add(JSON.stringify(turns)) });
+      const split = object[columns?.split ?? 'split'] ?? undefined;
+      found.push({ id, place, set, split, group, paragraphs, file, ...written?.add(JSON.stringify(turns)) });
     }
   }
   const isNamed = named !== undefined && named !== eachByItself;
@@ -63,7 +69,10 @@ async function listConversations(
     throw new ThawError('DataInvalid', `spec.data.split.group: ${lacking}; expected a field of the list`);
   }
   const firsts = isNamed ? [] : conversationGroups(found);
-  for (const [i, { id, file, offset, bytes = 0, set, group }] of found.entries()) {
+  const sets = isReadBy(3, dataRules) ? found.map(({ set }) => set) : setsOf(found, columns?.split);
+  if (isNamed) requireWholeGroups(found, sets);
+  for (const [i, { id, file, offset, bytes = 0, group }] of found.entries()) {
+    const set = sets[i];
     const first = found[firsts[i] ?? -1];
     samples.push({
       ...{ id, file, label: '' },
@@ -75,6 +84,35 @@ async function listConversations(
     if (first) samples.alike = 'of conversations that have a group or a long paragraph in common';
   }
   return { samples, warnings: [] };
+}
+
+/**
+ * The set of each conversation: the one that its file is named after, or else the one that its field names. `named`:
+ * the field, where the job names one. Throws DataInvalid where some conversations name a set and others do not.
+ */
+function setsOf(found: readonly Found[], named: string | undefined): (SplitName | undefined)[] {
+  const hasField = named !== undefined || found.some(({ split }) => split !== undefined);
+  return found.map(({ set, split, place }) => {
+    if (set || !hasField) return set;
+    const own = typeof split === 'string' ? setNamed(split) : undefined;
+    if (own) return own;
+    const wrong = `${named ?? 'split'}: found ${JSON.stringify(split) ?? 'none'}`;
+    throw new ThawError('DataInvalid', `${place}: ${wrong}; expected ${splitNames.join(', ')}`);
+  });
+}
+
+/** Throws DataInvalid where the fields of a list put a group into two sets. */
+function requireWholeGroups(found: readonly Found[], sets: readonly (SplitName | undefined)[]): void {
+  const setOfGroup = new Map<string, SplitName | undefined>();
+  for (const [i, { group, set: ofFile, place }] of found.entries()) {
+    if (group === undefined || ofFile) continue;
+    const other = setOfGroup.get(group) ?? sets[i];
+    if (other !== sets[i]) {
+      const torn = `group "${group}" is in ${sets[i]} here and in ${other} above`;
+      throw new ThawError('DataInvalid', `${place}: ${torn}; expected one set`);
+    }
+    setOfGroup.set(group, other);
+  }
 }
 
 function groupIn(value: unknown): string | undefined {
