@@ -31,6 +31,7 @@ const facts = transformerFacts(config, 'config.json') as TextFacts;
 const graph = withTargets(textGraph(facts, { places, isPooled: false }), 'languageModeling');
 // The gradient goes back through the frozen second block and the vocabulary.
 const select = ['backbone/block_0_mlp2'];
+const job = { stages: [{ select }] } as unknown as ResolvedJob;
 const skip = await skipWithoutTensorflow();
 
 async function computedWith(weights: Weights): Promise<readonly Float32Array[]> {
@@ -54,7 +55,7 @@ for (const type of ['F32', 'F16', 'BF16'] as const) {
     const file = path.join(await temporaryFolder(context), 'blob');
     const made = madeWeights(graph, type);
     await writeFile(file, writeAsStored(made));
-    const source = sourceWeightsIn(file, { graph, job: { stages: [{ select }] } as unknown as ResolvedJob });
+    const source = sourceWeightsIn(file, { graph, job, log: { warn: () => assert.fail('the file is mapped') } });
     const mapped = [...source].filter(([, tensor]) => storedFormOf(tensor)?.type === type).map(([name]) => name);
     assert.equal(mapped.length, 6, 'the table, and five of the six wide matrices');
     assert.ok(!mapped.includes('backbone/block_0_mlp2/kernel'));
@@ -65,3 +66,14 @@ for (const type of ['F32', 'F16', 'BF16'] as const) {
     assert.deepEqual(await computedWith(source), await expected);
   });
 }
+
+test('weights that cannot be mapped are read whole, and the log says why', async (context) => {
+  const file = path.join(await temporaryFolder(context), 'blob');
+  const made = madeWeights(graph, 'BF16');
+  await writeFile(file, writeAsStored(made));
+  const said: unknown[] = [];
+  const log = { warn: (_: unknown, text?: unknown) => void said.push(text) };
+  const source = sourceWeightsIn(file, { graph, job, log, map: () => assert.fail('mmap answers ENODEV') });
+  for (const name of made.keys()) assert.equal(weightDigests(source)(name), weightDigests(made)(name));
+  assert.match(said.join(), /^weights cannot be mapped to memory: mmap answers ENODEV; this trainer reads them whole/);
+});

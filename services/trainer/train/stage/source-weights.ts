@@ -4,18 +4,28 @@
 
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { getSystemErrorName } from 'node:util';
 import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
+import type { Logger } from '@thaw/common/system/logger.ts';
 import { floatsOfBytes, largeTensor } from '@thaw/common/tensors/large-tensor.ts';
 import { floatEntries } from '@thaw/common/tensors/safetensors.ts';
 
+interface SourceOptions {
+  readonly job: ResolvedJob;
+  readonly graph: Graph;
+  readonly log: Pick<Logger, 'warn'>;
+  /** Maps a file to memory, or throws why it cannot. The default is the system's way. */
+  readonly map?: (file: string) => Uint8Array;
+}
+
 /** The weights of one blob, which has been verified. Throws ModelInvalid. */
-export function sourceWeightsIn(file: string, { job, graph }: { job: ResolvedJob; graph: Graph }): Weights {
+export function sourceWeightsIn(file: string, { job, graph, ...reading }: SourceOptions): Weights {
   const mapped = mappedWeights(graph, job.stages);
-  const whole = mapFile(file) ?? readFileSync(file);
+  const whole = bytesOf(file, reading);
   return new Map(
     floatEntries(whole, whole.length, { what: file }).map(({ name, type, shape, range }): [string, Tensor] => {
       const bytes = whole.subarray(...range);
@@ -33,20 +43,34 @@ function mappedWeights(graph: Graph, stages: readonly ResolvedStage[]): Readonly
   return mapped;
 }
 
+/** The bytes of a file: mapped, or else read whole, which is said in the log. */
+function bytesOf(file: string, { log, map = mapFile }: Pick<SourceOptions, 'log' | 'map'>): Uint8Array {
+  try {
+    return map(file);
+  } catch (thrown) {
+    const [reason] = (thrown instanceof Error ? thrown.message : String(thrown)).split('\n');
+    const instead = 'this trainer reads them whole, and neither shares that memory nor gives it up where it is short';
+    log.warn({ file }, `weights cannot be mapped to memory: ${reason}; ${instead}`);
+    return readFileSync(file);
+  }
+}
+
 /** PROT_READ and MAP_SHARED, as <sys/mman.h> of Linux has them. */
 const [forReading, shared] = [1, 1];
 
-/** The bytes of a file for as long as the process lives, to be read only. Null where the system maps none. */
-function mapFile(file: string): Uint8Array | null {
+/**
+ * The bytes of a file for as long as the process lives, to be read only. Throws where koffi is not built
+ * for the system, or the system does not map the file.
+ */
+function mapFile(file: string): Uint8Array {
   const descriptor = openSync(file, 'r');
   try {
     const koffi = createRequire(import.meta.url)('koffi') as typeof import('koffi');
     const mmap = koffi.load(null).func('mmap', 'intptr_t', ['void *', 'size_t', 'int', 'int', 'int', 'int64_t']);
     const { size } = fstatSync(descriptor);
     const address = BigInt(mmap(null, size, forReading, shared, descriptor, 0));
-    return address === -1n ? null : new Uint8Array(koffi.view(address, size));
-  } catch {
-    return null; // a system that koffi is not built for
+    if (address === -1n) throw new Error(`mmap answers ${getSystemErrorName(-koffi.errno())}`);
+    return new Uint8Array(koffi.view(address, size));
   } finally {
     closeSync(descriptor);
   }
