@@ -8,6 +8,7 @@ import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { ProgressBoard } from '../comms/progress-board.ts';
 import { blockAhead } from './block-ahead.ts';
+import { blocksToFill } from './blocks-to-fill.ts';
 import type { Companions } from './companions.ts';
 import { findRowsOfOthers } from './disk/rows-of-others.ts';
 import { addComputed } from './feature-counts.ts';
@@ -127,6 +128,20 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
   const notHeld = (wanted: Level, entries: readonly Entry[]): readonly Entry[] =>
     options.companions ? entries.filter(([ref]) => store.tierOf(wanted, ref) === null) : entries;
 
+  /** Computes rows into the store. `spare`: samples for the free places of the last block that is read. */
+  const computeToStore = async (own: Level, refs: readonly SampleRef[], spare: readonly SampleRef[]): Promise<void> => {
+    const keep = (entries: readonly Entry[]): void => {
+      const added = notHeld(own, entries);
+      store.write(own, added);
+      costsOf(counts.costs, own).filled += added.length;
+    };
+    if (options.companions) return compute(refs, keep);
+    for (const [{ from }, group] of byWay(refs, options)) {
+      const blocksOfWay = blocksToFill({ level: own, refs: group, spare: from ? [] : spare }, options);
+      for await (const { block, following } of blocksOfWay) await compute(block, keep, following);
+    }
+  };
+
   const sayWhenFull = (refs: readonly SampleRef[], filled: Level): void => {
     const fit = fitOf(store, filled, refs);
     if (saidFull || fit.held === fit.wanted) return;
@@ -148,16 +163,15 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
     await spreadRows(filled, refs, options);
     const room = store.roomFor(filled);
     const lacking = (some: readonly SampleRef[]) => some.filter((ref) => store.tierOf(filled, ref) === null);
-    const absent = filledUp(lacking(refs).slice(0, room), lacking(beside), room, options);
+    const absent = lacking(refs).slice(0, room);
     if (absent.length > 0) board.enter('features', absent.length);
     try {
-      if (level) await compute(absent, (entries) => store.write(level, notHeld(level, entries)));
+      if (level) await computeToStore(level, absent, beside.slice(0, room - absent.length));
       else await decode(absent, options);
     } finally {
       // What was computed before other work came is published too.
       await store.shared?.publish();
     }
-    if (costs) costs.filled += absent.length;
     if (!isForOthers) sayWhenFull(refs, filled);
   };
 
@@ -213,22 +227,6 @@ async function spreadRows(
   }
 }
 
-/**
- * Adds samples that fit into the last block of those that are read, and into the store. `room`: how many fit the store in all.
- */
-function filledUp(
-  absent: readonly SampleRef[],
-  later: readonly SampleRef[],
-  room: number,
-  options: WayChoice & Pick<FeatureSourceOptions, 'blockSize'>,
-): readonly SampleRef[] {
-  if (later.length === 0) return absent;
-  const { blockSize } = options;
-  const read = absent.filter((ref) => wayOf(ref, options).from === null).length;
-  const free = (blockSize - (read % blockSize)) % blockSize;
-  return [...absent, ...later.slice(0, Math.min(free, room - absent.length))];
-}
-
 type WayChoice = Pick<FeatureSourceOptions, 'ways' | 'store'>;
 
 /** The first way whose start is held for the sample. */
@@ -238,6 +236,13 @@ function wayOf(ref: SampleRef, { ways, store }: WayChoice): Way {
   return way;
 }
 
+/** The samples of each way, with ways in their order and samples in theirs. */
+function byWay(refs: readonly SampleRef[], options: WayChoice): Map<Way, SampleRef[]> {
+  const groups = new Map<Way, SampleRef[]>(options.ways.map((way) => [way, []]));
+  for (const ref of refs) groups.get(wayOf(ref, options))?.push(ref);
+  return groups;
+}
+
 interface PlannedBlock {
   readonly way: Way;
   readonly wanted: readonly SampleRef[];
@@ -245,11 +250,9 @@ interface PlannedBlock {
 
 /** The blocks to compute, with ways in their order and samples in theirs. */
 function plannedBlocks(refs: readonly SampleRef[], options: FeatureSourceOptions): PlannedBlock[] {
-  const { ways, blockSize, companions } = options;
+  const { blockSize, companions } = options;
   if (companions) return wholeBlocks(refs, companions, options);
-  const groups = new Map<Way, SampleRef[]>(ways.map((way) => [way, []]));
-  for (const ref of refs) groups.get(wayOf(ref, options))?.push(ref);
-  return [...groups].flatMap(([way, group]) =>
+  return [...byWay(refs, options)].flatMap(([way, group]) =>
     Array.from({ length: Math.ceil(group.length / blockSize) }, (_, i) => ({
       way,
       wanted: group.slice(i * blockSize, (i + 1) * blockSize),

@@ -43,6 +43,14 @@ export interface SharedRows extends DiskRows {
   inOrder(level: Level, refs: readonly SampleRef[]): SampleRef[];
 }
 
+/** Which rows the processes with one cache folder are computing. */
+export interface RowClaims {
+  /** Claims rows for so many seconds, in place of those that this process has claimed of the level before. */
+  claim(level: Level, refs: readonly SampleRef[], seconds: number): void;
+  /** Reads the claims of other processes as they are now, and returns whether one of them holds a row. */
+  ofOthers(level: Level): (ref: SampleRef) => boolean;
+}
+
 export interface FeatureStore {
   /** Where the row is held. Damage to an entry on disk is found only by reading it. */
   tierOf(level: Level, ref: SampleRef): 'memory' | 'disk' | null;
@@ -69,7 +77,10 @@ export interface FeatureStore {
   spread(level: Level, refs: readonly SampleRef[]): Promise<void>;
   /** All folders, the nearest first. */
   readonly folders: readonly DiskRows[];
+  readonly disk: DiskRows | null;
   readonly shared: SharedRows | null;
+  /** Claims on rows that will lie on this machine's disk. */
+  readonly claims: RowClaims | null;
   readonly memoryBytes: number;
 }
 
@@ -77,6 +88,7 @@ export function featureStore(
   memory: MemoryRows,
   disk: DiskRows | null = null,
   shared: SharedRows | null = null,
+  claims: RowClaims | null = null,
 ): FeatureStore {
   const folders = [disk, shared].filter((folder) => folder !== null);
   const read: FeatureStore['read'] = async (level, refs) => {
@@ -97,7 +109,9 @@ export function featureStore(
   };
   return {
     folders,
+    disk,
     shared,
+    claims,
     tierOf(level, ref) {
       if (memory.get(level, ref) !== undefined) return 'memory';
       return folders.some((folder) => folder.has(level, ref)) ? 'disk' : null;

@@ -7,6 +7,7 @@ import { featureFolder } from '@thaw/common/data/feature-files.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { JobContext } from '../train/stage/job-context.ts';
 import { diskRows } from './disk/disk-rows.ts';
+import { rowClaims } from './disk/row-claims.ts';
 import type { FeatureCounts } from './feature-counts.ts';
 import { type FeatureStore, featureStore, type SharedRows } from './feature-store.ts';
 import { memoryRows } from './memory-rows.ts';
@@ -45,7 +46,7 @@ export function openFeatureStore(options: StoreOptions): FeatureStore {
   const isOneDisk = shared !== null && deviceOf(context.sharedFolder) === deviceOf(cacheDirectory);
   // Two copies on one disk would serve nobody, so none is written; what the cache has is read all the same.
   const disk = budgetBytes > 0 ? diskRows({ ...opening, root, budgetBytes: isOneDisk ? 0 : budgetBytes }) : null;
-  return featureStore(memoryRows(memoryBytes), disk, shared);
+  return featureStore(memoryRows(memoryBytes), disk, shared, disk && rowClaims({ ...opening, root }));
 }
 
 /**
