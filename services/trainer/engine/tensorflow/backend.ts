@@ -7,6 +7,7 @@ import type { Tensor } from '@thaw/common/model/graph.ts';
 import type { StoredForm } from '@thaw/common/tensors/large-tensor.ts';
 import { type Attributes, buildGraph, type GraphBuilder, type GraphSession, type Node } from './graph.ts';
 import type { Library, Pointer } from './library.ts';
+import { productInPieces } from './product-in-pieces.ts';
 import {
   type Constant,
   copyToMemory,
@@ -268,7 +269,8 @@ function addTo(
     if ('dataId' in input) return nodeOf(input);
     return 'shape' in input ? graph.constant(input) : input.map(nodeOf);
   });
-  return graph.operation(type, nodes, attributes, outputs);
+  const inPieces = type === 'MatMul' && productInPieces(graph, nodes as [Node, Node], attributes);
+  return inPieces ? [inPieces] : graph.operation(type, nodes, attributes, outputs);
 }
 
 /** Operations with equal keys differ in nothing but the values of their tensors. */

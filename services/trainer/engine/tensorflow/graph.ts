@@ -38,6 +38,8 @@ export interface GraphBuilder {
   placeholder(dtype: tf.DataType, shape: readonly number[], half?: HalfType): Node;
   constant(constant: Constant): Node;
   operation(type: string, inputs: readonly NodeInput[], attributes?: Attributes, outputs?: number): Node[];
+  /** Takes a part of a node, in the numbers that it has, and not before `after` is computed. */
+  slice(node: Node, part: { readonly begin: readonly number[]; readonly size: readonly number[] }, after: Node): Node;
   /** Opens a session for these inputs and outputs. No node can be added afterwards. */
   open(inputs: readonly Node[], outputs: readonly Node[]): GraphSession;
   dispose(): void;
@@ -79,7 +81,7 @@ export function buildGraph(library: Library): GraphBuilder {
     library.TF_SetAttrType(description, 'DstT', typeNumber('float32'));
     return finish(description)[0] as Node;
   };
-  return {
+  const builder: GraphBuilder = {
     placeholder(dtype, shape, half) {
       const description = begin('Placeholder');
       library.TF_SetAttrType(description, 'dtype', half ? floatTypeNumbers[half] : typeNumber(dtype));
@@ -108,9 +110,19 @@ export function buildGraph(library: Library): GraphBuilder {
       for (const [name, value] of Object.entries(attributes)) setAttribute(library, description, name, value);
       return finish(description, outputs, half);
     },
+    slice(node, part, after) {
+      const places = [part.begin, part.size].map((numbers) =>
+        builder.constant({ shape: [numbers.length], values: Int32Array.from(numbers) }),
+      );
+      const description = begin('Slice');
+      for (const input of [node, ...places]) library.TF_AddInput(description, input);
+      library.TF_AddControlInput(description, after.oper);
+      return finish(description, 1, node.half)[0] as Node;
+    },
     open: (inputs, outputs) => openSession(library, graph, { inputs, outputs }),
     dispose: () => library.TF_DeleteGraph(graph),
   };
+  return builder;
 }
 
 function setAttribute(library: Library, description: Pointer, name: string, value: Attributes[string]): void {
