@@ -8,7 +8,7 @@ import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { ProgressBoard } from '../comms/progress-board.ts';
 import { blockAhead } from './block-ahead.ts';
-import { blocksToFill } from './blocks-to-fill.ts';
+import { blocksToFill, type ToFill } from './blocks-to-fill.ts';
 import type { Companions } from './companions.ts';
 import { findRowsOfOthers } from './disk/rows-of-others.ts';
 import { addComputed } from './feature-counts.ts';
@@ -84,7 +84,7 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
     const [own, ...passed] = way.run(input).map((features) => entriesOf(block, present, features, blockSize));
     for (const [i, entries] of passed.entries()) {
       const passes = way.passes[i] as Level;
-      store.write(passes, notHeld(passes, entries));
+      store.write(passes, notHeld(passes, entries, options));
     }
     if (level) addComputed(counts, way.from?.name ?? inputLevelName, present.filter(Boolean).length);
     options.board.tick(block.length);
@@ -92,11 +92,7 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
   };
 
   /** Runs the prefix over refs block by block; the block after the last one is the first of `upcoming`. */
-  const compute = async (
-    refs: readonly SampleRef[],
-    keep: (entries: readonly Entry[]) => void,
-    upcoming: readonly SampleRef[] = [],
-  ): Promise<void> => {
+  const compute: Compute = async (refs, keep, upcoming = []) => {
     const damaged: SampleRef[] = [];
     const blocksToRun = plannedBlocks(refs, options);
     const toDecode = blocksToRun.flatMap(({ way, wanted }) => (way.from ? [] : wanted));
@@ -124,24 +120,6 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
     if (damaged.length > 0) await compute(damaged, keep);
   };
 
-  /** Leaves out entries that are held already: companions of a missing sample are computed again with it. */
-  const notHeld = (wanted: Level, entries: readonly Entry[]): readonly Entry[] =>
-    options.companions ? entries.filter(([ref]) => store.tierOf(wanted, ref) === null) : entries;
-
-  /** Computes rows into the store. `spare`: samples for the free places of the last block that is read. */
-  const computeToStore = async (own: Level, refs: readonly SampleRef[], spare: readonly SampleRef[]): Promise<void> => {
-    const keep = (entries: readonly Entry[]): void => {
-      const added = notHeld(own, entries);
-      store.write(own, added);
-      costsOf(counts.costs, own).filled += added.length;
-    };
-    if (options.companions) return compute(refs, keep);
-    for (const [{ from }, group] of byWay(refs, options)) {
-      const blocksOfWay = blocksToFill({ level: own, refs: group, spare: from ? [] : spare }, options);
-      for await (const { block, following } of blocksOfWay) await compute(block, keep, following);
-    }
-  };
-
   const sayWhenFull = (refs: readonly SampleRef[], filled: Level): void => {
     const fit = fitOf(store, filled, refs);
     if (saidFull || fit.held === fit.wanted) return;
@@ -166,7 +144,8 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
     const absent = lacking(refs).slice(0, room);
     if (absent.length > 0) board.enter('features', absent.length);
     try {
-      if (level) await computeToStore(level, absent, beside.slice(0, room - absent.length));
+      const spare = beside.slice(0, room - absent.length);
+      if (level) await computeToStore({ level, refs: absent, spare }, compute, options);
       else await decode(absent, options);
     } finally {
       // What was computed before other work came is published too.
@@ -183,7 +162,7 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
       const absent = await absentOf(refs);
       const asked = new Set(absent.map(refKey));
       const keep = (entries: readonly Entry[]): void => {
-        if (level) store.write(level, notHeld(level, entries));
+        if (level) store.write(level, notHeld(level, entries, options));
         for (const [ref, row] of entries) {
           if (!asked.has(refKey(ref)) || (level && store.tierOf(level, ref) === 'memory')) continue;
           counts.misses += level ? 1 : 0;
@@ -205,6 +184,39 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
       return { features, present };
     },
   };
+}
+
+type Compute = (
+  refs: readonly SampleRef[],
+  keep: (entries: readonly Entry[]) => void,
+  upcoming?: readonly SampleRef[],
+) => Promise<void>;
+
+/** Computes rows into the store. Spare samples go into a block that is read from the samples. */
+async function computeToStore(
+  { level, refs, spare }: ToFill,
+  compute: Compute,
+  options: FeatureSourceOptions,
+): Promise<void> {
+  const keep = (entries: readonly Entry[]): void => {
+    const added = notHeld(level, entries, options);
+    options.store.write(level, added);
+    costsOf(options.counts.costs, level).filled += added.length;
+  };
+  if (options.companions) return compute(refs, keep);
+  for (const [{ from }, group] of byWay(refs, options)) {
+    const blocks = blocksToFill({ level, refs: group, spare: from ? [] : spare }, options);
+    for await (const { block, following } of blocks) await compute(block, keep, following);
+  }
+}
+
+/** Leaves out entries that are held already: companions of a missing sample are computed again with it. */
+function notHeld(
+  level: Level,
+  entries: readonly Entry[],
+  { companions, store }: FeatureSourceOptions,
+): readonly Entry[] {
+  return companions ? entries.filter(([ref]) => store.tierOf(level, ref) === null) : entries;
 }
 
 /** Copies rows between memory, this machine's disk and the shared place, to wherever they are missing. */
