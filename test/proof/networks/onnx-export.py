@@ -7,6 +7,7 @@ where that is not its own. FOLDER gets NAME.onnx, NAME.pictures (float32, channe
 """
 
 import contextlib
+import copy
 import io
 import json
 import logging
@@ -19,6 +20,8 @@ import torch
 
 warnings.simplefilter("ignore")
 logging.disable(logging.WARNING)
+
+CALMINGS_MAX = 10
 
 
 class Logits(torch.nn.Module):
@@ -51,7 +54,7 @@ def built(library, name, size):
 
 
 @torch.no_grad()
-def randomise(model, size):
+def randomise(model, given):
     """Leaves no tensor at a value that would hide a mistake, such as a scale of 0 or statistics of 0 and 1."""
     for name, tensor in model.named_parameters():
         is_even = bool((tensor == tensor.flatten()[0]).all())
@@ -70,12 +73,24 @@ def randomise(model, size):
     for norm in norms:
         norm.training, norm.momentum = True, 1.0
     if norms:
-        model(pictures(4, size))
+        model(pictures(4, given.shape[-1]))
     for norm in norms:
         variance = norm.running_var
         variance.add_(0.02 * variance.mean() + 1e-3).mul_(torch.empty_like(variance).uniform_(0.8, 1.2))
     # Some networks keep tables from the moment when they are told to evaluate.
     model.train().eval()
+    # A deep network with statistics of four pictures can be chaotic. Larger variances calm it.
+    for _ in range(CALMINGS_MAX if norms else 0):
+        if rounding_error(model, given) < 1e-4:
+            break
+        for norm in norms:
+            norm.running_var.mul_(1.1)
+
+
+def rounding_error(model, given):
+    """How far PyTorch's own logits are from those in float64, as a share of the largest."""
+    exact = copy.deepcopy(model).double()(given.double())
+    return (model(given) - exact).abs().max() / exact.abs().max()
 
 
 def pictures(count, size):
@@ -89,8 +104,8 @@ def export(folder, line):
     library, name = source.split(":")
     torch.manual_seed(1)
     model, size = built(library, name, int(size[0]) if size else None)
-    randomise(model, size)
     given = pictures(2, size)
+    randomise(model, given)
     with torch.no_grad():
         logits = model(given)
     wishes = {"dynamo": exporter == "dynamo", "input_names": ["pictures"], "output_names": ["scores"]}
