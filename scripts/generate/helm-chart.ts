@@ -50,6 +50,7 @@ export async function helmChart(
   const values = chartValues(literalsOf(settings), {
     resources: deployment.getIn([...container, 'resources']),
     podSecurityContext: deployment.getIn([...podSpec, 'securityContext']),
+    tolerations: deployment.getIn([...podSpec, 'tolerations']),
   });
   fill(deployment, parse(await read('overlays/namespaced/kustomization.yaml')) as Kustomization);
   for (const binding of everywhere) binding.setIn(['metadata', 'name'], '«binding»');

@@ -1,5 +1,6 @@
 // values.yaml of the Helm chart, with the defaults of the manifests.
 
+import { defaultArchitecture, nodesOf } from '@thaw/common/cluster/restricted-pod.ts';
 import { stringify } from 'yaml';
 
 /** Keys of the operator's ConfigMap that a chart's users know by another name. */
@@ -35,5 +36,5 @@ ${value({ workspace: { size, access, storageClass } })}${ofJobs}
 # Of two operators one works, and the other takes over.
 ${value({ replicas: 1 })}
 # The operator's pod.
-${value({ ...ofPod, nodeSelector: {}, tolerations: [], affinity: {}, priorityClassName: '' })}`;
+${value({ ...ofPod, nodeSelector: nodesOf(defaultArchitecture), affinity: {}, priorityClassName: '' })}`;
 }

@@ -30,7 +30,10 @@ resources:
 podSecurityContext:
   runAsNonRoot: true
   seccompProfile: {type: RuntimeDefault}
-nodeSelector: {}
-tolerations: []
+tolerations:
+  - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
+  - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
+nodeSelector:
+  kubernetes.io/arch: amd64
 affinity: {}
 priorityClassName: ""

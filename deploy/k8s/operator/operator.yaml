@@ -13,6 +13,12 @@ spec:
       annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict: 'true'}
     spec:
       serviceAccountName: thaw-operator
+      # The processor that the image was built for. The pods of jobs go to nodes of the operator's kind.
+      nodeSelector: {kubernetes.io/arch: amd64}
+      # By default a pod stays on a lost node for five minutes, in which no job would begin or end.
+      tolerations:
+        - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
+        - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
       terminationGracePeriodSeconds: 10
       # As the image's own user, or as whom the cluster chooses, as OpenShift does.
       securityContext:

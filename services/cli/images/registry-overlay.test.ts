@@ -7,13 +7,24 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { writeOverlay } from './registry-overlay.ts';
 
 const digest = (digit: string): string => `sha256:${digit.repeat(64)}`;
+const pushed = {
+  thaw: { repository: 'localhost:5000/team/thaw', digest: digest('a') },
+  'thaw-trainer': { repository: 'localhost:5000/team/thaw-trainer', digest: digest('b') },
+};
+
+test('images that were built on another processor go to nodes of that kind', async (context) => {
+  const folder = await temporaryFolder(context);
+  const file = await writeOverlay(folder, path.join(folder, 'base'), pushed, 'arm64');
+  const { patches } = parse(await readFile(file, 'utf8'));
+  const nodeSelector = { 'kubernetes.io/arch': 'arm64' };
+  assert.deepEqual(parse(patches[1].patch).data, { architecture: 'arm64' });
+  assert.deepEqual(parse(patches[2].patch).spec.template.spec, { nodeSelector });
+  assert.deepEqual(parse(await readFile(path.join(folder, 'helm-values.yaml'), 'utf8')).nodeSelector, nodeSelector);
+});
 
 test('the operator and the pods of jobs get the images as they were pushed, by digest', async (context) => {
   const folder = await temporaryFolder(context);
-  const file = await writeOverlay(path.join(folder, 'overlays', 'mine'), path.join(folder, 'base'), {
-    thaw: { repository: 'localhost:5000/team/thaw', digest: digest('a') },
-    'thaw-trainer': { repository: 'localhost:5000/team/thaw-trainer', digest: digest('b') },
-  });
+  const file = await writeOverlay(path.join(folder, 'overlays', 'mine'), path.join(folder, 'base'), pushed, 'amd64');
   const { resources, images, patches } = parse(await readFile(file, 'utf8'));
   assert.deepEqual(resources, ['../../base']);
   assert.deepEqual(images, [{ name: 'thaw', newName: 'localhost:5000/team/thaw', digest: digest('a') }]);

@@ -4,6 +4,7 @@
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { defaultArchitecture, ownArchitecture } from '@thaw/common/cluster/restricted-pod.ts';
 import type { ImageName } from './image-list.ts';
 
 export interface PushedImage {
@@ -15,18 +16,37 @@ export interface PushedImage {
 
 /**
  * Writes kustomization.yaml into the folder, which is made, and helm-values.yaml for the chart. Returns the path of the
- * first. `base`: the folder that the overlay builds on.
+ * first. `base`: the folder that the overlay builds on. `architecture`: the processor that the images were built for.
  */
 export async function writeOverlay(
   folder: string,
   base: string,
   images: Readonly<Record<ImageName, PushedImage>>,
+  architecture = ownArchitecture,
 ): Promise<string> {
   const file = path.join(folder, 'kustomization.yaml');
   await mkdir(folder, { recursive: true });
-  await writeFile(file, overlayText(path.relative(folder, base), images));
-  await writeFile(path.join(folder, 'helm-values.yaml'), valuesText(images));
+  const isDefault = architecture === defaultArchitecture;
+  const selector = isDefault ? '' : `nodeSelector: {kubernetes.io/arch: ${architecture}}\n`;
+  const patches = isDefault ? '' : architecturePatches(architecture);
+  await writeFile(file, overlayText(path.relative(folder, base), images) + patches);
+  await writeFile(path.join(folder, 'helm-values.yaml'), valuesText(images) + selector);
   return file;
+}
+
+/** Further patches, for images of another processor than the manifests name. The commands read it in the ConfigMap. */
+function architecturePatches(architecture: string): string {
+  return `  - patch: |
+      apiVersion: v1
+      kind: ConfigMap
+      metadata: {name: thaw-operator}
+      data: {architecture: ${architecture}}
+  - patch: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: {name: thaw-operator}
+      spec: {template: {spec: {nodeSelector: {kubernetes.io/arch: ${architecture}}}}}
+`;
 }
 
 function imageName({ repository, digest }: PushedImage): string {

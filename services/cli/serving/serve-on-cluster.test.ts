@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as client from '@kubernetes/client-node';
+import { besideWorkspace } from '@thaw/common/cluster/restricted-pod.ts';
 import { parseAllDocuments } from 'yaml';
 import { scriptedCluster } from '../testing/scripted-kubectl.ts';
 import { serveOnCluster } from './serve-on-cluster.ts';
@@ -64,6 +65,18 @@ test('prints a Deployment and a Service for the result of a job, as Kubernetes t
     (await calls()).every(({ args }) => args.includes('get')),
     'nothing is changed',
   );
+});
+
+test('a served model shows where its workspace is in use, and lets go of it before a new pod starts', async (context) => {
+  const { world } = await scriptedCluster(context, script);
+  await serveOnCluster(world, 'digits', { arguments: [] });
+  const [printed] = parseAllDocuments(world.written());
+  const { spec }: client.V1Deployment = printed?.toJS() ?? {};
+  assert.deepEqual(spec?.strategy, { type: 'Recreate' });
+  assert.equal(spec?.template.metadata?.labels?.['thaw.dev/workspace'], 'results');
+  assert.deepEqual(spec?.template.spec?.affinity, besideWorkspace('results'));
+  assert.deepEqual(spec?.template.spec?.nodeSelector, { 'kubernetes.io/arch': 'amd64' });
+  assert.ok(!('thaw.dev/workspace' in (spec?.selector.matchLabels ?? {})), 'a selector cannot be changed by an update');
 });
 
 test('names a job that has no result yet', async (context) => {

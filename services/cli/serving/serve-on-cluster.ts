@@ -37,9 +37,9 @@ export async function serveOnCluster(world: World, asked: string, options: Serve
   const namespace = await namespaceOfClaim(kubectl, claim);
   if (namespace === null)
     throw new ThawError('SourceNotFound', `found no PersistentVolumeClaim ${claim} there, so no job has left a model`);
-  const { trainerImage, imagePullSecrets, podUsers: users } = await readSettings(kubectl, options.image);
+  const { trainerImage, imagePullSecrets, architecture, podUsers: users } = await readSettings(kubectl, options.image);
   const objects = servingObjects({
-    ...{ name, namespace, claim, users, imagePullSecrets },
+    ...{ name, namespace, claim, users, imagePullSecrets, architecture },
     folder: resultFolder(namespace, name),
     image: options.image ?? trainerImage,
     options: options.arguments,

@@ -2,10 +2,12 @@
 
 import { labels } from '@thaw/common/cluster/names.ts';
 import {
-  besideCoordinators,
+  besideWorkspace,
+  nodesOf,
   type PodUsers,
   restrictedContainer,
   restrictedPod,
+  workspaceLabel,
 } from '@thaw/common/cluster/restricted-pod.ts';
 import { pullSecretsOf } from '@thaw/operator/objects/pull-secrets.ts';
 
@@ -19,6 +21,8 @@ export interface ServedModel {
   /** An image with TensorFlow: that of trainers. */
   readonly image: string;
   readonly imagePullSecrets: readonly string[];
+  /** The processor that the image was built for, as Kubernetes names it; null where that is not known. */
+  readonly architecture: string | null;
   readonly users: PodUsers;
   /** Further arguments of `thaw serve`. */
   readonly options: readonly string[];
@@ -45,8 +49,13 @@ export function servingObjects(model: ServedModel): readonly object[] {
       metadata,
       spec: {
         replicas: 1,
+        // A new pod on another node would wait for ever for the volume that the old one holds.
+        strategy: { type: 'Recreate' },
         selector: { matchLabels: selector },
-        template: { metadata: { labels: metadata.labels }, spec: podSpec(model) },
+        template: {
+          metadata: { labels: { ...metadata.labels, ...workspaceLabel(model.claim) } },
+          spec: podSpec(model),
+        },
       },
     },
     {
@@ -58,13 +67,14 @@ export function servingObjects(model: ServedModel): readonly object[] {
   ];
 }
 
-function podSpec({ name, claim, folder, image, imagePullSecrets, users, options }: ServedModel): object {
+function podSpec({ name, claim, folder, image, imagePullSecrets, architecture, users, options }: ServedModel): object {
   const place = `${modelFolder}/${name}`;
   const probe = { httpGet: { path: '/healthz', port: 'http' }, periodSeconds: 5 };
   return {
     ...restrictedPod(users),
     ...pullSecretsOf({ imagePullSecrets }),
-    affinity: besideCoordinators,
+    ...(architecture !== null && { nodeSelector: nodesOf(architecture) }),
+    affinity: besideWorkspace(claim),
     containers: [
       {
         name: role,

@@ -23,6 +23,8 @@ export const labels = {
   /** Uid of the FineTuneJob, which tells the job from an earlier one of the same name. */
   uid: 'thaw.dev/job-uid',
   role: 'thaw.dev/role',
+  /** Name of the PersistentVolumeClaim, on every pod that mounts it as a workspace. */
+  workspace: 'thaw.dev/workspace',
   /** Name of the FineTuneSweep, on the jobs that are its trials. */
   sweep: 'thaw.dev/sweep',
 } as const;

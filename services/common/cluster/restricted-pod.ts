@@ -1,5 +1,5 @@
-// Settings of every pod that Thaw makes: those of the restricted Pod Security Standard, and where a pod that mounts a
-// workspace should run.
+// Settings of every pod that Thaw makes: those of the restricted Pod Security Standard, and the nodes on which it
+// should run.
 
 import { labels } from './names.ts';
 
@@ -37,20 +37,34 @@ export const restrictedContainer = {
   terminationMessagePolicy: 'FallbackToLogsOnError',
 } as const;
 
+/** The processor of the images, as Kubernetes names it, unless the installation names another. */
+export const defaultArchitecture = 'amd64';
+
+/** The processor of this machine, as Kubernetes names it. */
+export const ownArchitecture: string = process.arch === 'x64' ? 'amd64' : process.arch;
+
+/** Selects the nodes whose processor can run the images. The scheduler does not know what an image was built for. */
+export function nodesOf(architecture: string): Readonly<Record<string, string>> {
+  return { 'kubernetes.io/arch': architecture };
+}
+
+const labelCharactersMax = 63;
+
+/** The label of every pod that mounts the claim as a workspace. A claim's name may be longer than a label's value. */
+export function workspaceLabel(claim: string): Readonly<Record<string, string>> {
+  return { [labels.workspace]: claim.slice(0, labelCharactersMax).replace(/[.-]+$/, '') };
+}
+
 /**
- * Prefers nodes on which coordinators run. Most volumes can be mounted on one node at a time, so a pod that mounts a
- * workspace goes there, if there is room.
+ * Prefers the node on which the claim is in use. Most volumes can be mounted on one node at a time, so a pod that mounts
+ * a workspace goes there, if there is room.
  */
-export const besideCoordinators = {
-  podAffinity: {
-    preferredDuringSchedulingIgnoredDuringExecution: [
-      {
-        weight: 100,
-        podAffinityTerm: {
-          labelSelector: { matchLabels: { [labels.role]: 'coordinator' } },
-          topologyKey: 'kubernetes.io/hostname',
-        },
-      },
-    ],
-  },
-} as const;
+export function besideWorkspace(claim: string) {
+  const near = (weight: number, matchLabels: Readonly<Record<string, string>>) => ({
+    weight,
+    podAffinityTerm: { labelSelector: { matchLabels }, topologyKey: 'kubernetes.io/hostname' },
+  });
+  // Coordinators that an earlier version of the operator has made hold their workspace without having its label.
+  const terms = [near(100, workspaceLabel(claim)), near(1, { [labels.role]: 'coordinator' })];
+  return { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: terms } };
+}

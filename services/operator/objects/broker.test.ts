@@ -41,7 +41,7 @@ it('a broker is let in wherever its coordinator is', () => {
   const { nodeSelector, priorityClassName, imagePullSecrets, tolerations, containers } = podOf(coordinator);
   assert.deepEqual(
     [nodeSelector, priorityClassName, imagePullSecrets, tolerations.at(-1)?.key],
-    [{ pool: 'cpu' }, 'batch', [{ name: 'registry' }], 'dedicated'],
+    [{ ...podOf(undefined).nodeSelector, pool: 'cpu' }, 'batch', [{ name: 'registry' }], 'dedicated'],
   );
   assert.deepEqual(
     containers.map(({ name }) => name),

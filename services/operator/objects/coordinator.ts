@@ -10,7 +10,7 @@ import {
   workspaceCache,
   workspaceFolder,
 } from '@thaw/common/cluster/names.ts';
-import { besideCoordinators } from '@thaw/common/cluster/restricted-pod.ts';
+import { besideWorkspace, workspaceLabel } from '@thaw/common/cluster/restricted-pod.ts';
 import { claimOf } from '@thaw/common/cluster/result-place.ts';
 import { apiVersion, jobKind } from '@thaw/common/job/schema/job.ts';
 import { coordinatorMemory } from '@thaw/common/system/glibc-memory.ts';
@@ -77,7 +77,8 @@ export function coordinatorObjects(job: FineTuneJob, { image, podUsers }: Settin
       resources: { requests: { cpu: '100m', memory: '256Mi' } },
       ready: { httpGet: { path: '/ready', port: ports.metrics }, periodSeconds: 2 },
       graceSeconds: 10,
-      affinity: besideCoordinators,
+      labels: workspaceLabel(claimOf(job)),
+      affinity: besideWorkspace(claimOf(job)),
     },
     job.spec.coordinator,
   );

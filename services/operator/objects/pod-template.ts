@@ -3,7 +3,13 @@
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { PodRole } from '@thaw/common/cluster/names.ts';
-import { type PodUsers, restrictedContainer, restrictedPod } from '@thaw/common/cluster/restricted-pod.ts';
+import {
+  nodesOf,
+  ownArchitecture,
+  type PodUsers,
+  restrictedContainer,
+  restrictedPod,
+} from '@thaw/common/cluster/restricted-pod.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { overlaid } from './overlay.ts';
 import { labelsOf } from './owned.ts';
@@ -33,6 +39,8 @@ export interface PodParts {
   /** Readiness probe of the container. */
   readonly ready: Readonly<Record<string, unknown>>;
   readonly graceSeconds: number;
+  /** Labels besides those that all objects of the role have. */
+  readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly affinity?: unknown;
 }
@@ -53,15 +61,16 @@ export interface Resources {
 }
 
 export function podTemplate(job: FineTuneJob, parts: PodParts, fields: UserFields = {}): unknown {
-  const { role, volumes, graceSeconds, annotations, affinity } = parts;
+  const { role, volumes, graceSeconds, labels, annotations, affinity } = parts;
   const { nodeSelector, tolerations = [], priorityClassName, serviceAccountName, template = {} } = fields;
   const made = {
-    metadata: { labels: labelsOf(job, role), ...(annotations && { annotations }) },
+    metadata: { labels: { ...labelsOf(job, role), ...labels }, ...(annotations && { annotations }) },
     spec: {
       ...restrictedPod(parts.users),
       terminationGracePeriodSeconds: graceSeconds,
       ...(affinity !== undefined && { affinity }),
-      ...(nodeSelector && { nodeSelector }),
+      // The operator runs the image of coordinators, so its own processor is the one that the images were built for.
+      nodeSelector: { ...nodesOf(ownArchitecture), ...nodeSelector },
       ...(priorityClassName !== undefined && { priorityClassName }),
       ...(serviceAccountName !== undefined && { serviceAccountName }),
       tolerations: [...['not-ready', 'unreachable'].map(lostNode), ...tolerations],

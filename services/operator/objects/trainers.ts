@@ -4,7 +4,7 @@
 import path from 'node:path';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { defaultClaim, ports, workspaceFolder } from '@thaw/common/cluster/names.ts';
-import { besideCoordinators } from '@thaw/common/cluster/restricted-pod.ts';
+import { besideWorkspace, workspaceLabel } from '@thaw/common/cluster/restricted-pod.ts';
 import { claimOf } from '@thaw/common/cluster/result-place.ts';
 import { trainerMemory } from '@thaw/common/system/glibc-memory.ts';
 import { coordinatorAddress } from './coordinator.ts';
@@ -54,7 +54,8 @@ export function trainerObjects(
       // Only a member that trains is ready, not one that loads, waits or was released.
       ready: { httpGet: { path: '/ready', port: ports.metrics }, periodSeconds: 2 },
       graceSeconds,
-      ...(isOnOneNode && { affinity: besideCoordinators }),
+      ...(shared.length > 0 && { labels: workspaceLabel(claimOf(job)) }),
+      ...(isOnOneNode && { affinity: besideWorkspace(claimOf(job)) }),
       annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' },
     },
     job.spec.trainers,

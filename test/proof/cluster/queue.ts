@@ -93,7 +93,7 @@ try {
   const selectors = 'jsonpath={.items[*].spec.nodeSelector}';
   assert.match(
     await kubectl('get', 'pods', '-n', teams[0], '-o', selectors),
-    /^(\{"kubernetes.io\/os":"linux"\} ?){4}$/,
+    /^(\{"kubernetes.io\/arch":"amd64","kubernetes.io\/os":"linux"\} ?){4}$/,
   );
   const second = await begin(teams[1]);
   const waiting = await untilState(second, 'Queued', soonSeconds);

@@ -67,6 +67,14 @@ spec:
       annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict: 'true'}
     spec:
       serviceAccountName: thaw-operator
+      # The processor that the image was built for. The pods of jobs go to nodes of the operator's kind.
+      {{- with .Values.nodeSelector }}
+      nodeSelector: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      # By default a pod stays on a lost node for five minutes, in which no job would begin or end.
+      {{- with .Values.tolerations }}
+      tolerations: {{- toYaml . | nindent 8 }}
+      {{- end }}
       terminationGracePeriodSeconds: 10
       # As the image's own user, or as whom the cluster chooses, as OpenShift does.
       {{- with .Values.podSecurityContext }}
@@ -106,12 +114,6 @@ spec:
         - {name: tmp, emptyDir: {sizeLimit: 64Mi}}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.affinity }}
       affinity: {{- toYaml . | nindent 8 }}

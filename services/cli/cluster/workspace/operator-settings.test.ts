@@ -19,3 +19,17 @@ it('takes the image of the only operator, wherever it is, and asks for one where
   assert.equal(await image('ops'), 'ops/thaw:7');
   await assert.rejects(image('ops', 'lab'), { code: 'SetupMissing', message: /expected one, or --image IMAGE$/ });
 });
+
+it('takes the processor of the images from the installation, not from this machine', async (context) => {
+  const architecture = async (data: object | null): Promise<string | null> => {
+    const { world } = await scriptedCluster(context, {
+      'get configmap thaw-operator': data ? { stdout: { data } } : denied,
+      'get configmaps': denied,
+      'get --raw': denied,
+    });
+    return (await readSettings(createKubectl(world, {}), 'thaw:7')).architecture;
+  };
+  assert.equal(await architecture({ image: 'thaw:7' }), 'amd64');
+  assert.equal(await architecture({ image: 'thaw:7', architecture: 'arm64' }), 'arm64');
+  assert.equal(await architecture(null), null);
+});

@@ -1,18 +1,26 @@
 // Reads from the operator's ConfigMap what it was installed with: its image, and how it makes workspaces.
 
 import { managerName } from '@thaw/common/cluster/names.ts';
-import { type PodUsers, podUsersApi } from '@thaw/common/cluster/restricted-pod.ts';
+import { defaultArchitecture, type PodUsers, podUsersApi } from '@thaw/common/cluster/restricted-pod.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Settings, type SettingsData, settingsOf } from '@thaw/operator/objects/settings.ts';
 import type { Kubectl } from '../kubectl.ts';
 
 const operatorNamespace = 'thaw-system';
 
+export interface Installation extends Settings {
+  /**
+   * The processor that the images were built for, which need not be that of this machine; null where the ConfigMap
+   * could not be read.
+   */
+  readonly architecture: string | null;
+}
+
 /**
  * Reads the settings. `image`: where the user names one, nothing else has to be known. Throws SetupMissing where there
  * is no operator, or its settings may not be read.
  */
-export async function readSettings(kubectl: Kubectl, image?: string): Promise<Settings> {
+export async function readSettings(kubectl: Kubectl, image?: string): Promise<Installation> {
   const get = ['get', 'configmap', managerName, '--output=json'];
   // An operator of the namespace's own comes first: its images are those that the namespace can pull.
   const own = await kubectl.run(get).catch(() => null);
@@ -36,7 +44,8 @@ export async function readSettings(kubectl: Kubectl, image?: string): Promise<Se
     image: named,
     trainerImage: data.trainerImage || named,
   };
-  return settingsOf(settings, metadata?.namespace ?? operatorNamespace);
+  const architecture = data.architecture || (data.image ? defaultArchitecture : null);
+  return { ...settingsOf(settings, metadata?.namespace ?? operatorNamespace), architecture };
 }
 
 /** Settings of the only operator in another namespace, where its users may read them; else null. */

@@ -38,14 +38,14 @@ export async function withWorkspace<T>(
   const image = given ?? settings?.image ?? '';
   const users = settings?.podUsers ?? (await podUsers(kubectl));
   const namespace = found ?? (await makeClaim(kubectl, claim, settings as Settings));
-  const { imagePullSecrets = [] } = settings ?? {};
+  const { imagePullSecrets = [], architecture = null } = settings ?? {};
   const stopping = watchSignals(world.env);
   const stopped = stopping.requested.then((signal): never => {
     throw new ThawError('Cancelled', `${signal}; the same command goes on from there`);
   });
   stopped.catch(() => undefined);
   try {
-    const place = { namespace, claim, image, users, imagePullSecrets, waiting, stopped };
+    const place = { namespace, claim, image, architecture, users, imagePullSecrets, waiting, stopped };
     return await withWorkspacePod(kubectl, place, work);
   } finally {
     stopping.release();

@@ -5,10 +5,12 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { labels, workspaceFolder } from '@thaw/common/cluster/names.ts';
 import {
-  besideCoordinators,
+  besideWorkspace,
+  nodesOf,
   type PodUsers,
   restrictedContainer,
   restrictedPod,
+  workspaceLabel,
 } from '@thaw/common/cluster/restricted-pod.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { podFacts } from '@thaw/operator/core/pod-facts.ts';
@@ -24,6 +26,8 @@ export interface PodPlace {
   readonly image: string;
   /** Names of Secrets that the image is pulled with. */
   readonly imagePullSecrets?: readonly string[];
+  /** The processor that the image was built for, as Kubernetes names it; null where that is not known. */
+  readonly architecture: string | null;
   readonly users: PodUsers;
   /** Called with the reason why the pod is not there yet, whenever that changes. */
   readonly waiting?: (why: string) => void;
@@ -66,18 +70,22 @@ export async function withWorkspacePod<T>(
   }
 }
 
-function podOf(name: string, { claim, image, users, imagePullSecrets = [] }: PodPlace): object {
+export function podOf(name: string, { claim, image, architecture, users, imagePullSecrets = [] }: PodPlace): object {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name, labels: { [labels.managedBy]: 'thaw', [labels.partOf]: 'thaw', [labels.role]: role } },
+    metadata: {
+      name,
+      labels: { [labels.managedBy]: 'thaw', [labels.partOf]: 'thaw', [labels.role]: role, ...workspaceLabel(claim) },
+    },
     spec: {
       restartPolicy: 'Never',
       activeDeadlineSeconds: lifeSecondsMax,
       terminationGracePeriodSeconds: 2,
       ...restrictedPod(users),
       ...pullSecretsOf({ imagePullSecrets }),
-      affinity: besideCoordinators,
+      ...(architecture !== null && { nodeSelector: nodesOf(architecture) }),
+      affinity: besideWorkspace(claim),
       containers: [
         {
           name: container,

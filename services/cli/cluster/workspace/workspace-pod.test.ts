@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { V1Pod } from '@kubernetes/client-node';
+import { besideWorkspace } from '@thaw/common/cluster/restricted-pod.ts';
+import { podOf } from './workspace-pod.ts';
+
+const podFor = (architecture: string | null): V1Pod =>
+  podOf('pod', { namespace: 'team', claim: 'results', image: 'thaw', users: 'thaw', architecture });
+
+it('the pod goes where its workspace is in use, and shows that to others', () => {
+  const { metadata, spec } = podFor('amd64');
+  assert.equal(metadata?.labels?.['thaw.dev/workspace'], 'results');
+  assert.deepEqual(spec?.affinity, besideWorkspace('results'));
+});
+
+it('the pod keeps to nodes that can run its image, where it is known which those are', () => {
+  assert.deepEqual(podFor('arm64').spec?.nodeSelector, { 'kubernetes.io/arch': 'arm64' });
+  assert.equal(podFor(null).spec?.nodeSelector, undefined);
+});

@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { besideWorkspace, workspaceLabel } from './restricted-pod.ts';
+
+it('a pod prefers those that mount its claim, and far less coordinators, which may lack the label', () => {
+  const terms = besideWorkspace('results').podAffinity.preferredDuringSchedulingIgnoredDuringExecution;
+  assert.deepEqual(
+    terms.map(({ weight, podAffinityTerm }) => [weight, podAffinityTerm.labelSelector.matchLabels]),
+    [
+      [100, { 'thaw.dev/workspace': 'results' }],
+      [1, { 'thaw.dev/role': 'coordinator' }],
+    ],
+  );
+});
+
+it('the long name of a claim is cut to a value that a label may have', () => {
+  assert.deepEqual(workspaceLabel('a'.repeat(253)), { 'thaw.dev/workspace': 'a'.repeat(63) });
+  assert.deepEqual(workspaceLabel(`${'a'.repeat(61)}--b`), { 'thaw.dev/workspace': 'a'.repeat(61) });
+});
