@@ -105,7 +105,7 @@ async function podsOf({ metadata }: FineTuneJob, role: PodRole): Promise<readonl
   return (await kubectl('get', 'pods', '-n', metadata.namespace, '-l', selector, '-o', template)).split(' ');
 }
 
-/** Finds the test node's kubelet among all processes of the machine. */
+/** Finds the first node's kubelet among all processes of the machine. */
 function kubeletOfNode(): number {
   const first = readFileSync(`${process.env.THAW_K8S_STATE || '/tmp/thaw-k8s'}/pid`, 'utf8').trim();
   const parents = new Map(
