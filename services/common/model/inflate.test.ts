@@ -65,3 +65,11 @@ test('a layer that counts on the size of a picture is refused by name', () => {
     message: /^backbone\/flat \(Flatten\) for clips: found a picture's size \[8,8,4\]; expected a cut before it/,
   });
 });
+
+test('a transformer for pictures is refused with what would see clips', () => {
+  const graph = timmGraph('swin_tiny_patch4_window7_224')({ height: 64, width: 64 });
+  assert.throws(
+    () => inflate(graph, new Map(), 16),
+    /found a transformer for pictures; expected a convolutional network/,
+  );
+});

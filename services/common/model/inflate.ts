@@ -26,6 +26,7 @@ export function inflate(graph: Graph, weights: Weights, frames: number): Inflate
   const inflated = new Map<string, Tensor>();
   const halvings = new Map<string, number>();
   const pictures = new Map(graph.layers.map((layer) => [layer.path, layer]));
+  const attends = graph.layers.some(({ kind }) => kind === 'Attention' || kind === 'WindowAttention');
   for (const layer of graph.layers) {
     const before = Math.max(0, ...layer.inputs.map((input) => halvings.get(input) ?? 0));
     const after = before + halvingsIn(layer);
@@ -34,7 +35,12 @@ export function inflate(graph: Graph, weights: Weights, frames: number): Inflate
       picture: pictures.get(input)?.outputShape ?? [],
       clip: layers.get(input)?.outputShape ?? [],
     }));
-    for (const { kernel, ...made } of overTime(layer, { frames, timeStride: timeStride(before, after), inputs })) {
+    for (const { kernel, ...made } of overTime(layer, {
+      frames,
+      timeStride: timeStride(before, after),
+      inputs,
+      attends,
+    })) {
       if (layers.has(made.path)) throw refused(layer, `a layer called ${made.path} beside it`, 'another name');
       const added = addLayer(layers, made);
       for (const { name, shape } of added.weights) {
@@ -68,6 +74,8 @@ function timeStride(before: number, after: number): number {
 interface Context {
   readonly frames: number;
   readonly timeStride: number;
+  /** Whether the network is a transformer. */
+  readonly attends: boolean;
   /** Shapes of the layer's inputs in both networks. */
   readonly inputs: readonly { readonly picture: readonly number[]; readonly clip: readonly number[] }[];
 }
@@ -169,10 +177,12 @@ function noiseOverTime(noise: unknown): object {
 }
 
 /** Settings of a reshape. Only what has no time left can get another shape: `[channels]` and `[1, 1, channels]`. */
-function shapeOverTime(layer: Layer, { inputs }: Context): object {
+function shapeOverTime(layer: Layer, { inputs, attends }: Context): object {
   const size = (shape: readonly number[] = []): number => shape.reduce((product, length) => product * length, 1);
   const [input] = inputs;
   if (size(input?.picture) !== size(input?.clip)) {
+    const others = 'a convolutional network, or one for clips such as hf:facebook/vjepa2-vitl-fpc64-256';
+    if (attends) throw refused(layer, 'a transformer for pictures', others);
     throw refused(layer, `a picture's size [${input?.picture}]`, 'a cut before it, or a global pooling in its place');
   }
   if (layer.kind === 'Flatten') return {};
