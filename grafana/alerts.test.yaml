@@ -106,3 +106,29 @@ tests:
           - {labels: '{alertname="ThawSnapshotOld"}', value: 1}
           - {labels: '{alertname="ThawTooFewTrainers"}', value: 1}
           - {labels: '{alertname="ThawTrainersFlap"}', value: 1}
+
+  - name: jobs that failed or wait are told, those that were cancelled or queue are not
+    interval: 1m
+    input_series:
+      - {series: 'thaw_operator_job_info{finetunejob="a", finetunejob_namespace="n", state="Failed", reason="DataInvalid"}', values: '1x90'}
+      - {series: 'thaw_operator_job_info{finetunejob="b", finetunejob_namespace="n", state="Cancelled", reason="Cancelled"}', values: '1x90'}
+      - {series: 'thaw_operator_job_info{finetunejob="c", finetunejob_namespace="n", state="Preparing", reason="BrokerUnreachable"}', values: '1x90'}
+      - {series: 'thaw_operator_job_info{finetunejob="d", finetunejob_namespace="n", state="Queued", reason="WaitingForQuota"}', values: '1x90'}
+    promql_expr_test:
+      - expr: count by (alertname, finetunejob) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="ThawJobFailed", finetunejob="a"}', value: 1}
+          - {labels: '{alertname="ThawJobWaits", finetunejob="c"}', value: 1}
+      - {expr: 'count(ALERTS{alertname="ThawJobFailed"}) or vector(0)', eval_time: 70m, exp_samples: [{labels: '{}', value: 0}]}
+
+  - name: an operator that is gone is missed, one that another pod replaces is not
+    interval: 1m
+    input_series:
+      - {series: 'thaw_operator_requests_total{namespace="gone", pod="a"}', values: '0+1x10 stale'}
+      - {series: 'thaw_operator_requests_total{namespace="replaced", pod="a"}', values: '0+1x10 stale'}
+      - {series: 'thaw_operator_requests_total{namespace="replaced", pod="b"}', values: '_x11 0+1x30'}
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="ThawOperatorDown", namespace="gone"}', value: 1}]

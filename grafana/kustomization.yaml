@@ -4,6 +4,7 @@ kind: Kustomization
 configMapGenerator:
   - name: thaw-dashboards
     options: {labels: {grafana_dashboard: '1'}}
-    files: [job.json, fleet.json, internals.json, sweep.json]
+    # The sidecar writes the files of all ConfigMaps into one folder.
+    files: [thaw-job.json=job.json, thaw-fleet.json=fleet.json, thaw-internals.json=internals.json, thaw-sweep.json=sweep.json]
   - name: thaw-alerts
     files: [alerts.yaml]

@@ -56,7 +56,7 @@ export const fleetDashboard = dashboard(
     ),
   )
   .withPanel(
-    table({ title: 'Jobs that failed', unit: 'none' }, `thaw_operator_job_info{${chosen}, state=~"Failed|Cancelled"}`, {
+    table({ title: 'Jobs that failed', unit: 'none' }, `thaw_operator_job_info{${chosen}, state="Failed"}`, {
       ...job,
       state: 'State',
       reason: 'Reason',

@@ -56,6 +56,16 @@ export const jobDashboard = dashboardOfJob(
       `max(${of('thaw_coordinator_progress_ratio')})`,
     ),
   )
+  .withPanel(
+    stat(
+      {
+        title: 'Pass of the frozen layers',
+        unit: 'percentunit',
+        description: 'Samples that are through. Steps begin after it.',
+      },
+      `max(${of('thaw_coordinator_features_ratio')})`,
+    ),
+  )
   .withPanel(stat({ title: 'Left, at most', unit: 's' }, `max(${of('thaw_coordinator_remaining_seconds')})`))
   .withPanel(
     stat({ title: 'Trainers ready', unit: 'none' }, `max(${of('thaw_coordinator_trainers_ready')})`, {

@@ -3,6 +3,7 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { onlyNamespaces } from '@thaw/common/cluster/operator-reach.ts';
 import { type Document, parse, parseAllDocuments, stringify } from 'yaml';
 import { chartValues, valuePath } from './helm-values.ts';
 
@@ -19,6 +20,9 @@ const expressions: Readonly<Record<string, string>> = {
   binding: `eq .Release.Namespace "thaw-system" | ternary "thaw-operator" (printf "thaw-operator-%s" .Release.Namespace)`,
   image: `required "image is empty; 'thaw k8s images push REGISTRY' writes a file of values with it" .Values.image | quote`,
   trainerImage: `required "trainerImage is empty; 'thaw k8s images push REGISTRY' writes a file of values with it" .Values.trainerImage | quote`,
+  bindingInEach: 'printf "thaw-operator-of-%s" .Release.Namespace',
+  each: '. | quote',
+  namespaces: 'join "," .Values.namespaces | quote',
   replicas: '.Values.replicas',
   imagePullSecrets: 'include "thaw.secretNames" . | quote',
 };
@@ -57,7 +61,7 @@ export async function helmChart(
   for (const document of [...access, ...operator, ...inOne, ...budget])
     document.setIn(['metadata', 'namespace'], '«namespace»');
   for (const document of [...access, ...inOne, ...everywhere]) placeSubjects(document);
-  const rights = `{{- if .Values.onlyNamespace }}\n${textOf(inOne)}{{- else }}\n${textOf(everywhere)}{{- end }}\n`;
+  const rights = `{{- if .Values.onlyNamespace }}\n${textOf(inOne)}{{- else if .Values.namespaces }}\n${inEach(inOne)}{{- else }}\n${textOf(everywhere)}{{- end }}\n`;
   const whenMany = `{{- if gt (int .Values.replicas) 1 }}\n${textOf(budget)}{{- end }}\n`;
   const texts = {
     'Chart.yaml': head('package.json') + stringify(about),
@@ -99,11 +103,19 @@ function fill(deployment: Document, { patches = [] }: Kustomization): void {
   set(['spec', 'replicas'], '«replicas»');
   set([...container, 'image'], '«image»');
   set([...container, 'resources'], '«with resources»');
-  for (const item of ['«if onlyNamespace»', onlyNamespace?.value, '«end»'])
+  const listed = { name: onlyNamespaces, value: '«namespaces»' };
+  for (const item of ['«if onlyNamespace»', onlyNamespace?.value, '«else if namespaces»', listed, '«end»'])
     deployment.addIn([...container, 'env'], item);
   const ofPod = ['imagePullSecrets', 'nodeSelector', 'tolerations', 'affinity', 'priorityClassName'];
   set([...podSpec, 'securityContext'], '«with podSecurityContext»');
   for (const field of ofPod) set([...podSpec, field], `«with ${field}»`);
+}
+
+/** The binding of one namespace, for each of a list. Within `range` the release is `$.Release`. */
+function inEach(bindings: readonly Document[]): string {
+  const copies = bindings.map((binding) => binding.clone());
+  for (const copy of copies) copy.set('metadata', { name: '«bindingInEach»', namespace: '«each»' });
+  return `{{- range .Values.namespaces }}\n${textOf(copies).replaceAll(' .Release.', ' $.Release.')}{{- end }}\n`;
 }
 
 function placeSubjects(document: Document): void {
@@ -121,7 +133,7 @@ function textOf(documents: readonly Document[]): string {
       const inner = space.length + 2;
       return `${space}{{- with .Values.${value} }}\n${space}${key}: {{- toYaml . | nindent ${inner} }}\n${space}{{- end }}\n`;
     })
-    .replace(/^( *)- «if (\w+)»\n/gm, '$1{{- if .Values.$2 }}\n')
+    .replace(/^( *)- «(if|else if) (\w+)»\n/gm, '$1{{- $2 .Values.$3 }}\n')
     .replace(/^( *)- «end»\n/gm, '$1{{- end }}\n')
     .replace(/«([\w.]+)»/g, (_whole, name: string) => `{{ ${expressions[name] ?? `.Values.${name} | quote`} }}`);
 }

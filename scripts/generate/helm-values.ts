@@ -31,6 +31,8 @@ ${value({ imagePullSecrets: [] })}
 ${value({ cluster: true })}
 # Whether it serves the jobs of the release's namespace alone.
 ${value({ onlyNamespace: false })}
+# The namespaces whose jobs it serves, and outside of which it has no rights. Empty: all.
+${value({ namespaces: [] })}
 # The volume that is made for the jobs of a namespace which name none; an empty storageClass is the cluster's default.
 ${value({ workspace: { size, access, storageClass } })}${ofJobs}
 # Of two operators one works, and the other takes over.

@@ -29,12 +29,14 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { createLogger, type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
 import { ulid } from 'ulid';
 import { stageBytesDefault } from './adapters/kept-stages/kept-stages.ts';
+import type { JobState } from './core/state/state.ts';
 import { pageListen } from './live/page-listen.ts';
 import { adoptFolder } from './output/adopt-folder.ts';
 import type { JobText } from './output/given-job.ts';
 import { orNotUploaded, requireUploads } from './require-uploads.ts';
 import type { NatsUrls, Secured, WaysToEnd } from './run-job.ts';
-import { serveJob } from './serve-job.ts';
+import { type ServeOptions, serveJob } from './serve-job.ts';
+import { untilUploaded, waitingAt } from './waiting.ts';
 
 export const exitStatus = { succeeded: 0, failed: 1, cancelled: 130 } as const;
 
@@ -157,8 +159,7 @@ async function main(): Promise<number> {
   const launcher = environment.launched ? readLauncher() : null;
   const isTakenOver = isReplaced && uid !== null && (await adoptFolder(out, uid));
   const given = jobFile === null ? null : await readJobFile(jobFile, environment.sources, overrides.set);
-  if (isReplaced && !isTakenOver && given) await requireUploads(given, environment.cacheDirectory);
-  const final = await serveJob({
+  const options: ServeOptions = {
     ...environment,
     secured,
     given,
@@ -185,14 +186,29 @@ async function main(): Promise<number> {
       return urls;
     },
     ready: (announcement) => say({ ready: true, ...announcement }),
-    onEndable: (ways) => (isReplaced ? leaveToNextOne() : endWhenAsked(ways, launcher)),
-  }).catch((thrown: unknown) => {
-    throw isReplaced ? orNotUploaded(thrown) : thrown;
-  });
+    onEndable: (ways) => (isReplaced ? undefined : endWhenAsked(ways, launcher)),
+  };
+  const final = await (isReplaced && uid !== null ? serveOnCluster(options, uid) : serveJob(options));
   say({ ended: { phase: final.phase, failure: final.failure } satisfies JobEnd });
   if (final.phase === 'Succeeded') return exitStatus.succeeded;
   if (final.failure) process.stderr.write(`error [${final.failure.code}] ${final.failure.message}\n`);
   return final.phase === 'Cancelled' ? exitStatus.cancelled : exitStatus.failed;
+}
+
+/** How often a coordinator looks for files that are missing, and asks a hub that it could not reach. */
+const [lookMilliseconds, askMilliseconds] = [2000, 30_000];
+
+/** Serves the job once all that it names is there. */
+async function serveOnCluster(options: ServeOptions, uid: string): Promise<JobState> {
+  const { given, takeOver, cacheDirectory, listen, token, secured } = options;
+  leaveToNextOne();
+  const access = { job: uid, token, certificates: secured?.certificates ?? null };
+  const waiting = waitingAt({ ...access, listen, say: (wait) => say({ waiting: wait.message }) });
+  if (given && !takeOver) await untilUploaded(waiting, lookMilliseconds, () => requireUploads(given, cacheDirectory));
+  await waiting.over();
+  return untilUploaded(waiting, askMilliseconds, () =>
+    serveJob({ ...options, waiting }).catch((thrown: unknown) => Promise.reject(orNotUploaded(thrown))),
+  );
 }
 
 /** File that keeps a copy of the log, because a pod takes its log with it when it ends. */

@@ -1,5 +1,5 @@
 // Checks that a job on a cluster finds in the workspace what its file names. Missing files may still be uploaded: the
-// error's code tells the operator to start the pod again until they are there.
+// error's code tells the coordinator to wait for them.
 
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';

@@ -46,6 +46,7 @@ import type { TakenUp } from './runtime/ports.ts';
 import { createSeenSamples } from './runtime/seen-samples.ts';
 import { storeArtifacts } from './store-artifacts.ts';
 import { startTracking } from './tracking/start-tracking.ts';
+import { brokerWait, type Waiting } from './waiting.ts';
 
 export interface RunOptions {
   /** The claimed output folder. */
@@ -53,6 +54,8 @@ export interface RunOptions {
   readonly natsUrls: NatsUrls;
   /** How long to wait for a broker that is away; 30 s by default. */
   readonly brokerMilliseconds?: number;
+  /** Where a coordinator on a cluster tells what it waits for. */
+  readonly waiting?: Waiting | undefined;
   /** True when a launcher has started the broker for this run alone, in the output folder. */
   readonly launched: boolean;
   /** Folder of the cache, which holds stages that were trained before. */
@@ -155,8 +158,10 @@ export async function runJob(prepared: PreparedJob, options: RunOptions): Promis
   const broker = await connectBroker({
     ...{ url: options.natsUrls.coordinator, name: 'thaw-coordinator', certificates },
     patienceMilliseconds: options.takeOver || options.replaced ? patienceMilliseconds : 0,
+    failed: (error) => options.waiting?.tell(brokerWait(error)),
   });
   try {
+    await options.waiting?.over();
     const { uid, runToken, reign, launched } = options;
     const monotonic = (): number => systemClock.monotonic();
     const store = await openJobKey(broker, {

@@ -3,6 +3,7 @@
 
 import os from 'node:os';
 import { KubeConfig } from '@kubernetes/client-node/dist/config.js';
+import { onlyNamespaces, servedNamespaces } from '@thaw/common/cluster/operator-reach.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
 import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics-server.ts';
@@ -17,8 +18,8 @@ import { type Operator, runOperator } from './runtime/operator.ts';
 
 interface Environment {
   readonly settings: SettingsPlace;
-  /** The only namespace whose jobs are served; null serves all. */
-  readonly onlyNamespace: string | null;
+  /** The namespaces whose jobs are served; null serves all. */
+  readonly namespaces: readonly string[] | null;
   /** Name that tells this process from other operators. */
   readonly identity: string;
   /** Address where metrics are served, as host:port. */
@@ -42,14 +43,14 @@ function readEnvironment(env: NodeJS.ProcessEnv): Environment {
         workspaceAccess: env.THAW_WORKSPACE_ACCESS,
       },
     },
-    onlyNamespace: env.THAW_ONLY_NAMESPACE || null,
+    namespaces: servedNamespaces(env[onlyNamespaces]),
     identity: env.THAW_POD_NAME || `${os.hostname()}-${process.pid}`,
     metrics: metricsListen(env),
   };
 }
 
 async function main(): Promise<void> {
-  const { settings: place, onlyNamespace, identity, metrics } = readEnvironment(process.env);
+  const { settings: place, namespaces, identity, metrics } = readEnvironment(process.env);
   const log = createLogger({ name: 'operator', level: logLevelOf(process.env.THAW_LOG_LEVEL) });
   const config = new KubeConfig();
   config.loadFromDefault();
@@ -60,11 +61,11 @@ async function main(): Promise<void> {
   await settings();
   const ending = new AbortController();
   const { signal } = ending;
-  let operator: Operator | null = null;
+  let operators: readonly Operator[] = [];
   const registry = createRegistry();
   operatorMetrics(registry, {
-    jobs: () => operator?.jobs ?? new Map(),
-    sweeps: () => operator?.sweeps ?? new Map(),
+    jobs: () => new Map(operators.flatMap((operator) => [...operator.jobs()])),
+    sweeps: () => new Map(operators.flatMap((operator) => [...operator.sweeps()])),
     requests: () => budget.taken,
   });
   await startMetricsServer({ registry, listen: metrics });
@@ -79,8 +80,10 @@ async function main(): Promise<void> {
   // without one.
   for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => void end(name, 0));
   lease = await takeLease({ api, namespace: place.namespace, name: 'thaw-operator', identity, log, signal });
-  log.info({ identity, onlyNamespace }, 'this operator is at work');
-  operator = runOperator({ api, settings, onlyNamespace, clock: systemClock, log, signal });
+  log.info({ identity, namespaces }, 'this operator is at work');
+  // Each namespace of a list is watched by itself, so that one in which rights are missing holds up no other.
+  const common = { api, settings, ownNamespace: place.namespace, clock: systemClock, log, signal };
+  operators = (namespaces ?? [null]).map((onlyNamespace) => runOperator({ ...common, onlyNamespace }));
   await lease.lost;
   await end('another operator may begin', 1);
 }

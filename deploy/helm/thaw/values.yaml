@@ -14,11 +14,17 @@ cluster: true
 # Whether it serves the jobs of the release's namespace alone.
 onlyNamespace: false
 
+# The namespaces whose jobs it serves, and outside of which it has no rights. Empty: all.
+namespaces: []
+
 # The volume that is made for the jobs of a namespace which name none; an empty storageClass is the cluster's default.
 workspace:
   size: 100Gi
   access: ReadWriteOnce
   storageClass: ""
+
+# Of all jobs (docs/kubernetes.md).
+brokerSize: 1Gi
 
 # Of two operators one works, and the other takes over.
 replicas: 1

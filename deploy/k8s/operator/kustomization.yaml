@@ -16,5 +16,7 @@ configMapGenerator:
       - imagePullSecrets=
       - workspaceSize=100Gi
       - workspaceAccess=ReadWriteOnce
+      # Some clouds have no volume as small as this.
+      - brokerSize=1Gi
       # Empty: the cluster's default.
       - storageClass=

@@ -72,7 +72,16 @@ export function pageOfJob({ flags }: Pick<Kubectl, 'flags'>, { metadata }: FineT
   };
 }
 
-function progressOf({ stage, epoch, step, percent, estimatedRemainingSeconds, metrics, advice }: JobProgressStatus) {
+function progressOf({
+  stage,
+  epoch,
+  step,
+  percent,
+  estimatedRemainingSeconds,
+  metrics,
+  advice,
+  now,
+}: JobProgressStatus) {
   return {
     stageName: stage,
     epochInStage: epoch - 1,
@@ -80,6 +89,7 @@ function progressOf({ stage, epoch, step, percent, estimatedRemainingSeconds, me
     ratio: percent / 100,
     ...(estimatedRemainingSeconds !== undefined && { remainingSeconds: estimatedRemainingSeconds }),
     metrics: numbers(metrics ?? {}),
+    ...(now !== undefined && { now }),
     ...(advice !== undefined && { advice }),
   };
 }

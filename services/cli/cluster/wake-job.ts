@@ -1,5 +1,6 @@
-// Starts a job that waits for its files. Such a job is tried again ever less often, up to five minutes apart. A command
-// that has just brought the files ends that wait: it deletes the coordinator's pod, and the next one begins at once.
+// Starts a job that waits for its files. One that waits for a hub asks it only now and then, and coordinators of
+// earlier versions up to five minutes apart. A command that has just brought the files ends that wait: it
+// deletes the coordinator's pod, and the next one begins at once.
 
 import { conditionOf } from '@thaw/common/cluster/fine-tune-job.ts';
 import { labels } from '@thaw/common/cluster/names.ts';

@@ -27,7 +27,7 @@ export interface StatusFacts extends Partial<OfJob>, Partial<OfSweep>, OfEnd {
 }
 
 type ProgressFacts = Pick<JobProgress__Output, 'stageName' | 'epochInStage' | 'step' | 'ratio' | 'metrics'> &
-  Partial<JobProgress__Output> & { readonly advice?: string };
+  Partial<JobProgress__Output> & { readonly advice?: string; readonly now?: string };
 
 interface StatusWords {
   /** What the run does; absent: its state, and why. */
@@ -121,6 +121,7 @@ function progressLines(progress: ProgressFacts): Line[] {
   return [
     fact('stage', `${stages === undefined ? '' : `${stage + 1} of ${stages} `}"${stageName}"`),
     fact('epoch', `${epochInStage + 1}${atMost}, step ${steps}`),
+    ...(progress.now === undefined ? [] : [fact('now', progress.now)]),
     ...(loss === undefined ? [] : [fact('train', lossWords({ ...metrics, loss }))]),
     ...(validation ? [fact('validation', lossWords(validation))] : []),
     fact('progress', `${percentText(progress.ratio).trim()}${rate}${leftText(progress)}`),

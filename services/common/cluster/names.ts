@@ -55,6 +55,9 @@ export function trainerSelector(uid: string): string {
 
 export const managerName = 'thaw-operator';
 
+/** The state that a coordinator reports to the operator while it cannot serve its job yet. */
+export const waitingState = 'Waiting';
+
 export type PodRole = 'coordinator' | 'broker' | 'trainer';
 
 export const ports = {

@@ -25,10 +25,16 @@ export interface BrokerOptions {
   readonly certificates: Certificates | null;
   /** How long to wait for a broker that does not listen yet; 0 by default, for brokers that are not being restarted. */
   readonly patienceMilliseconds?: number;
+  /** Is told why an attempt has failed, when another one follows. */
+  readonly failed?: (error: Error) => void;
 }
 
 /** Connects to the broker. Throws BrokerLost, and SetupMissing for a broker that would not take gradients. */
-export async function connectBroker({ patienceMilliseconds = 0, ...options }: BrokerOptions): Promise<NatsConnection> {
+export async function connectBroker({
+  patienceMilliseconds = 0,
+  failed,
+  ...options
+}: BrokerOptions): Promise<NatsConnection> {
   const started = performance.now();
   for (;;) {
     try {
@@ -36,6 +42,7 @@ export async function connectBroker({ patienceMilliseconds = 0, ...options }: Br
     } catch (thrown) {
       const isFinal = thrown instanceof ThawError && thrown.code === 'SetupMissing';
       if (isFinal || performance.now() - started >= patienceMilliseconds) throw thrown;
+      failed?.(thrown as Error);
       await delay(retryMilliseconds);
     }
   }

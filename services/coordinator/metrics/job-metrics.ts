@@ -45,6 +45,15 @@ function progressMetrics(registry: Registry, coordinator: Coordinator): void {
   gauge('thaw_coordinator_progress_ratio', 'Done part of the job, 0..1, at its upper bounds.', () => {
     return progress()?.ratio ?? null;
   });
+  gauge(
+    'thaw_coordinator_features_ratio',
+    'Done part of the pass of the frozen layers, 0..1; 1 between passes.',
+    () => {
+      const { phase = '', phaseDone = 0, phaseTotal = 0, step = 0 } = progress() ?? {};
+      if (phase === 'features' && phaseTotal > 0) return Math.min(1, phaseDone / phaseTotal);
+      return Number(step > 0);
+    },
+  );
   gauge('thaw_coordinator_remaining_seconds', 'Estimate at the upper bounds; absent until there is one.', () => {
     const { remainingSeconds: seconds = 0 } = progress() ?? {};
     return seconds > 0 || progress()?.ratio === 1 ? seconds : null;

@@ -3,10 +3,11 @@
 
 import type { ClientReadableStream, ServiceError } from '@grpc/grpc-js';
 import type { Certificates } from '@thaw/common/certificates/read-certificates.ts';
+import { waitingState } from '@thaw/common/cluster/names.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
-import type { CoordinatorFacts, CoordinatorWords } from '../core/facts.ts';
+import type { CoordinatorFacts, CoordinatorWords, Problem } from '../core/facts.ts';
 import type { Ask } from '../core/wanted-pods.ts';
 
 export interface CoordinatorLink {
@@ -33,6 +34,7 @@ export function linkCoordinator({ address, certificates, token, changed }: LinkO
   const client = connectJobs(address, { certificates, token });
   let said: CoordinatorWords | null = null;
   let isReachable = false;
+  let waitsFor: Problem | null = null;
   let isClosed = false;
   let stream: ClientReadableStream<JobUpdate__Output> | null = null;
   let timer: NodeJS.Timeout | undefined;
@@ -42,24 +44,26 @@ export function linkCoordinator({ address, certificates, token, changed }: LinkO
     stream = opened;
     opened.on('data', ({ status }: JobUpdate__Output) => {
       if (!status) return;
-      said = wordsOf(status);
-      isReachable = true;
+      const { state, reason, message } = status;
+      isReachable = state !== waitingState;
+      waitsFor = isReachable ? null : { reason, message };
+      if (isReachable) said = wordsOf(status);
       changed();
     });
     opened.on('error', () => undefined); // its status follows
     opened.once('status', () => {
       // After the last status of a job that is over there is nothing more to hear.
       if (isClosed || (said && endStates.includes(said.state))) return;
-      const wasReachable = isReachable;
-      isReachable = false;
-      if (wasReachable) changed();
+      const hasAnswered = isReachable || waitsFor !== null;
+      [isReachable, waitsFor] = [false, null];
+      if (hasAnswered) changed();
       timer = setTimeout(watch, retryMilliseconds);
     });
   };
   watch();
 
   return {
-    facts: () => ({ said, isReachable }),
+    facts: () => ({ said, isReachable, ...(waitsFor && { waitsFor }) }),
     ask: (what) =>
       new Promise((resolve, reject) => {
         const answer = (error: ServiceError | null): void => (error ? reject(new Error(error.details)) : resolve());

@@ -26,6 +26,7 @@ test('a changed ConfigMap counts for the next job, without a new operator', asyn
     namespace: 'thaw-system',
     storageClass: null,
     workspaceSize: '100Gi',
+    brokerSize: '1Gi',
     workspaceAccess: 'ReadWriteOnce',
     podUsers: 'thaw',
   });

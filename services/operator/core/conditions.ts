@@ -86,7 +86,7 @@ function running(facts: Facts, outcome: Outcome | null): Stated {
       ? no(problem.reason, `${said.message}; ${problem.message}`)
       : no(said.state, said.message || 'the job is prepared');
   }
-  const problem = broker ?? problemOf(facts, 'coordinator');
+  const problem = broker ?? awaited(facts) ?? problemOf(facts, 'coordinator');
   if (problem) return no(problem.reason, problem.message);
   const isUp = podsOf(facts, 'coordinator').some(({ isRunning }) => isRunning);
   if (isKnownToRun(facts)) {
@@ -98,6 +98,14 @@ function running(facts: Facts, outcome: Outcome | null): Stated {
   return isUp
     ? no('Preparing', 'the coordinator reads the model and the data')
     : no('Starting', 'the pods of coordinator and broker are starting');
+}
+
+/** What the coordinator says that it waits for. A broker whose pod is only starting cannot be reached either. */
+function awaited(facts: Facts): Problem | undefined {
+  const { waitsFor } = facts.coordinator;
+  const hasBroker = podsOf(facts, 'broker').some(({ isReady }) => isReady);
+  if (waitsFor?.reason === 'BrokerUnreachable' && !hasBroker) return undefined;
+  return waitsFor && { ...waitsFor, message: waitsFor.message.replace('NAMESPACE', facts.job.metadata.namespace) };
 }
 
 function suspended(facts: Facts, outcome: Outcome | null): Stated {
@@ -144,7 +152,7 @@ function replaced(facts: Facts): Stated {
   return { status: 'True', reason, message: `${last.name} had to be replaced: ${message}` };
 }
 
-/** Why a role lacks a working pod. A coordinator that is started again to look for uploaded data still lacks them. */
+/** Why a role lacks a working pod. Coordinators of earlier versions are started again to look for uploaded data. */
 function problemOf(facts: Facts, role: PodRole): Problem | null {
   const refusal = facts.deployments.get(role)?.refusal ?? null;
   if (refusal) return refusal;

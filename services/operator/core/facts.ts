@@ -63,6 +63,8 @@ export interface CoordinatorFacts {
   readonly said: CoordinatorWords | null;
   /** True while the coordinator answers. */
   readonly isReachable: boolean;
+  /** Why the coordinator cannot serve the job yet, while it says so. */
+  readonly waitsFor?: Problem;
 }
 
 export interface CoordinatorWords {

@@ -119,3 +119,23 @@ describe('trainers that are evicted one after the other', () => {
     assert.equal(stateWith(evicted('The node was low on resource: memory.', 20)), 'Gathering');
   });
 });
+
+it('a pod that was deleted and has ended is no news', () => {
+  const terminated = { exitCode: 143, message: 'WARNING: All log messages before absl::InitializeLog() is called' };
+  const status = { phase: 'Failed', containerStatuses: [{ name: 'trainer', restartCount: 0, state: { terminated } }] };
+  assert.deepEqual(livingAndGone([pod('trainer', status, at(10))], now), { pods: [], gone: [] });
+  const [crashed] = livingAndGone([pod('trainer', status)], now).gone;
+  assert.equal(crashed?.problem.message, 'ended with exit code 143: Error');
+});
+
+it('a pod whose volumes are not mounted says so after a while', () => {
+  const conditions = [{ type: 'PodReadyToStartContainers', status: 'False' }];
+  const problemAfter = (seconds: number) =>
+    livingAndGone([pod('coordinator', { phase: 'Pending', conditions, startTime: at(-seconds) })], now).pods[0]
+      ?.problem;
+  assert.equal(problemAfter(5), null);
+  assert.match(
+    problemAfter(30)?.message ?? '',
+    /in use on another node.*kubectl describe pod digits-0a1b2-coordinator-z -n team/,
+  );
+});

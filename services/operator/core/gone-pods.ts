@@ -17,11 +17,19 @@ export function livingAndGone(
   now: number,
 ): { readonly pods: readonly PodFacts[]; readonly gone: readonly GonePod[] } {
   const isGone = (pod: Pod): boolean => endedPhases.includes(pod.status?.phase) || isLost(pod, now);
-  const gone = pods.filter(isGone).map((pod) => gonePod(pod, now));
+  const gone = pods.filter((pod) => isGone(pod) && !hasEndedAsAsked(pod)).map((pod) => gonePod(pod, now));
   return {
-    pods: pods.filter((pod) => !isGone(pod)).map(podFacts),
+    pods: pods.filter((pod) => !isGone(pod)).map((pod) => podFacts(pod, now)),
     gone: gone.sort((a, b) => b.at - a.at),
   };
+}
+
+/**
+ * Whether a pod was deleted, by scaling, draining or by hand, and has ended for that reason. One that its node has
+ * evicted has a reason of its own.
+ */
+function hasEndedAsAsked({ metadata, status }: Pod): boolean {
+  return metadata.deletionTimestamp !== undefined && endedPhases.includes(status?.phase) && !status?.reason;
 }
 
 /** Whether a pod's node has failed to end it. `deletionTimestamp` is the end of the grace period. */

@@ -19,7 +19,8 @@ export function deploymentFacts({ spec, status }: Deployment): DeploymentFacts {
   return { replicas: spec.replicas ?? 1, refusal: failure ? { reason, message: shortened(message) } : null };
 }
 
-export function podFacts(pod: Pod): PodFacts {
+/** `now`: milliseconds since 1970; without it nothing is said of how long the pod has waited. */
+export function podFacts(pod: Pod, now = 0): PodFacts {
   const { metadata, status = {} } = pod;
   const role = (metadata.labels?.[labels.role] ?? 'trainer') as PodRole;
   const container = containerOf(pod, role);
@@ -36,6 +37,7 @@ export function podFacts(pod: Pod): PodFacts {
       evicted(pod) ??
       unplaced(pod) ??
       waiting(container) ??
+      unmounted(pod, now) ??
       ended(pod, container?.state) ??
       ended(pod, container?.lastState) ??
       besides(pod, container),
@@ -79,11 +81,34 @@ function unplaced({ metadata, spec, status }: Pod): Problem | null {
     const remedy = `unless spec.trainers.resources.requests.${short} says less`;
     return { reason, message: `${message}; each trainer asks for ${short}: ${asked ?? 'its limit'}, ${remedy}` };
   }
+  const [, missing] = /persistentvolumeclaim "([^"]+)" not found/.exec(message) ?? [];
+  if (missing !== undefined) {
+    return {
+      reason,
+      message: `found no PersistentVolumeClaim ${missing} in ${metadata.namespace}; expected it to be made first`,
+    };
+  }
   if (!/unbound|volume/i.test(message)) return { reason, message };
   // The scheduler does not say why a claim has no volume; the events of the claim do.
   const claims = (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) => (claim ? [claim.claimName] : []));
   const command = `kubectl describe pvc ${claims.join(' ')} -n ${metadata.namespace}`;
-  return { reason, message: `${message}; \`${command}\` says why` };
+  const classless = /unbound immediate/.test(message)
+    ? '. Without a default StorageClass, name one as storageClass in the ConfigMap thaw-operator'
+    : '';
+  return { reason, message: `${message}; \`${command}\` says why${classless}` };
+}
+
+/** How long a node may take to mount a pod's volumes before that is worth a word. */
+const mountingMilliseconds = 20_000;
+
+/** A pod that has a node and no sandbox yet. Images are pulled after that, and only events say what is missing. */
+function unmounted({ metadata, status }: Pod, now: number): Problem | null {
+  const sandbox = status?.conditions?.find(({ type }) => type === 'PodReadyToStartContainers');
+  if (status?.phase !== 'Pending' || sandbox?.status !== 'False' || !status.startTime) return null;
+  if (now - millisecondsOf(status.startTime) < mountingMilliseconds) return null;
+  const command = `kubectl describe pod ${metadata.name} -n ${metadata.namespace}`;
+  const message = `its node has not mounted its volumes yet: one may be in use on another node, or missing; \`${command}\` says why`;
+  return { reason: 'WaitingForVolume', message };
 }
 
 /** Reasons that say nothing, or less than the end of the container before does. */
@@ -107,12 +132,15 @@ function ended(pod: Pod, state: ContainerState | undefined): Problem | null {
 }
 
 const warningLevel = 40;
+/** What TensorFlow says at every start. */
+const greeting = /^(WARNING: All log messages before absl|I\d{4} \d\d:)/;
 
 /**
  * What a log line tells of an end. Thaw's own entries are JSON, of which the first may be cut off; only warnings and
  * errors count.
  */
 function wordsOf(line: string): string[] {
+  if (greeting.test(line)) return [];
   if (!line.startsWith('{') && !line.endsWith('"}')) return [line];
   const [, level = 0] = /"level":(\d+)/.exec(line) ?? [];
   const [, text] = /"msg":("(?:[^"\\]|\\.)*")\}$/.exec(line) ?? [];

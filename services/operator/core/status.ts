@@ -74,6 +74,7 @@ function stateOf(facts: Facts, outcome: Outcome | null): string {
   const { said, isReachable } = coordinator;
   if (said && isReachable) return said.state;
   if (isKnownToRun(facts)) return 'Unreachable';
+  if (coordinator.waitsFor?.reason === 'NotUploaded') return 'Pending';
   return pods.some(({ role, isRunning }) => role === 'coordinator' && isRunning) ? 'Preparing' : 'Pending';
 }
 

@@ -12,6 +12,7 @@ const settings: Settings = {
   storageClass: null,
   workspaceSize: '1Gi',
   workspaceAccess: 'ReadWriteOnce',
+  brokerSize: '1Gi',
   podUsers: 'thaw',
   imagePullSecrets: [],
 };

@@ -10,11 +10,8 @@ import { metaOf, selectorOf } from './owned.ts';
 import { type PodParts, scratch, secretFiles, type UserFields } from './pod-template.ts';
 import type { Settings } from './settings.ts';
 
-/** Size of the broker's volume, which holds the job's state (some kilobytes) and its events. */
-const volumeSize = '1Gi';
-
 export function brokerObjects(job: FineTuneJob, settings: Settings): readonly KubernetesObject[] {
-  const { image, storageClass, podUsers } = settings;
+  const { image, storageClass, brokerSize, podUsers } = settings;
   const name = roleName(job.metadata, 'broker');
   const claim: KubernetesObject & { readonly spec: unknown } = {
     apiVersion: 'v1',
@@ -22,7 +19,7 @@ export function brokerObjects(job: FineTuneJob, settings: Settings): readonly Ku
     metadata: metaOf(job, 'broker'),
     spec: {
       accessModes: ['ReadWriteOnce'],
-      resources: { requests: { storage: volumeSize } },
+      resources: { requests: { storage: brokerSize } },
       ...(storageClass !== null && { storageClassName: storageClass }),
     },
   };

@@ -11,7 +11,7 @@ it('kubectl describe tells the life of a job, and warns of what is wrong', () =>
     const job = aJob({}, before);
     const { status } = reconcile(someFacts({ ...changes, job }));
     before = status;
-    return eventsOf(job, status).map((event) => {
+    return eventsOf(job, status, new Date(0)).map((event) => {
       const { type, reason } = event as unknown as { type: string; reason: string };
       return `${type} ${reason}`;
     });
@@ -25,4 +25,19 @@ it('kubectl describe tells the life of a job, and warns of what is wrong', () =>
   assert.deepEqual(told({ says: { state: 'Evaluating' } }), [], 'between two epochs');
   assert.deepEqual(told({}), []);
   assert.deepEqual(told({ says: { state: 'Succeeded' } }), ['Normal Trained']);
+});
+
+it('a reason that comes back is told again, with the time of its return', () => {
+  const problem = { reason: 'Unschedulable', message: 'no room' };
+  const { status } = reconcile(
+    someFacts({ says: null, pods: [aPod('broker', { isReady: false, isRunning: false, problem })] }),
+  );
+  const [first, again] = [0, 3_600_000].map((time) => Object(eventsOf(aJob(), status, new Date(time))[0]));
+  assert.notEqual(first.metadata.name, again.metadata.name);
+  assert.equal(again.lastTimestamp, '1970-01-01T01:00:00.000Z');
+});
+
+it('a job that was cancelled, as the losers of a sweep are, is no warning', () => {
+  const { status } = reconcile(someFacts({ says: { state: 'Cancelled' } }));
+  assert.deepEqual(eventsOf(aJob(), status, new Date(0)).map((event) => Object(event).type), ['Normal']); // biome-ignore format: one line
 });

@@ -11,13 +11,18 @@ const usual = ['Over', 'NotAsked', 'NotTraining', 'AsWanted', 'AllWell', 'Evalua
 const expected = [
   ...['Starting', 'Preparing', 'Gathering', 'Training', 'Exporting', 'Trained', 'Testing', 'Chosen'],
   ...['Suspending', 'Suspended', 'Paused', 'Cancelling', 'EarlierJobEnding', 'WaitingForQuota'],
-  ...['TrainersStarting', 'TrainersLeaving'],
+  ...['TrainersStarting', 'TrainersLeaving', 'Cancelled'],
 ];
 
 /** A job or a sweep that something has happened to. */
 type Told = Conditioned & Pick<FineTuneJob, 'apiVersion' | 'kind'>;
 
-export function eventsOf(job: Told, status: NonNullable<Conditioned['status']>): readonly KubernetesObject[] {
+/** `now`: when they are told. A condition keeps its time when only its reason changes. */
+export function eventsOf(
+  job: Told,
+  status: NonNullable<Conditioned['status']>,
+  now: Date,
+): readonly KubernetesObject[] {
   const before = job.status?.conditions ?? [];
   const isOver = status.conditions.some(({ type }) => type === 'Complete' || type === 'Failed');
   return status.conditions
@@ -29,14 +34,13 @@ export function eventsOf(job: Told, status: NonNullable<Conditioned['status']>):
       const isTold = type === 'Running' && (isOver || (is === 'True' && known?.status === 'True'));
       return isNews && !usual.includes(reason) && !isTold;
     })
-    .map((condition) => eventOf(job, condition));
+    .map((condition) => eventOf(job, condition, now.toISOString()));
 }
 
-function eventOf({ apiVersion, kind, metadata }: Told, condition: Condition): KubernetesObject {
+function eventOf({ apiVersion, kind, metadata }: Told, condition: Condition, at: string): KubernetesObject {
   const { name, namespace, uid, resourceVersion } = metadata;
-  const { type, status, reason, message, lastTransitionTime } = condition;
-  const isWrong = type === 'Failed' || type === 'Degraded' || status === 'Unknown' || !expected.includes(reason);
-  const at = lastTransitionTime;
+  const { type, status, reason, message } = condition;
+  const isWrong = type === 'Degraded' || status === 'Unknown' || !expected.includes(reason);
   return {
     apiVersion: 'v1',
     kind: 'Event',

@@ -16,6 +16,8 @@ export interface Settings {
   readonly storageClass: string | null;
   readonly workspaceSize: string;
   readonly workspaceAccess: 'ReadWriteOnce' | 'ReadWriteMany';
+  /** Size of each broker's volume, which holds a job's state (some kilobytes) and its events. */
+  readonly brokerSize: string;
   readonly podUsers: PodUsers;
 }
 
@@ -44,6 +46,7 @@ export function settingsOf(data: SettingsData, namespace: string): Settings {
     storageClass: storageClass || null,
     workspaceSize: workspaceSize || '100Gi',
     workspaceAccess: access || 'ReadWriteOnce',
+    brokerSize: data.brokerSize || '1Gi',
     podUsers: podUsers || 'thaw',
   };
 }

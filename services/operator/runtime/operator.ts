@@ -4,6 +4,7 @@
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { labels, managerName, type PodRole, roleName } from '@thaw/common/cluster/names.ts';
+import { nameLabel } from '@thaw/common/cluster/operator-reach.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { jobKind } from '@thaw/common/job/schema/job.ts';
 import { sweepKind } from '@thaw/common/sweep/schema.ts';
@@ -14,6 +15,7 @@ import { keyOf, type Mirror, mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import type { Facts } from '../core/facts.ts';
 import { livingAndGone } from '../core/gone-pods.ts';
+import { isLeftToOther } from '../core/other-operators.ts';
 import { deploymentFacts } from '../core/pod-facts.ts';
 import { type Decision, reconcile } from '../core/reconcile.ts';
 import { pausingTemplate } from '../objects/coordinator.ts';
@@ -36,14 +38,17 @@ export interface OperatorOptions {
   readonly settings: () => Promise<Settings>;
   /** The only namespace whose jobs are served; null serves all. */
   readonly onlyNamespace: string | null;
+  /** The namespace that this operator runs in. */
+  readonly ownNamespace: string;
   readonly clock: Clock;
   readonly log: Logger;
   readonly signal: AbortSignal;
 }
 
 export interface Operator {
-  readonly jobs: ReadonlyMap<string, FineTuneJob>;
-  readonly sweeps: ReadonlyMap<string, FineTuneSweep>;
+  /** The jobs and the sweeps that this operator carries out. */
+  jobs(): ReadonlyMap<string, FineTuneJob>;
+  sweeps(): ReadonlyMap<string, FineTuneSweep>;
   /** Resolves once the existing objects have been read. */
   readonly ready: Promise<void>;
 }
@@ -53,7 +58,7 @@ const lookMilliseconds = 2000;
 const workers = 4;
 
 export function runOperator(options: OperatorOptions): Operator {
-  const { api, settings, onlyNamespace, clock, log, signal } = options;
+  const { api, settings, onlyNamespace, ownNamespace, clock, log, signal } = options;
   const queue = workQueue({ work: (key) => look(key), workers });
   const watched = <T extends KubernetesObject>(kind: string, changed: (object: T) => void, managed = true): Mirror<T> =>
     mirror({
@@ -78,19 +83,31 @@ export function runOperator(options: OperatorOptions): Operator {
   );
   const deployments = watched<Deployment>('Deployment', changedPart);
   const pods = watched<Pod>('Pod', changedPart);
-  const ready = Promise.all([jobs, deployments, pods].map(({ filled }) => filled)).then(() => undefined);
+  const ofOperators = { path: pathOf('Deployment', onlyNamespace), labelSelector: `${nameLabel}=${managerName}` };
+  const operators = mirror<Deployment>({ api, ...ofOperators, changed: () => undefined, log, signal });
+  const ready = Promise.all([jobs, deployments, pods, operators].map(({ filled }) => filled)).then(() => undefined);
+  const isOwn = ({ metadata }: Pick<FineTuneJob, 'metadata'>): boolean =>
+    !isLeftToOther(metadata.namespace, ownNamespace, operators.objects.values());
+  const own = <T extends Pick<FineTuneJob, 'metadata'>>(all: ReadonlyMap<string, T>) =>
+    new Map([...all].filter(([, one]) => isOwn(one)));
   const watch = () => watched<Workload>('Workload', changedPart);
   const workloads = kueueWorkloads({ api, settings, onlyNamespace, clock, watch });
   const watchSweeps = (changed: (sweep: HeldSweep) => void) => watched<HeldSweep>(sweepKind, changed, false);
-  const sweeps = runSweeps({ api, clock, log, jobs, watch: watchSweeps });
+  const sweeps = runSweeps({ api, clock, log, jobs, ready, isOwn, watch: watchSweeps });
   const links = coordinatorLinks({ api, log, changed: (key) => queue.add(key) });
   const refusals = refusedJobs(() => clock.monotonic());
-  const statuses = statusWriter({ api, log, monotonic: () => clock.monotonic(), written: (job) => jobs.put(job) });
+  const statuses = statusWriter({
+    api,
+    log,
+    monotonic: () => clock.monotonic(),
+    wall: () => clock.wall(),
+    written: (job) => jobs.put(job),
+  });
 
   const look = async (key: string): Promise<void> => {
     await ready;
     const job = jobs.objects.get(key);
-    if (!job || job.metadata.deletionTimestamp) {
+    if (!job || job.metadata.deletionTimestamp || !isOwn(job)) {
       if (job) refusals.forget(job.metadata.uid);
       return links.drop(key);
     }
@@ -195,7 +212,7 @@ export function runOperator(options: OperatorOptions): Operator {
     clearInterval(timer);
     links.close();
   });
-  return { jobs: jobs.objects, sweeps: sweeps.objects, ready };
+  return { jobs: () => own(jobs.objects), sweeps: () => own(sweeps.objects), ready };
 }
 
 /** What the user of a job has to know: the API server's words, or what is wrong with the operator's settings. */

@@ -17,7 +17,13 @@ function aWriter() {
     },
     create: async () => undefined,
   };
-  const writer = statusWriter({ api, log: {}, monotonic: () => clock.now, written: () => undefined } as never);
+  const writer = statusWriter({
+    api,
+    log: {},
+    wall: () => 0,
+    monotonic: () => clock.now,
+    written: () => undefined,
+  } as never);
   return { clock, written, writer };
 }
 

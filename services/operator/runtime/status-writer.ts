@@ -33,12 +33,14 @@ export interface StatusWriterOptions {
   readonly log: Logger;
   /** Time in milliseconds from a clock that never goes back. */
   readonly monotonic: () => number;
+  /** Milliseconds since 1970. */
+  readonly wall: () => number;
   readonly written: (job: FineTuneJob & KubernetesObject) => void;
 }
 
 const progressMilliseconds = 10_000;
 
-export function statusWriter({ api, log, monotonic, written }: StatusWriterOptions): StatusWriter {
+export function statusWriter({ api, log, monotonic, wall, written }: StatusWriterOptions): StatusWriter {
   /** When each job's status was written last, by the job's uid. */
   const writtenAt = new Map<string, number>();
   const write = async (job: FineTuneJob, status: FineTuneJobStatus): Promise<void> => {
@@ -49,7 +51,7 @@ export function statusWriter({ api, log, monotonic, written }: StatusWriterOptio
     const path = `${pathOf(jobKind, namespace, name)}/status`;
     written(await api.replace<FineTuneJob & KubernetesObject>(path, { ...job, status }));
     writtenAt.set(uid, monotonic());
-    for (const event of eventsOf(job, status)) {
+    for (const event of eventsOf(job, status, new Date(wall()))) {
       // A lost event does no harm, because the status says the same.
       await api.create(event).catch((error: unknown) => log.warn({ err: error }, 'an event could not be told'));
     }

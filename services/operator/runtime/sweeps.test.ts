@@ -46,7 +46,8 @@ function aServer(refuses: string | null = null) {
     },
   } as unknown as KubernetesApi;
   const log = createLogger({ name: 'test', level: 'silent' });
-  const begin = () => runSweeps({ api, clock: systemClock, log, jobs, watch: () => sweeps });
+  const begin = () =>
+    runSweeps({ ready: Promise.resolve(), isOwn: () => true, api, clock: systemClock, log, jobs, watch: () => sweeps });
   const status = (): FineTuneSweepStatus | undefined => [...sweeps.objects.values()][0]?.status;
   return { calls, settled, begin, jobs, status };
 }

@@ -31,6 +31,10 @@ export interface SweepsOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly jobs: Mirror<HeldJob>;
+  /** Resolves once jobs and other operators have been read. */
+  readonly ready: Promise<void>;
+  /** Whether this operator carries a sweep out, and not another one. */
+  readonly isOwn: (sweep: HeldSweep) => boolean;
   /** Watches the sweeps of the operator's namespaces. */
   readonly watch: (changed: (sweep: HeldSweep) => void) => Mirror<HeldSweep>;
 }
@@ -42,7 +46,7 @@ export interface Sweeps {
   lookAtAll(): void;
 }
 
-export function runSweeps({ api, clock, log, jobs, watch }: SweepsOptions): Sweeps {
+export function runSweeps({ api, clock, log, jobs, ready, isOwn, watch }: SweepsOptions): Sweeps {
   const queue = workQueue({ work: (key) => look(key), workers: 1 });
   const sweeps = watch((sweep) => queue.add(keyOf(sweep)));
   const reader = sweepReader();
@@ -51,11 +55,11 @@ export function runSweeps({ api, clock, log, jobs, watch }: SweepsOptions): Swee
   const refused = new Map<string, Problem>();
 
   const look = async (key: string): Promise<void> => {
-    await Promise.all([jobs.filled, sweeps.filled]);
+    await Promise.all([ready, sweeps.filled]);
     const sweep = sweeps.objects.get(key);
     if (!sweep) return;
     const { uid, deletionTimestamp } = sweep.metadata;
-    if (deletionTimestamp) return reader.forget(uid);
+    if (deletionTimestamp || !isOwn(sweep)) return reader.forget(uid);
     if (refusals.isWaiting(sweep)) return;
     try {
       const facts = await factsOf(sweep);
@@ -88,7 +92,7 @@ export function runSweeps({ api, clock, log, jobs, watch }: SweepsOptions): Swee
     sweeps.put(await api.replace<HeldSweep>(path, { ...sweep, status }));
     // What keeps a trial waiting is told by the events of its job.
     const told = status.conditions.filter(({ type, status: is }) => type !== 'Running' || is === 'True');
-    for (const event of eventsOf(sweep, { conditions: told })) {
+    for (const event of eventsOf(sweep, { conditions: told }, new Date(clock.wall()))) {
       // A lost event does no harm, because the status says the same.
       await api.create(event).catch((error: unknown) => log.warn({ err: error }, 'an event could not be told'));
     }

@@ -49,6 +49,7 @@ data:
   imagePullSecrets: {{ include "thaw.secretNames" . | quote }}
   workspaceSize: {{ .Values.workspace.size | quote }}
   workspaceAccess: {{ .Values.workspace.access | quote }}
+  brokerSize: {{ .Values.brokerSize | quote }}
   storageClass: {{ .Values.workspace.storageClass | quote }}
 ---
 apiVersion: apps/v1
@@ -96,6 +97,9 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            {{- else if .Values.namespaces }}
+            - name: THAW_ONLY_NAMESPACE
+              value: {{ join "," .Values.namespaces | quote }}
             {{- end }}
           ports:
             - {name: metrics, containerPort: 9464}
@@ -129,6 +133,18 @@ kind: RoleBinding
 metadata: {name: thaw-operator-jobs, namespace: {{ .Release.Namespace | quote }}}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: thaw-operator}
 subjects: [{kind: ServiceAccount, name: thaw-operator, namespace: {{ .Release.Namespace | quote }}}]
+{{- else if .Values.namespaces }}
+{{- range .Values.namespaces }}
+---
+# The rights of the ClusterRole, in this namespace alone.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ printf "thaw-operator-of-%s" $.Release.Namespace }}
+  namespace: {{ . | quote }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: thaw-operator}
+subjects: [{kind: ServiceAccount, name: thaw-operator, namespace: {{ $.Release.Namespace | quote }}}]
+{{- end }}
 {{- else }}
 ---
 # Its rights in all namespaces.

@@ -34,7 +34,7 @@ spec:
             - {name: GF_AUTH_DISABLE_LOGIN_FORM, value: 'true'}
             - {name: GF_ANALYTICS_REPORTING_ENABLED, value: 'false'}
             - {name: GF_ANALYTICS_CHECK_FOR_UPDATES, value: 'false'}
-            - {name: GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH, value: /etc/grafana/thaw/fleet.json}
+            - {name: GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH, value: /etc/grafana/thaw/thaw-fleet.json}
           ports: [{name: http, containerPort: 3000}]
           readinessProbe: {httpGet: {path: /api/health, port: http}, periodSeconds: 5}
           resources:

@@ -6,6 +6,6 @@ scrape_configs:
       - role: pod
         selectors: [{role: pod, label: app.kubernetes.io/part-of=thaw}]
     relabel_configs:
-      - {source_labels: [__meta_kubernetes_pod_container_port_name], regex: metrics, action: keep}
+      - {source_labels: [__meta_kubernetes_pod_container_port_name], regex: metrics|http, action: keep}
       - {source_labels: [__meta_kubernetes_namespace], target_label: namespace}
       - {source_labels: [__meta_kubernetes_pod_name], target_label: pod}

@@ -7,3 +7,8 @@ resources:
   - ../../../../grafana
   - pod-monitor.yaml
   - rules.yaml
+configMapGenerator:
+  # With a hash in its name each update would leave the old dashboards beside the new ones.
+  - name: thaw-dashboards
+    behavior: merge
+    options: {disableNameSuffixHash: true}

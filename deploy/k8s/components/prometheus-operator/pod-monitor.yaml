@@ -4,4 +4,5 @@ metadata: {name: thaw}
 spec:
   namespaceSelector: {any: true}
   selector: {matchLabels: {app.kubernetes.io/part-of: thaw}}
-  podMetricsEndpoints: [{port: metrics, interval: 10s}]
+  # A served model has its metrics at its only port.
+  podMetricsEndpoints: [{port: metrics, interval: 10s}, {port: http, interval: 10s}]

@@ -102,3 +102,37 @@ spec:
             summary: "{{ $labels.finetunejob }}: {{ $value | humanizePercentage }} of the {{
               $labels.set }} samples cannot be read"
             runbook_url: docs/runbook.md#samples-cannot-be-read
+        - alert: ThawJobFailed
+          expr: >
+            max by (finetunejob_namespace, finetunejob, reason)
+            (thaw_operator_job_info{state="Failed"})
+              unless max by (finetunejob_namespace, finetunejob, reason) (last_over_time(thaw_operator_job_info{state="Failed"}[1h] offset 1h))
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.finetunejob_namespace }}/{{ $labels.finetunejob }} has
+              failed: {{ $labels.reason }}"
+            runbook_url: docs/runbook.md#error-codes
+        - alert: ThawJobWaits
+          expr: >
+            max by (finetunejob_namespace, finetunejob) (
+              thaw_operator_job_info{state=~"Pending|Preparing|Gathering", reason!~"Preparing|WaitingForQuota"})
+          for: 30m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.finetunejob_namespace }}/{{ $labels.finetunejob }} has
+              waited for half an hour to begin"
+            runbook_url: docs/runbook.md#a-job-does-not-begin
+        - alert: ThawOperatorDown
+          expr: >
+            count by (namespace)
+            (last_over_time(thaw_operator_requests_total[1d]))
+              unless count by (namespace) (thaw_operator_requests_total)
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: "the operator in {{ $labels.namespace }} is gone: jobs train on, and
+              none begins or ends"
+            runbook_url: docs/runbook.md#the-operator-is-gone

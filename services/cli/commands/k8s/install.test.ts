@@ -179,7 +179,8 @@ it('takes the operator away, and leaves namespaces, jobs, and what the cluster k
   assert.deepEqual(await handed('delete'), goes);
   assert.equal(
     world.written(),
-    'the operator is gone; results stay in their PersistentVolumeClaims, and 1 FineTuneJob\n',
+    'the operator is gone; results stay in their PersistentVolumeClaims, and 1 FineTuneJob\n' +
+      'kubectl get pvc -A -l app.kubernetes.io/part-of=thaw lists them\n',
   );
 });
 
@@ -229,4 +230,33 @@ it('removes the definition alone once nobody needs it', async (context) => {
   await assert.rejects(held.run('uninstall', '--overlay', 'ours'), { message: /^1 FineTuneJob would go .*--jobs/ });
   await held.run('uninstall', '--overlay', 'ours', '--jobs');
   assert.deepEqual(await held.handed('delete'), definition);
+});
+
+const placesOf = ({ input }: ScriptedCall): string[] =>
+  (JSON.parse(input).items as { kind: string; metadata: { namespace?: string } }[])
+    .filter(({ kind }) => kind.endsWith('Binding'))
+    .map(({ kind, metadata }) => `${kind} ${metadata.namespace ?? 'everywhere'}`);
+const ofList = operator({ env: [{ name: 'THAW_ONLY_NAMESPACE', value: 'a,b' }] });
+
+for (const [what, installed, args, given, taken] of [
+  ['a list takes the rights in all namespaces away', operator(), ['--for', 'a,b'], ['RoleBinding a', 'RoleBinding b'], ['ClusterRoleBinding everywhere']],
+  ['an update keeps the list', ofList, [], ['RoleBinding a', 'RoleBinding b'], []],
+  ['a namespace that leaves the list loses its binding', ofList, ['--for', 'b'], ['RoleBinding b'], ['RoleBinding a']],
+  ['a star gives the list up', ofList, ['--for', '*'], ['ClusterRoleBinding everywhere'], ['RoleBinding a', 'RoleBinding b']],
+] as const) {
+  it(what, async (context) => {
+    const cluster = await withCluster(context, { 'get --filename=-': list(installed) });
+    await cluster.run('install', '--overlay', 'ours', ...args);
+    const handed = async (verb: string) => (await cluster.calls()).filter((call) => call.args.includes(verb)).flatMap(placesOf);
+    assert.deepEqual([await handed('apply'), await handed('delete')], [given, taken]);
+  });
+} // biome-ignore format: a case a line
+
+it('a list with something else than names is refused before anything is applied', async (context) => {
+  const cluster = await withCluster(context);
+  await assert.rejects(
+    cluster.run('install', '--overlay', 'ours', '--for', 'a b'),
+    /--for: found "a b"; expected namespaces/,
+  );
+  assert.ok((await cluster.calls()).every(({ args }) => !args.includes('apply')));
 });

@@ -2,6 +2,7 @@
 // operator runs, and says what keeps it from that. A namespace that is there belongs to somebody, and stays as it is.
 
 import { managerName } from '@thaw/common/cluster/names.ts';
+import { reachOf } from '@thaw/common/cluster/operator-reach.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SettingsData } from '@thaw/operator/objects/settings.ts';
 import { Command } from 'commander';
@@ -17,31 +18,48 @@ import {
   loadedFolder,
   type ManifestOptions,
   type Manifests,
+  objectsThere,
   readManifests,
+  removeObjects,
 } from './manifests.ts';
-import { isOperator, namespaceOf, type OperatorDeployment, operatorsThere, servesAll } from './operators.ts';
+import { isOperator, namespaceOf, type OperatorDeployment, operatorsThere } from './operators.ts';
 import { untilRolledOut } from './rollout.ts';
+import { servedBy, servedIn, serving, withdrawn } from './served-list.ts';
 
 const fieldManager = 'thaw';
 /** Names of images in deploy/k8s/operator that have to be replaced, because nobody publishes images of Thaw. */
 const placeholders = ['thaw', 'thaw:latest', 'thaw-trainer:latest'];
+
+interface InstallOptions extends ManifestOptions {
+  readonly for?: string;
+}
 
 export function installCommand(world: World): Command {
   return new Command('install')
     .description('install or update the operator, and wait until it runs')
     .option('--overlay <folder>', 'a kustomize overlay (default: the one that `images push` has written)')
     .option('-n, --namespace <name>', 'namespace of the operator (default: as the folder says)')
+    .option(
+      '--for <namespaces>',
+      "serve these alone, and have no rights in others: a,b or '*' (default: as before, else all)",
+    )
     .option('--context <name>', 'context of kubectl (default: the current one)')
-    .action((options: ManifestOptions) => install(world, options));
+    .action((options: InstallOptions) => install(world, options));
 }
 
-async function install(world: World, options: ManifestOptions): Promise<void> {
+async function install(world: World, options: InstallOptions): Promise<void> {
   const kubectl = createKubectl(world, { context: options.context });
   const manifests = await readManifests(world, kubectl, options);
-  const { ofCluster, ofOperator } = manifests;
-  requireImages(world, ofOperator);
+  const { ofCluster, ofOperator: given } = manifests;
+  requireImages(world, given);
+  const wanted = options.for === undefined ? undefined : servedIn(options.for, given);
+  // An update does not widen the rights of an operator that nobody asks to widen them.
+  const before = servedBy(await objectsThere(kubectl, given.filter(isOperator)), given);
+  const served = wanted === undefined ? before : wanted;
+  const ofOperator = serving(given, served);
   if (ofCluster.length === 0) await requireDefinition(world, kubectl, options);
   await apply(kubectl, [...(await missingNamespaces(kubectl, manifests)), ...ofCluster, ...ofOperator]);
+  await removeObjects(kubectl, withdrawn(given, before, served));
   const operators = ofOperator.filter(isOperator);
   for (const { metadata } of ofOperator.filter(({ kind }) => kind === 'Deployment')) {
     const { name, namespace = 'default' } = metadata;
@@ -52,16 +70,21 @@ async function install(world: World, options: ManifestOptions): Promise<void> {
   writeText(world.stdout, installedText(world, operators));
 }
 
-/** Warns of other operators that serve all namespaces: two of them would both carry out every job. */
-async function warnOfOthers(world: World, kubectl: Kubectl, installed: readonly OperatorDeployment[]): Promise<void> {
-  const own = installed.filter(servesAll).map(namespaceOf);
-  if (own.length === 0) return;
-  // A user who may not look into other namespaces cannot install an operator for all of them.
+/**
+ * Warns of operators that would both carry out the same jobs. Where one runs in the namespace of the jobs, the other
+ * gives way by itself.
+ */
+async function warnOfOthers(world: World, kubectl: Kubectl, [own]: readonly OperatorDeployment[]): Promise<void> {
+  if (!own || String(reachOf(own)) === namespaceOf(own)) return;
+  // A user who may not look into other namespaces cannot install an operator for them.
   const there = await operatorsThere(kubectl).catch(() => []);
-  const others = there.filter(servesAll).map(namespaceOf);
-  for (const other of others.filter((namespace) => !own.includes(namespace))) {
-    const remedy = `expected one for all; \`${world.command} k8s uninstall -n ${other}\` takes the other one away, and jobs train on`;
-    writeText(world.stderr, `warning: an operator in ${other} serves all namespaces, too; ${remedy}\n`);
+  for (const other of there.filter((one) => namespaceOf(one) !== namespaceOf(own))) {
+    const [ours, theirs, places] = [reachOf(own), reachOf(other), [own, other].map(namespaceOf)];
+    const both = (ours ?? theirs)?.filter((name) => (theirs?.includes(name) ?? true) && !places.includes(name));
+    if (both?.length === 0) continue;
+    const found = `an operator in ${namespaceOf(other)} serves ${both?.join(', ') ?? 'all namespaces'}, too`;
+    const remedy = `expected one; \`${world.command} k8s uninstall -n ${namespaceOf(other)}\` takes the other one away, and jobs train on`;
+    writeText(world.stderr, `warning: ${found}; ${remedy}\n`);
   }
 }
 
@@ -130,7 +153,8 @@ function installedText({ command }: World, operators: readonly OperatorDeploymen
   }
   const lines = operators.map((operator) => {
     const { name, namespace = 'default' } = operator.metadata;
-    return `${name} runs in ${namespace}, from ${imageOf(operator) ?? 'no image'}`;
+    const served = reachOf(operator);
+    return `${name} runs in ${namespace}, from ${imageOf(operator) ?? 'no image'}${served ? `, for ${served.join(', ')}` : ''}`;
   });
   return [...lines, `next: ${command} run JOB --kube`, ''].join('\n');
 }

@@ -1,10 +1,10 @@
-// The commands `thaw k8s …`, which bring a cluster what it needs of this checkout. Each subject has a file; nothing
-// here is about a single job.
+// The commands `thaw k8s …`, which bring a cluster what it needs of this checkout. Each subject has a file.
 
 import { Command } from 'commander';
 import type { World } from '../../world.ts';
 import { imagesCommand } from './images.ts';
 import { installCommand } from './install.ts';
+import { manifestCommand } from './manifest.ts';
 import { uninstallCommand } from './uninstall.ts';
 
 export function k8sCommand(world: World): Command {
@@ -12,5 +12,6 @@ export function k8sCommand(world: World): Command {
     .description('prepare a Kubernetes cluster for Thaw')
     .addCommand(imagesCommand(world))
     .addCommand(installCommand(world))
+    .addCommand(manifestCommand(world))
     .addCommand(uninstallCommand(world));
 }

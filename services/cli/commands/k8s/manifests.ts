@@ -96,6 +96,12 @@ export async function objectsThere(
   return found.items ?? [found];
 }
 
+/** Deletes those of the objects that exist. */
+export async function removeObjects(kubectl: Kubectl, objects: readonly ClusterObject[]): Promise<void> {
+  if (objects.length > 0)
+    await kubectl.run(['delete', '--ignore-not-found', '--filename=-'], { input: listOf(objects) });
+}
+
 /** Objects as text that kubectl takes from stdin. */
 export function listOf(items: readonly ClusterObject[]): string {
   return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });

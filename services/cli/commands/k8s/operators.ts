@@ -1,14 +1,13 @@
-// Finds the operators of a cluster by their Deployments. One may serve all namespaces, or its own alone.
+// Finds the operators of a cluster by their Deployments. One may serve all namespaces, a list, or its own alone.
 
 import { managerName } from '@thaw/common/cluster/names.ts';
+import { nameLabel, reachOf } from '@thaw/common/cluster/operator-reach.ts';
 import type { Kubectl } from '../../cluster/kubectl.ts';
 import type { ClusterObject } from './manifests.ts';
 
-const nameLabel = 'app.kubernetes.io/name';
-
 interface Container {
   readonly image: string;
-  readonly env?: readonly { readonly name: string }[];
+  readonly env?: readonly { readonly name: string; readonly value?: string }[];
 }
 
 export interface OperatorDeployment extends ClusterObject {
@@ -23,8 +22,8 @@ export function namespaceOf({ metadata }: ClusterObject): string {
   return metadata.namespace ?? 'default';
 }
 
-export function servesAll({ spec }: OperatorDeployment): boolean {
-  return !spec.template.spec.containers.some(({ env = [] }) => env.some(({ name }) => name === 'THAW_ONLY_NAMESPACE'));
+export function servesAll(operator: OperatorDeployment): boolean {
+  return reachOf(operator) === null;
 }
 
 /** The operators of all namespaces. */

@@ -2,7 +2,8 @@
 // without it, results stay where they are, and a later install takes up what it finds. No namespace is deleted, because
 // everything in it would go too; and the definition of FineTuneJobs stays as long as there are any.
 
-import { managerName } from '@thaw/common/cluster/names.ts';
+import { labels, managerName } from '@thaw/common/cluster/names.ts';
+import { reachOf } from '@thaw/common/cluster/operator-reach.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
@@ -13,16 +14,19 @@ import type { World } from '../../world.ts';
 import {
   type ClusterObject,
   type ClusterRoleBinding,
-  listOf,
   type ManifestOptions,
   objectsThere,
   readManifests,
+  removeObjects,
 } from './manifests.ts';
 import { isOperator, namespaceOf, type OperatorDeployment, operatorsThere, servesAll } from './operators.ts';
+import { servedBy, serving, withdrawn } from './served-list.ts';
 
 interface UninstallOptions extends ManifestOptions {
   readonly jobs: boolean;
 }
+
+const whichClaims = `kubectl get pvc -A -l ${labels.partOf}=thaw lists them`;
 
 export function uninstallCommand(world: World): Command {
   return new Command('uninstall')
@@ -40,23 +44,27 @@ async function uninstall(world: World, options: UninstallOptions): Promise<void>
   const say = (text: string): void => void writeText(world.stdout, `${text}\n`);
   if (ofOperator.length === 0) {
     await removeDefinition(kubectl, ofCluster, options);
-    return say('the cluster does not know FineTuneJobs any more; results stay in their PersistentVolumeClaims');
+    return say(
+      `the cluster does not know FineTuneJobs any more; results stay in their PersistentVolumeClaims\n${whichClaims}`,
+    );
   }
   const named = [...ofOperator, ...ofOperator.flatMap(earlierName)];
   const going = (await objectsThere(kubectl, named)).filter((object) => isOwn(object, ofOperator));
   const operators = going.filter(isOperator);
+  const served = servedBy(going, ofOperator);
   const others = ofCluster.length === 0 ? [] : await operatorsBeside(kubectl, operators);
   const kinds = await knownKinds(kubectl);
   // Jobs are removed first, because the operator ends them in order.
   if (options.jobs && kinds.length > 0)
-    await removeJobs(kubectl, kinds, { own: ofOperator.filter(isOperator), others });
+    await removeJobs(kubectl, kinds, { own: serving(ofOperator, served).filter(isOperator), others });
   const isLast = options.jobs && others.length === 0;
-  const all = [...going, ...operators.map(leaseOf), ...(isLast ? await objectsThere(kubectl, ofCluster) : [])];
+  const own = [...going, ...withdrawn(ofOperator, served, null), ...operators.map(leaseOf)];
+  const all = [...own, ...(isLast ? await objectsThere(kubectl, ofCluster) : [])];
   if (all.length === 0) return say('there is no operator to take away');
-  await remove(kubectl, all);
+  await removeObjects(kubectl, all);
   const left = options.jobs || kinds.length === 0 || ofCluster.length === 0 ? [] : await jobsThere(kubectl);
   const jobs = left.length === 0 ? '' : `, and ${plural(left.length, 'FineTuneJob')}`;
-  say(`the operator is gone; results stay in their PersistentVolumeClaims${jobs}`);
+  say(`the operator is gone; results stay in their PersistentVolumeClaims${jobs}\n${whichClaims}`);
 }
 
 /** The name that the operator's binding had in Thaw 0.1.0, where it was the same for every operator. */
@@ -104,11 +112,12 @@ async function removeJobs(
 ): Promise<void> {
   const removeIn = (...place: readonly string[]): Promise<string> =>
     kubectl.run(['delete', kinds.join(), '--all', ...place, '--wait=true']);
+  const served = new Set(others.flatMap((other) => reachOf(other) ?? namespaceOf(other)));
   if (!own.some(servesAll)) {
-    for (const operator of own) await removeIn(`--namespace=${namespaceOf(operator)}`);
+    const listed = own.flatMap((operator) => reachOf(operator) ?? []);
+    for (const place of listed) if (!served.has(place)) await removeIn(`--namespace=${place}`);
     return;
   }
-  const served = new Set(others.map(namespaceOf));
   if (served.size === 0) return void (await removeIn('--all-namespaces'));
   const places = new Set((await jobsThere(kubectl)).map(namespaceOf));
   for (const place of places) if (!served.has(place)) await removeIn(`--namespace=${place}`);
@@ -130,11 +139,7 @@ async function removeDefinition(
     const found = `${plural(left.length, 'FineTuneJob')} would go with the definition`;
     throw new ThawError('ClusterFailed', `${found}; --jobs says that they may`);
   }
-  await remove(kubectl, ofCluster);
-}
-
-async function remove(kubectl: Kubectl, objects: readonly ClusterObject[]): Promise<void> {
-  await kubectl.run(['delete', '--ignore-not-found', '--filename=-'], { input: listOf(objects) });
+  await removeObjects(kubectl, ofCluster);
 }
 
 async function jobsThere(kubectl: Kubectl): Promise<readonly ClusterObject[]> {

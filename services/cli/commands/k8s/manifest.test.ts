@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { parse } from 'yaml';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { capturedWorld } from '../../testing/captured-world.ts';
+import { k8sCommand } from './k8s.ts';
+
+it('prints a short job in the long form, as kubectl reads it', async (context) => {
+  const cwd = await temporaryFolder(context);
+  await writeFiles(cwd, { 'no.yaml': 'task: imageClassification\nmodel: hf:timm/resnet18.a1_in1k\ndata: photos\n' });
+  const world = capturedWorld({ cwd, cacheDirectory: cwd });
+  await k8sCommand(world).parseAsync(['manifest', 'no.yaml', '--set', 'trainers.replicas=3'], { from: 'user' });
+  const { kind, metadata, spec } = parse(world.written(), { version: '1.1' });
+  assert.deepEqual(
+    [kind, metadata.name, spec.data.source, spec.trainers.replicas],
+    ['FineTuneJob', 'no', 'file:photos', 3],
+  );
+});

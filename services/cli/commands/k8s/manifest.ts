@@ -1,0 +1,25 @@
+// The command `thaw k8s manifest JOB`, which prints a job in the form that `kubectl apply` and GitOps take. It asks no
+// cluster.
+
+import path from 'node:path';
+import { fileSources } from '@thaw/common/cluster/job-sources.ts';
+import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { Command } from 'commander';
+import { stringify } from 'yaml';
+import { writeText } from '../../view/write-text.ts';
+import type { World } from '../../world.ts';
+import { addFieldOptions, type FieldOptions, fieldsOf, readJobText } from '../options.ts';
+
+export function manifestCommand(world: World): Command {
+  const command = new Command('manifest')
+    .description('print a job in the long form, for kubectl apply and GitOps')
+    .argument('<job>', 'job file (YAML)')
+    .action(async (job: string, options: FieldOptions) => {
+      const parsed = parseJobFile(await readJobText(path.resolve(world.cwd, job)), job, fieldsOf(options));
+      // This call refuses sources that no workspace can have.
+      fileSources(parsed);
+      // kubectl reads YAML 1.1, in which words such as `no` and `on` have to be quoted.
+      writeText(world.stdout, stringify(parsed.given, { version: '1.1', aliasDuplicateObjects: false, lineWidth: 0 }));
+    });
+  return addFieldOptions(command);
+}

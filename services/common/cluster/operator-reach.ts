@@ -1,0 +1,35 @@
+// Which namespaces an operator serves, as its Deployment says it: to the operator itself, to other operators, and to
+// the command line.
+
+/** The variable that names the namespaces, with commas between them. An operator without it serves all. */
+export const onlyNamespaces = 'THAW_ONLY_NAMESPACE';
+
+/** The label by which operators are found, whose value is `managerName`. */
+export const nameLabel = 'app.kubernetes.io/name';
+
+export interface OperatorPods {
+  readonly metadata: { readonly namespace?: string };
+  readonly spec: {
+    readonly template?: {
+      readonly spec: { readonly containers: readonly { readonly env?: readonly Variable[] }[] };
+    };
+  };
+}
+
+interface Variable {
+  readonly name: string;
+  readonly value?: string;
+}
+
+/** The namespaces in the variable's value; null where it names none. */
+export function servedNamespaces(value = ''): readonly string[] | null {
+  const names = value.split(',').flatMap((name) => name.trim() || []);
+  return names.length > 0 ? [...new Set(names)] : null;
+}
+
+/** The namespaces that an operator's Deployment serves; null for all. A value that Kubernetes fills in is its own. */
+export function reachOf({ metadata, spec }: OperatorPods): readonly string[] | null {
+  const variables = spec.template?.spec.containers.flatMap(({ env = [] }) => env) ?? [];
+  const variable = variables.find(({ name }) => name === onlyNamespaces);
+  return variable ? servedNamespaces(variable.value ?? metadata.namespace ?? 'default') : null;
+}

@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { it } from 'node:test';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { connectJobs } from '@thaw/common/wire/client/connect.ts';
+import { untilUploaded, type Wait, waitingAt } from './waiting.ts';
+
+async function freePort(): Promise<number> {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = Object(server.address());
+  await once(server.close(), 'close');
+  return port;
+}
+
+it('tells a watcher each thing that it waits for, and frees its address afterwards', async (context) => {
+  const port = await freePort();
+  const [listen, said] = [`127.0.0.1:${port}`, [] as string[]];
+  const waiting = waitingAt({
+    listen,
+    job: 'uid',
+    token: 't',
+    certificates: null,
+    say: ({ message }) => said.push(message),
+  });
+  for (const message of ['photos', 'photos']) waiting.tell({ reason: 'NotUploaded', message });
+  const client = connectJobs(listen, { certificates: null, token: 't' });
+  context.after(() => client.close());
+  await new Promise((resolve) => client.waitForReady(Date.now() + 20_000, resolve));
+  const stream = client.watch({}).on('error', () => undefined);
+  const next = async () => (await once(stream, 'data'))[0].status;
+  const { state, reason, message } = await next();
+  assert.deepEqual([state, reason, message], ['Waiting', 'NotUploaded', 'photos']);
+  waiting.tell({ reason: 'BrokerUnreachable', message: 'no such name' });
+  assert.equal((await next()).reason, 'BrokerUnreachable');
+  assert.deepEqual(said, ['photos', 'no such name']);
+  await waiting.over();
+  const taken = createServer().listen(port, '127.0.0.1');
+  await once(taken, 'listening');
+  taken.close();
+});
+
+it('tries again while files are missing, and for no other error', async () => {
+  const told: Wait[] = [];
+  const waiting = { tell: (wait: Wait) => told.push(wait), over: async () => undefined };
+  const errors = [
+    new ThawError('NotUploaded', 'a'),
+    new ThawError('NotUploaded', 'b'),
+    new ThawError('JobInvalid', 'c'),
+  ];
+  await assert.rejects(untilUploaded(waiting, 0, () => Promise.reject(errors.shift())), { code: 'JobInvalid' }); // biome-ignore format: one line
+  assert.deepEqual(told.map(({ message }) => message), ['a', 'b']); // biome-ignore format: one line
+});

@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { aPod, someFacts } from '../testing/some-facts.ts';
+import { reconcile } from './reconcile.ts';
+
+function decided(reason: string, isBrokerReady = true) {
+  const pods = [aPod('broker', { isReady: isBrokerReady }), aPod('coordinator', { isReady: false })];
+  const coordinator = { said: null, isReachable: false, waitsFor: { reason, message: 'kubectl apply -n NAMESPACE' } };
+  const { status, replicas } = reconcile({ ...someFacts({ pods, replicas: { trainer: 0 } }), coordinator });
+  const running = status.conditions.find(({ type }) => type === 'Running');
+  return [status.state, running?.reason, running?.message, replicas.trainer];
+}
+
+it('a job says what its coordinator waits for, and gets no trainers meanwhile', () => {
+  assert.deepEqual(decided('NotUploaded'), ['Pending', 'NotUploaded', 'kubectl apply -n team', 0]);
+  assert.deepEqual(decided('BrokerUnreachable'), ['Preparing', 'BrokerUnreachable', 'kubectl apply -n team', 0]);
+});
+
+it('a broker that is only starting is no trouble', () => {
+  assert.equal(decided('BrokerUnreachable', false)[1], 'Preparing');
+});
