@@ -63,7 +63,7 @@ describe('why a pod does not run', () => {
     const found = problem(unscheduled(message), { volumes });
     assert.deepEqual(found, {
       reason: 'Unschedulable',
-      message: `${message}; \`kubectl describe pvc thaw -n team\` says why`,
+      message: `${message}; \`kubectl describe pvc thaw -n team\` says why. Without a default StorageClass, name one as storageClass in the ConfigMap thaw-operator`,
     });
   });
 

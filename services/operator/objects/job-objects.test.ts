@@ -14,7 +14,13 @@ const settings = settingsOf({ image: 'thaw', trainerImage: 'thaw-trainer' }, 'th
 test('what the settings leave open has defaults, and what they name wrongly is refused', () => {
   assert.deepEqual(settings, {
     ...{ image: 'thaw', trainerImage: 'thaw-trainer', imagePullSecrets: [], namespace: 'thaw-system' },
-    ...{ storageClass: null, workspaceSize: '100Gi', workspaceAccess: 'ReadWriteOnce', podUsers: 'thaw' },
+    ...{
+      storageClass: null,
+      workspaceSize: '100Gi',
+      workspaceAccess: 'ReadWriteOnce',
+      podUsers: 'thaw',
+      brokerSize: '1Gi',
+    },
   });
   const images = { image: 'a', trainerImage: 'b' };
   assert.deepEqual(settingsOf({ ...images, imagePullSecrets: ' x, ,y ' }, 'n').imagePullSecrets, ['x', 'y']);

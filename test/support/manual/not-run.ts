@@ -62,6 +62,7 @@ export const notRun: readonly NotRun[] = [
       'helm install thaw deploy/helm/thaw --namespace thaw-system --create-namespace --values deploy/k8s/overlays/registry/helm-values.yaml',
     ],
   },
+  { why: cluster, runBy: 'test/proof/cluster/teams.ts', commands: ['thaw k8s install --for team-a,team-b'] },
   { why: cluster, runBy: 'test/proof/cluster/sweep.ts', commands: ['kubectl apply -f examples/digits-sweep.yaml'] },
   {
     why: cluster,
