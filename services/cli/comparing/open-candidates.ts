@@ -4,10 +4,7 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
-import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
-import { readModelJson } from '@thaw/networks/sources/model-file.ts';
-import { readTorchConfig } from '@thaw/networks/torch/read-config.ts';
-import { transformerFacts } from '@thaw/networks/transformers/families.ts';
+import { requireKnownModel } from '@thaw/networks/hub/hub-model.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { prepareFile, requireLocalData } from '../commands/prepare-file.ts';
 import { sayFetching } from '../commands/say-fetching.ts';
@@ -36,7 +33,8 @@ export async function openCandidates(
   candidates: readonly Candidate[],
 ): Promise<OpenedCandidate[]> {
   const ofHub = candidates.filter(({ source }) => isHubSource(source));
-  await Promise.all(ofHub.map(({ source }) => ofNetwork(source, () => requireKnown(world, source))));
+  const asking = { cacheDirectory: world.cacheDirectory, hub: world.hub, fetching: sayFetching(world) };
+  await Promise.all(ofHub.map(({ source }) => ofNetwork(source, () => requireKnownModel(source, asking))));
   const opened: OpenedCandidate[] = [];
   let parameters = 0;
   for (const candidate of [...candidates.filter((one) => !ofHub.includes(one)), ...ofHub]) {
@@ -51,17 +49,6 @@ export async function openCandidates(
     opened.push({ ...candidate, take: async () => held.pop() ?? prepare() });
   }
   return opened;
-}
-
-/** Throws where the hub has no such model, or its configuration is of a network that Thaw does not know. */
-async function requireKnown(world: World, source: string): Promise<void> {
-  const { cacheDirectory, hub } = world;
-  const snapshot = await openSnapshot(source, { cacheDirectory, hub, fetching: sayFetching(world) });
-  // A configuration decides only how weights in safetensors are read.
-  if (!snapshot.files.some(({ name }) => name.endsWith('.safetensors'))) return;
-  const file = await snapshot.fetch('config.json');
-  const config = file && (await readModelJson(file.file));
-  if (config && !transformerFacts(config, source)) readTorchConfig(config, source);
 }
 
 /** Makes errors begin with the network, in place of the field that the user has not typed. */

@@ -6,8 +6,11 @@ import type { PretrainedFiles } from '@thaw/common/results/report.ts';
 import type { SnapshotFile } from '@thaw/fetching/hub/fetch-hub-file.ts';
 import { parseHubName } from '@thaw/fetching/hub/hub-name.ts';
 import { openSnapshot, type Snapshot } from '@thaw/fetching/hub/open-snapshot.ts';
+import { readModelJson } from '../sources/model-file.ts';
 import type { ModelSource, OpenOptions } from '../sources/model-source.ts';
 import { openTorchNetwork } from '../torch/open-torch-network.ts';
+import { readTorchConfig } from '../torch/read-config.ts';
+import { transformerFacts } from '../transformers/families.ts';
 import { openTransformer } from '../transformers/open-transformer.ts';
 import { openHubOnnx } from './hub-onnx.ts';
 
@@ -50,6 +53,15 @@ export async function openHubModel(
   const warnings = [...(warning === null ? [] : [warning]), ...ofNetwork];
   const pretrained = filesOf(snapshot, files);
   return { ...model, origin: originOf(snapshot, kind), pretrained, ...(warnings.length > 0 && { warnings }) };
+}
+
+/** Throws where the hub has no such model, or Thaw does not know its network. It fetches no weights. */
+export async function requireKnownModel(source: string, options: Parameters<typeof openSnapshot>[1]): Promise<void> {
+  const snapshot = await openSnapshot(source, options);
+  // The graph of a file of ONNX comes with its weights.
+  if (parseHubName(source).file !== undefined) return;
+  const config = await readModelJson((await required(snapshot, configName, source)).file);
+  if (!transformerFacts(config, source)) readTorchConfig(config, source);
 }
 
 async function required(snapshot: Snapshot, name: string, what: string): Promise<SnapshotFile> {

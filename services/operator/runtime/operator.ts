@@ -4,7 +4,6 @@
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { labels, managerName, type PodRole, roleName } from '@thaw/common/cluster/names.ts';
-import { nameLabel } from '@thaw/common/cluster/operator-reach.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { jobKind } from '@thaw/common/job/schema/job.ts';
 import { sweepKind } from '@thaw/common/sweep/schema.ts';
@@ -15,7 +14,6 @@ import { keyOf, type Mirror, mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import type { Facts } from '../core/facts.ts';
 import { livingAndGone } from '../core/gone-pods.ts';
-import { isLeftToOther } from '../core/other-operators.ts';
 import { deploymentFacts } from '../core/pod-facts.ts';
 import { type Decision, reconcile } from '../core/reconcile.ts';
 import { pausingTemplate } from '../objects/coordinator.ts';
@@ -26,6 +24,7 @@ import { resizedTemplate } from '../objects/trainer-size.ts';
 import type { Workload } from '../objects/workload.ts';
 import { coordinatorLinks } from './coordinator-links.ts';
 import { makeObjects, removeObjects, renewCredentials } from './job-objects.ts';
+import { ownJobs } from './own-jobs.ts';
 import { refusedJobs } from './refused-jobs.ts';
 import { type Refusal, statusWriter } from './status-writer.ts';
 import { type HeldJob, type HeldSweep, runSweeps } from './sweeps.ts';
@@ -58,7 +57,7 @@ const lookMilliseconds = 2000;
 const workers = 4;
 
 export function runOperator(options: OperatorOptions): Operator {
-  const { api, settings, onlyNamespace, ownNamespace, clock, log, signal } = options;
+  const { api, settings, onlyNamespace, clock, log, signal } = options;
   const queue = workQueue({ work: (key) => look(key), workers });
   const watched = <T extends KubernetesObject>(kind: string, changed: (object: T) => void, managed = true): Mirror<T> =>
     mirror({
@@ -83,13 +82,8 @@ export function runOperator(options: OperatorOptions): Operator {
   );
   const deployments = watched<Deployment>('Deployment', changedPart);
   const pods = watched<Pod>('Pod', changedPart);
-  const ofOperators = { path: pathOf('Deployment', onlyNamespace), labelSelector: `${nameLabel}=${managerName}` };
-  const operators = mirror<Deployment>({ api, ...ofOperators, changed: () => undefined, log, signal });
-  const ready = Promise.all([jobs, deployments, pods, operators].map(({ filled }) => filled)).then(() => undefined);
-  const isOwn = ({ metadata }: Pick<FineTuneJob, 'metadata'>): boolean =>
-    !isLeftToOther(metadata.namespace, ownNamespace, operators.objects.values());
-  const own = <T extends Pick<FineTuneJob, 'metadata'>>(all: ReadonlyMap<string, T>) =>
-    new Map([...all].filter(([, one]) => isOwn(one)));
+  const { isOwn, own, filled } = ownJobs(options);
+  const ready = Promise.all([jobs.filled, deployments.filled, pods.filled, filled]).then(() => undefined);
   const watch = () => watched<Workload>('Workload', changedPart);
   const workloads = kueueWorkloads({ api, settings, onlyNamespace, clock, watch });
   const watchSweeps = (changed: (sweep: HeldSweep) => void) => watched<HeldSweep>(sweepKind, changed, false);
@@ -124,9 +118,6 @@ export function runOperator(options: OperatorOptions): Operator {
       await failed(job, thrown);
     }
   };
-
-  const ownedBy = <T extends KubernetesObject>({ objects }: Mirror<T>, { metadata }: FineTuneJob): T[] =>
-    [...objects.values()].filter((one) => one.metadata.labels?.[labels.uid] === metadata.uid);
 
   const factsOf = async (job: FineTuneJob): Promise<Facts> => {
     const held = ownedBy(deployments, job).map((one): [PodRole, Deployment] => {
@@ -213,6 +204,10 @@ export function runOperator(options: OperatorOptions): Operator {
     links.close();
   });
   return { jobs: () => own(jobs.objects), sweeps: () => own(sweeps.objects), ready };
+}
+
+function ownedBy<T extends KubernetesObject>({ objects }: Mirror<T>, { metadata }: FineTuneJob): T[] {
+  return [...objects.values()].filter((one) => one.metadata.labels?.[labels.uid] === metadata.uid);
 }
 
 /** What the user of a job has to know: the API server's words, or what is wrong with the operator's settings. */

@@ -109,7 +109,11 @@ function pooledByAttention(
     ...sameWeight({ name: 'attn_pool.latent', rank: 3 }),
     read: ({ data }: Tensor) => ({ shape: [1, data.length], data }),
   };
-  const query = dense(add('Latent', patches, 'latent', { rows: 1, stored: { embeddings: stored } }), 'query', 'q');
+  const query = dense(
+    add('Table', patches, 'latent', { table: [1, width], learns: true, stored: { table: stored } }),
+    'query',
+    'q',
+  );
   const others = ['key', 'value'].map((part, index) =>
     add('Dense', patches, part, { units: width, module: { name: 'attn_pool.kv', part: { index, count: 2 } } }),
   );

@@ -1,0 +1,30 @@
+// Watches for other operators, to tell the jobs and sweeps that this one carries out from those that it leaves to them.
+
+import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import { managerName } from '@thaw/common/cluster/names.ts';
+import { nameLabel } from '@thaw/common/cluster/operator-reach.ts';
+import { type MirrorOptions, mirror } from '../adapters/mirror.ts';
+import { pathOf } from '../adapters/resource-paths.ts';
+import { isLeftToOther } from '../core/other-operators.ts';
+import type { Deployment } from '../objects/kubernetes.ts';
+
+type Placed = Pick<FineTuneJob, 'metadata'>;
+
+interface OwnJobsOptions extends Pick<MirrorOptions<Deployment>, 'api' | 'log' | 'signal'> {
+  readonly onlyNamespace: string | null;
+  readonly ownNamespace: string;
+}
+
+export interface OwnJobs {
+  isOwn(object: Placed): boolean;
+  own<T extends Placed>(all: ReadonlyMap<string, T>): ReadonlyMap<string, T>;
+  /** Resolves once the operators that are there have been read. */
+  readonly filled: Promise<void>;
+}
+
+export function ownJobs({ api, log, signal, onlyNamespace, ownNamespace }: OwnJobsOptions): OwnJobs {
+  const [path, labelSelector] = [pathOf('Deployment', onlyNamespace), `${nameLabel}=${managerName}`];
+  const { objects, filled } = mirror<Deployment>({ api, path, labelSelector, changed: () => undefined, log, signal });
+  const isOwn: OwnJobs['isOwn'] = ({ metadata }) => !isLeftToOther(metadata.namespace, ownNamespace, objects.values());
+  return { isOwn, own: (all) => new Map([...all].filter(([, one]) => isOwn(one))), filled };
+}
