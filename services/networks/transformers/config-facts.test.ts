@@ -210,3 +210,9 @@ test('places of a picture of another size lie between those that were trained', 
     assert.ok(Math.abs((rows[i] as number) - value) < 1e-4, `${rows}`);
   }
 });
+
+test('a table that is smoothed is resized as by PyTorch with antialiasing', () => {
+  const table: Tensor = { shape: [16, 1], data: Float32Array.from({ length: 16 }, (_, i) => i * i) };
+  const { data } = placesFor(table, [2, 3], { tokens: 0, smooths: true });
+  assert.deepEqual([...data].map((value) => Number(value.toFixed(2))), [10.62, 19.05, 30.78, 101.07, 128.64, 159.51]); // biome-ignore format: one line
+});

@@ -3,13 +3,11 @@ MODEL ADAPTER` puts ADAPTER on the source and prints the largest difference of i
 KIND is a class of transformers, or a name of timm's."""
 
 import json
-import re
 import sys
 
 import torch
 import transformers
 from peft import LoraConfig, PeftModel, get_peft_model
-from safetensors.torch import load_file
 
 
 def opened(kind, source, **options):
@@ -32,37 +30,22 @@ def write(kind, source, folder):
     model.save_pretrained(folder)
 
 
-def resnet(kind, model, classes):
-    """A result of Thaw in timm's ResNet: its kernels by their names there."""
-    weights = load_file(f"{model}/model.safetensors")
-    network = opened(kind, None, num_classes=classes)
-    names = dict(network.named_modules())
-    for name, tensor in weights.items():
-        if not name.endswith("/kernel"):
-            continue
-        block = re.search(r"conv(\d)_block(\d)_(\d)_conv", name)
-        module = "fc" if name.startswith("head/") else "conv1"
-        if block:
-            stage, index, step = (int(part) for part in block.groups())
-            part = "downsample.0" if step == 0 else f"conv{step}"
-            module = f"layer{stage - 1}.{index - 1}.{part}"
-        turned = tensor.permute(3, 2, 0, 1) if tensor.dim() == 4 else tensor.T
-        names[module].weight.data.copy_(turned)
-    network.fc.bias.data.copy_(weights["head/output/bias"])
-    return network
-
-
 def compare(kind, source, model, adapter):
     torch.manual_seed(2)
     config = json.load(open(f"{adapter}/adapter_config.json"))
-    if hasattr(transformers, kind):
+    if kind.endswith("ForImageClassification"):
+        merged = opened(kind, f"{model}/transformers")
+        labels = {"num_labels": merged.config.num_labels, "ignore_mismatched_sizes": True}
+        given = torch.randn(4, 3, 64, 64)
+        answer = lambda network: network(pixel_values=given).logits
+    elif hasattr(transformers, kind):
         merged = opened(kind, model)
         labels = {} if "GPT2" in kind else {"num_labels": merged.config.num_labels}
         given = torch.randint(0, 250, (4, 16))
         answer = lambda network: network(input_ids=given).logits
     else:
-        classes = load_file(f"{adapter}/adapter_model.safetensors")["base_model.model.fc.bias"].numel()
-        merged, labels = resnet(kind, model, classes), {"num_classes": classes}
+        merged = opened(f"local-dir:{model}/timm", None)
+        labels = {"num_classes": merged.num_classes, **json.load(open(f"{model}/timm/config.json")).get("model_args", {})}
         given = torch.randn(4, 3, 64, 64)
         answer = lambda network: network(given)
     plain = opened(kind, source, **labels)

@@ -1,12 +1,13 @@
 // Adapters that Thaw writes do the same in PEFT, and Thaw goes on from those of PEFT: the logits of the source with
 // adapters beside those of the result, where they are merged. By hand: `node --import tsx test/proof/adapters/peft.ts
-// [WORD]`, some minutes; with a word, the cases that have it in their name.
+// [PATTERN]`, some minutes.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { aTinyJob, type Fields, writeTinyJob } from '../../support/fixtures/tiny-job.ts';
+import { writeFamilyJob } from '../../support/fixtures/made-family.ts';
+import { aTinyJob, type Fields } from '../../support/fixtures/tiny-job.ts';
 import { writeTinyEncoder } from '../../support/fixtures/tiny-pairs.ts';
 import { textChanges, textClassChanges, writeTinyTexts } from '../../support/fixtures/tiny-texts.ts';
 import { runThaw } from '../../support/thaw-process.ts';
@@ -29,9 +30,11 @@ const stages = [{ name: 'adapters', steps: 6, learningRate: 0.02 }];
 const still = [{ name: 'still', steps: 1, learningRate: 1e-12 }];
 const [gpt, bert] = ['GPT2LMHeadModel', 'DistilBertForSequenceClassification'];
 const ofRoberta = { ...textClassChanges, model: { ...(textClassChanges.model as Fields), source: 'file:roberta' } };
-const pictures = {
-  model: { source: 'hf:timm/resnet18.a1_in1k', input: { preset: undefined, size: 32 }, head: undefined },
-};
+const pictures = (source: string, format: string): Fields => ({
+  model: { source, input: { preset: undefined, size: 64, resize: 'squash' }, head: undefined },
+  output: { formats: [format] },
+});
+const ofTimm = (what: string, kind: string): Case => ({ what, kind, source: '', spec: pictures(`hf:timm/${kind}`, 'timm'), adapters: { rank: 4 } }); // biome-ignore format: one case
 const cases: readonly Case[] = [
   { what: 'queries and values of GPT-2', kind: gpt, source: 'gpt', spec: textChanges, adapters: { rank: 3 } },
   {
@@ -57,7 +60,15 @@ const cases: readonly Case[] = [
     adapters: { rank: 2 },
     stages: [{ ...stages[0], trainable: ['adapters', 'head/**', 'backbone/block_1_mlp1'] }],
   },
-  { what: 'convolutions of ResNet18', kind: 'resnet18.a1_in1k', source: '', spec: pictures, adapters: { rank: 4 } },
+  ofTimm("convolutions of timm's ResNet18", 'resnet18.a1_in1k'),
+  ofTimm("queries and values of timm's ViT, at another size", 'vit_tiny_patch16_224.augreg_in21k_ft_in1k'),
+  {
+    what: "transformers' Swin",
+    kind: 'SwinForImageClassification',
+    source: 'net',
+    spec: pictures('file:net', 'transformers'),
+    adapters: { rank: 2 },
+  },
   {
     what: 'GPT-2 from PEFT',
     kind: gpt,
@@ -81,11 +92,11 @@ assert.ok(typeof python !== 'string', String(python));
 const script = path.join(import.meta.dirname, 'beside_peft.py');
 const folder = await mkdtemp(path.join(tmpdir(), 'thaw-peft-'));
 try {
-  await writeTinyJob(folder);
+  await writeFamilyJob(folder, 'Swin');
   await writeTinyTexts(folder);
   await writeTinyEncoder(folder, 'roberta');
   const [word = ''] = process.argv.slice(2);
-  const chosen = cases.filter(({ what }) => what.includes(word));
+  const chosen = cases.filter(({ what }) => new RegExp(word).test(what));
   for (const [index, one] of chosen.entries()) await compare(one, `out-${index}`);
 } finally {
   await rm(folder, { recursive: true });
@@ -101,7 +112,7 @@ async function compare({ what, kind, source, spec, adapters, ...own }: Case, out
   const train = { microBatch: 4, schedule: { stages: own.stages ?? stages } };
   await writeFile(
     path.join(folder, 'job.yaml'),
-    aTinyJob({ spec: { ...spec, model, train, output: { metric: undefined } } }),
+    aTinyJob({ spec: { ...spec, model, train, output: { ...(spec.output as Fields), metric: undefined } } }),
   );
   const { status, said } = await runThaw(['run', 'job.yaml', '--out', out, '--fresh'], { cwd: folder });
   assert.equal(status, 0, said);

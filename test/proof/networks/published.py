@@ -17,6 +17,24 @@ pixels = torch.from_numpy(np.fromfile(f"{folder}/pixels", dtype=np.uint8)).resha
 pictures = ((pixels * asked["scale"] - torch.tensor(asked["mean"])) / torch.tensor(asked["std"])).permute(0, 3, 1, 2)
 
 
+class Siglip(torch.nn.Module):
+    """transformers' classifier, with the methods of timm's networks. Without classes it answers with its features."""
+
+    def __init__(self, network):
+        super().__init__()
+        self.vision_model, self.classifier = network.vision_model, network.classifier
+        self.vision_model.use_head = False
+
+    def reset_classifier(self, classes):
+        self.classifier = torch.nn.Linear(self.vision_model.config.hidden_size, classes)
+
+    def get_classifier(self):
+        return self.classifier
+
+    def forward(self, x):
+        return self.classifier(self.vision_model(x).last_hidden_state.mean(1))
+
+
 def opened():
     if "architecture" in config:
         import timm
@@ -25,8 +43,7 @@ def opened():
     import transformers
 
     if config["model_type"] == "siglip":
-        side = transformers.SiglipVisionModel.from_pretrained(folder).eval()
-        return lambda x: side(x).last_hidden_state.mean(1)
+        return Siglip(transformers.SiglipForImageClassification.from_pretrained(folder, num_labels=0)).eval()
     classifier = transformers.AutoModelForImageClassification.from_pretrained(folder).eval()
     return lambda x: classifier(x).logits
 

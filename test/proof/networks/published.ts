@@ -29,8 +29,7 @@ const networks: Readonly<Record<string, readonly [blocks: number, rate: number] 
   'timm/mobilenetv3_large_100.ra_in1k': [3, 0.003],
   'timm/convnext_tiny.in12k_ft_in1k': [1, 0.001],
   'timm/swin_tiny_patch4_window7_224.ms_in1k': [1, 0.003],
-  'timm/vit_base_patch16_siglip_224.v2_webli': [2, 0.001],
-  'timm/convnextv2_atto.fcmae_ft_in1k': [1, 0.001],
+  'google/siglip-base-patch16-224': [1, 0.0003],
   'timm/resnext50_32x4d.a1h_in1k': [1, 0.003],
   'timm/tf_efficientnetv2_b0.in1k': [2, 0.003],
   'timm/deit_tiny_patch16_224.fb_in1k': [1, 0.001],
@@ -43,7 +42,6 @@ const networks: Readonly<Record<string, readonly [blocks: number, rate: number] 
   'timm/vit_tiny_patch16_224.augreg_in21k_ft_in1k': null,
   'microsoft/resnet-18': null,
   'microsoft/swin-tiny-patch4-window7-224': null,
-  'google/siglip-base-patch16-224': null,
 };
 
 interface Trained {
