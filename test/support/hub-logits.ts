@@ -1,6 +1,6 @@
 // Logits of a model of the hub, computed as trainers do it, and the pictures that its tests and proofs compare them on.
 
-import { readdir, readFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import * as tf from '@tensorflow/tfjs-core';
 import { decodePicture } from '@thaw/common/modalities/pictures/decoding/decode-picture.ts';
@@ -8,6 +8,8 @@ import type { PictureSettings } from '@thaw/common/modalities/pictures/settings.
 import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { exampleEmoji } from '@thaw/datasets/examples/emoji.ts';
+import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
+import { hubModelFiles } from '@thaw/networks/hub/hub-model.ts';
 import type { ModelSource } from '@thaw/networks/sources/model-source.ts';
 import { openModelSource } from '@thaw/networks/sources/open-model-source.ts';
 import { compileGraphs } from '@thaw/trainer/engine/tensorflow/compile-graph.ts';
@@ -34,6 +36,16 @@ export async function openHubClassifier(name: string): Promise<HubClassifier> {
   const model = await openModelSource(`hf:${name}`, options);
   const [height = 0, width = 0] = model.graph.layers[0]?.outputShape ?? [];
   return { model, preprocessing: { height, width, resize: 'squash', ...model.preprocessing } as PictureSettings };
+}
+
+/** Makes a folder below `parent` with the model's files as Thaw has fetched them: mirrors may not answer Python's client. */
+export async function hubFolder(name: string, parent: string): Promise<string> {
+  const model = path.join(parent, name.replace('/', '-'));
+  await mkdir(model);
+  const snapshot = await openSnapshot(`hf:${name}`, { cacheDirectory: cacheDirectory(process.env) });
+  const fetched = await Promise.all(hubModelFiles.map((file) => snapshot.fetch(file)));
+  for (const file of fetched) if (file) await symlink(file.file, path.join(model, file.name));
+  return model;
 }
 
 /** Files of example:emoji, from each of its classes in turn. */

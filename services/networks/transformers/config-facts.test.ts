@@ -214,5 +214,6 @@ test('places of a picture of another size lie between those that were trained', 
 test('a table that is smoothed is resized as by PyTorch with antialiasing', () => {
   const table: Tensor = { shape: [16, 1], data: Float32Array.from({ length: 16 }, (_, i) => i * i) };
   const { data } = placesFor(table, [2, 3], { tokens: 0, smooths: true });
-  assert.deepEqual([...data].map((value) => Number(value.toFixed(2))), [10.62, 19.05, 30.78, 101.07, 128.64, 159.51]); // biome-ignore format: one line
+  const expected = [10.62, 19.053, 30.78, 101.065, 128.64, 159.509];
+  assert.ok(expected.every((value, i) => Math.abs(value - (data[i] as number)) < 1e-3), String(data)); // biome-ignore format: one line
 });

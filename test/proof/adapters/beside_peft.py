@@ -15,7 +15,7 @@ def opened(kind, source, **options):
         return getattr(transformers, kind).from_pretrained(source, dtype=torch.float32, **options).eval()
     import timm
 
-    return timm.create_model(kind, pretrained=True, **options).eval()
+    return timm.create_model(f"local-dir:{source}", pretrained=True, **options).eval()
 
 
 def write(kind, source, folder):
@@ -44,7 +44,7 @@ def compare(kind, source, model, adapter):
         given = torch.randint(0, 250, (4, 16))
         answer = lambda network: network(input_ids=given).logits
     else:
-        merged = opened(f"local-dir:{model}/timm", None)
+        merged = opened(kind, f"{model}/timm")
         labels = {"num_classes": merged.num_classes, **json.load(open(f"{model}/timm/config.json")).get("model_args", {})}
         given = torch.randn(4, 3, 64, 64)
         answer = lambda network: network(given)

@@ -10,6 +10,7 @@ import { writeFamilyJob } from '../../support/fixtures/made-family.ts';
 import { aTinyJob, type Fields } from '../../support/fixtures/tiny-job.ts';
 import { writeTinyEncoder } from '../../support/fixtures/tiny-pairs.ts';
 import { textChanges, textClassChanges, writeTinyTexts } from '../../support/fixtures/tiny-texts.ts';
+import { hubFolder } from '../../support/hub-logits.ts';
 import { runThaw } from '../../support/thaw-process.ts';
 import { peftPython } from '../../support/torch.ts';
 
@@ -105,7 +106,7 @@ try {
 async function compare({ what, kind, source, spec, adapters, ...own }: Case, out: string): Promise<void> {
   const run = (args: readonly string[]): Promise<string> =>
     (python as Exclude<typeof python, string>).run(script, args);
-  const origin = path.join(folder, source);
+  const origin = source === '' ? await hubFolder(`timm/${kind}`, folder) : path.join(folder, source);
   const isOfPeft = 'source' in adapters;
   if (isOfPeft) await run(['write', kind, origin, path.join(folder, 'of-peft')]);
   const model = { ...(spec.model as Fields), adapters };

@@ -4,14 +4,11 @@
 // test/parity/hub.slow.test.ts compares with.
 
 import assert from 'node:assert/strict';
-import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
-import { hubModelFiles } from '@thaw/networks/hub/hub-model.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { cacheDirectory } from '../../../services/setup/locations.mjs';
-import { emojiFiles, hubModels, logitsOf, openHubClassifier, pixelsOf } from '../../support/hub-logits.ts';
+import { emojiFiles, hubFolder, hubModels, logitsOf, openHubClassifier, pixelsOf } from '../../support/hub-logits.ts';
 import { peftPython } from '../../support/torch.ts';
 
 const tolerance = 1e-3;
@@ -33,7 +30,7 @@ try {
     const [bytes, out] = [path.join(folder, 'pixels'), path.join(folder, 'logits')];
     await writeFile(bytes, Buffer.concat(pixels));
     const script = path.join(import.meta.dirname, 'logits.py');
-    await python.run(script, [name, await filesOf(name), bytes, JSON.stringify(files), out]);
+    await python.run(script, [name, await hubFolder(name, folder), bytes, JSON.stringify(files), out]);
     const theirs = rowsOf(await readFile(out), 2 * files.length);
     const [same, own] = [theirs.slice(0, files.length), theirs.slice(files.length)];
     const apart = Math.max(...distances(ours, same));
@@ -53,16 +50,6 @@ try {
 if (process.env.UPDATE_GOLDEN === '1' && given.length === 0) {
   const rows = JSON.stringify(golden, null, 1).replace(/\n {4,}(?=[-\d\]])/g, '');
   await writeFile(path.join(import.meta.dirname, '../../parity/hub.golden.json'), `${rows}\n`);
-}
-
-/** A folder with the model's files, as Thaw has fetched them. */
-async function filesOf(name: string): Promise<string> {
-  const model = path.join(folder, name.replace('/', '-'));
-  await mkdir(model);
-  const snapshot = await openSnapshot(`hf:${name}`, { cacheDirectory: cacheDirectory(process.env) });
-  const fetched = await Promise.all(hubModelFiles.map((file) => snapshot.fetch(file)));
-  for (const file of fetched) if (file) await copyFile(file.file, path.join(model, file.name));
-  return model;
 }
 
 function rowsOf(bytes: Buffer, count: number): number[][] {

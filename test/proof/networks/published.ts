@@ -3,7 +3,7 @@
 // `node --import tsx test/proof/networks/published.ts [PATTERN]`.
 
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { blockSize } from '@thaw/common/data/block-size.ts';
@@ -12,13 +12,17 @@ import type { Tensor } from '@thaw/common/model/graph.ts';
 import { initialHeadWeights, replaceHead } from '@thaw/common/model/head.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
-import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
-import { hubModelFiles } from '@thaw/networks/hub/hub-model.ts';
 import { firstWeights } from '@thaw/networks/sources/own-head.ts';
 import { readTorchConfig } from '@thaw/networks/torch/read-config.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import { cacheDirectory } from '../../../services/setup/locations.mjs';
-import { emojiFiles, type HubClassifier, logitsOf, openHubClassifier, pixelsOf } from '../../support/hub-logits.ts';
+import {
+  emojiFiles,
+  type HubClassifier,
+  hubFolder,
+  logitsOf,
+  openHubClassifier,
+  pixelsOf,
+} from '../../support/hub-logits.ts';
 import { peftPython } from '../../support/torch.ts';
 
 const [logitsApartMax, lossesApartMax] = [1e-3, 1e-3];
@@ -66,7 +70,7 @@ try {
       console.log(`${name}: NOT COMPARED, ${thrown.message}`);
     });
     if (!classifier) continue;
-    const [pixels, model] = [await pixelsOf(files, classifier), await filesOf(name)];
+    const [pixels, model] = [await pixelsOf(files, classifier), await hubFolder(name, folder)];
     const own = training && (await trained(classifier, { pixels, model, training }));
     await writeFile(path.join(model, 'pixels'), Buffer.concat(pixels));
     await writeFile(
@@ -159,14 +163,4 @@ function millisecondsOf(work: () => unknown): number {
   work();
   const { user, system } = process.cpuUsage(before);
   return (user + system) / 1000;
-}
-
-/** A folder with the model's files, as Thaw has fetched them. */
-async function filesOf(name: string): Promise<string> {
-  const model = path.join(folder, name.replace('/', '-'));
-  await mkdir(model);
-  const snapshot = await openSnapshot(`hf:${name}`, { cacheDirectory: cacheDirectory(process.env) });
-  const fetched = await Promise.all(hubModelFiles.map((file) => snapshot.fetch(file)));
-  for (const file of fetched) if (file) await symlink(file.file, path.join(model, file.name));
-  return model;
 }
