@@ -39,6 +39,8 @@ export interface TorchGraph {
   readonly stored: ReadonlyMap<string, StoredWeight>;
   /** Tensors that a file may have beside the network's. */
   readonly unused?: RegExp;
+  /** What a module is called once the library has loaded it, where files call it otherwise. */
+  readonly asLoaded?: (module: string) => string;
   /** Set where the shapes of weights depend on the size of the pictures. */
   readonly isOfOneSize?: true;
 }

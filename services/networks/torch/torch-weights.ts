@@ -122,12 +122,16 @@ function joined(parts: readonly Tensor[]): Tensor {
 }
 
 /** PyTorch's module of each layer that has one, by the layer's name. PEFT knows adapters by these. */
-export function torchModules({ graph, stored }: TorchGraph): ReadonlyMap<string, OriginModule> {
+export function torchModules({
+  graph,
+  stored,
+  asLoaded = (module) => module,
+}: TorchGraph): ReadonlyMap<string, OriginModule> {
   return new Map(
     graph.layers.flatMap(({ path, weights }): [string, OriginModule][] => {
       const { name = '', part } = stored.get(weights[0]?.name ?? '')?.tensors[0] ?? {};
       if (!name.endsWith('.weight')) return [];
-      return [[lastName(path), { name: name.slice(0, -'.weight'.length), ...(part && { part }) }]];
+      return [[lastName(path), { name: asLoaded(name.slice(0, -'.weight'.length)), ...(part && { part }) }]];
     }),
   );
 }

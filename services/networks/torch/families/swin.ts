@@ -172,6 +172,14 @@ const renamings: readonly Renaming[] = [
   [/^head\.fc\./, 'classifier.'],
 ];
 
+/** transformers 5 renames the matrices of a block when it loads them, and PEFT looks for those names. */
+const asLoaded = (module: string): string =>
+  module
+    .replace(/\.self\.(q|k|v)\w+$/, '.$1_proj')
+    .replace('.attention.output.dense', '.attention.o_proj')
+    .replace('.intermediate.dense', '.mlp.fc1')
+    .replace('.output.dense', '.mlp.fc2');
+
 const inTransformers: TransformersClass = {
   type: 'swin',
   className: 'Swin',
@@ -192,7 +200,7 @@ const inTransformers: TransformersClass = {
     })
     .transform(({ embed_dim: width, depths, num_heads: heads, window_size: window }): TorchNetwork => {
       const build = swinOf({ width, depths, heads, window, padsFirst: true });
-      return (options) => renamed(build(options), renamings);
+      return (options) => ({ ...renamed(build(options), renamings), asLoaded });
     }),
   configsOf(graph) {
     const stages = stagesOf(graph, 'WindowAttention');
