@@ -23,6 +23,7 @@ const expressions: Readonly<Record<string, string>> = {
   bindingInEach: 'printf "thaw-operator-of-%s" .Release.Namespace',
   each: '. | quote',
   namespaces: 'join "," .Values.namespaces | quote',
+  architecture: 'get (.Values.nodeSelector | default dict) "kubernetes.io/arch" | quote',
   replicas: '.Values.replicas',
   imagePullSecrets: 'include "thaw.secretNames" . | quote',
 };

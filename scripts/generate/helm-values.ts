@@ -17,7 +17,13 @@ export function valuePath(setting: string): string {
 
 /** `settings`: the data of the operator's ConfigMap, where images are placeholders. `ofPod`: fields of its pod. */
 export function chartValues(settings: Readonly<Record<string, string>>, ofPod: object): string {
-  const { image: _image, trainerImage: _trainerImage, imagePullSecrets: _secrets, ...others } = settings;
+  const {
+    image: _image,
+    trainerImage: _trainerImage,
+    imagePullSecrets: _secrets,
+    architecture: _architecture,
+    ...others
+  } = settings;
   const { workspaceSize: size, workspaceAccess: access, storageClass, ...further } = others;
   const value = (values: object): string => stringify(values, { lineWidth: 0, flowCollectionPadding: false });
   const ofJobs = Object.keys(further).length === 0 ? '' : `\n# Of all jobs (docs/kubernetes.md).\n${value(further)}`;

@@ -12,6 +12,8 @@ configMapGenerator:
     literals:
       - image=thaw:latest
       - trainerImage=thaw-trainer:latest
+      # The processor of the images, for the pods that commands start. Empty: any node.
+      - architecture=amd64
       # Secrets in the namespaces of jobs, for their pods: names with commas between them.
       - imagePullSecrets=
       - workspaceSize=100Gi

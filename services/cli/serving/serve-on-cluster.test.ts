@@ -6,7 +6,12 @@ import { parseAllDocuments } from 'yaml';
 import { scriptedCluster } from '../testing/scripted-kubectl.ts';
 import { serveOnCluster } from './serve-on-cluster.ts';
 
-const settings = { image: 'example.com/thaw:7', trainerImage: 'example.com/thaw-trainer:7', imagePullSecrets: 'pull' };
+const settings = {
+  image: 'example.com/thaw:7',
+  trainerImage: 'example.com/thaw-trainer:7',
+  imagePullSecrets: 'pull',
+  architecture: 'amd64',
+};
 const denied = { code: 1, stderr: 'Error from server (NotFound)' };
 const script = {
   'get finetunejobs.thaw.dev digits': {

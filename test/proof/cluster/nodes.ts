@@ -169,7 +169,7 @@ async function prove(name: string, happen: (namespace: string) => Promise<FineTu
 }
 
 await kubectl('wait', '--for=condition=Ready', 'node/node-3', 'node/foreign');
-await run('thaw', 'k8s', 'install', '--overlay', path.join(repositoryRoot, 'deploy', 'k8s', 'overlays', 'dev'));
+await run('thaw', 'k8s', 'install', '--overlay', path.join(import.meta.dirname, 'mixed-nodes'));
 const expected = process.env.EXPECTED_DIGEST ?? (await digestOnThisMachine());
 process.stdout.write(`on this machine: ${expected}\n`);
 const wanted = process.argv.slice(2);

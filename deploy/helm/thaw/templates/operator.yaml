@@ -46,6 +46,7 @@ metadata:
 data:
   image: {{ required "image is empty; 'thaw k8s images push REGISTRY' writes a file of values with it" .Values.image | quote }}
   trainerImage: {{ required "trainerImage is empty; 'thaw k8s images push REGISTRY' writes a file of values with it" .Values.trainerImage | quote }}
+  architecture: {{ get (.Values.nodeSelector | default dict) "kubernetes.io/arch" | quote }}
   imagePullSecrets: {{ include "thaw.secretNames" . | quote }}
   workspaceSize: {{ .Values.workspace.size | quote }}
   workspaceAccess: {{ .Values.workspace.access | quote }}

@@ -9,4 +9,9 @@ configMapGenerator:
     namespace: thaw-system
     behavior: merge
     options: {disableNameSuffixHash: true}
-    literals: [image=localhost/thaw:dev, trainerImage=localhost/thaw-trainer:dev]
+    literals: [image=localhost/thaw:dev, trainerImage=localhost/thaw-trainer:dev, architecture=]
+# The nodes are on the machine that built the images, whatever processor that has.
+patches:
+  - target: {kind: Deployment, name: thaw-operator}
+    patch: |
+      - {op: remove, path: /spec/template/spec/nodeSelector}

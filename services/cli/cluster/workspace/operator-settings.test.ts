@@ -29,7 +29,7 @@ it('takes the processor of the images from the installation, not from this machi
     });
     return (await readSettings(createKubectl(world, {}), 'thaw:7')).architecture;
   };
-  assert.equal(await architecture({ image: 'thaw:7' }), 'amd64');
+  assert.equal(await architecture({ image: 'thaw:7' }), null);
   assert.equal(await architecture({ image: 'thaw:7', architecture: 'arm64' }), 'arm64');
   assert.equal(await architecture(null), null);
 });

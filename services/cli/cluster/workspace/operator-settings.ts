@@ -1,7 +1,7 @@
 // Reads from the operator's ConfigMap what it was installed with: its image, and how it makes workspaces.
 
 import { managerName } from '@thaw/common/cluster/names.ts';
-import { defaultArchitecture, type PodUsers, podUsersApi } from '@thaw/common/cluster/restricted-pod.ts';
+import { type PodUsers, podUsersApi } from '@thaw/common/cluster/restricted-pod.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Settings, type SettingsData, settingsOf } from '@thaw/operator/objects/settings.ts';
 import type { Kubectl } from '../kubectl.ts';
@@ -11,7 +11,7 @@ const operatorNamespace = 'thaw-system';
 export interface Installation extends Settings {
   /**
    * The processor that the images were built for, which need not be that of this machine; null where the ConfigMap
-   * could not be read.
+   * names none, or could not be read.
    */
   readonly architecture: string | null;
 }
@@ -44,7 +44,7 @@ export async function readSettings(kubectl: Kubectl, image?: string): Promise<In
     image: named,
     trainerImage: data.trainerImage || named,
   };
-  const architecture = data.architecture || (data.image ? defaultArchitecture : null);
+  const architecture = data.architecture || null;
   return { ...settingsOf(settings, metadata?.namespace ?? operatorNamespace), architecture };
 }
 

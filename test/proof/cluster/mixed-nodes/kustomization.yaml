@@ -1,0 +1,15 @@
+# The images of overlays/dev, on a cluster where a node has another processor.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources: [../../../../deploy/k8s/overlays/dev]
+patches:
+  - patch: |
+      apiVersion: v1
+      kind: ConfigMap
+      metadata: {name: thaw-operator, namespace: thaw-system}
+      data: {architecture: amd64}
+  - patch: |
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: {name: thaw-operator, namespace: thaw-system}
+      spec: {template: {spec: {nodeSelector: {kubernetes.io/arch: amd64}}}}
