@@ -22,7 +22,7 @@ class Siglip(torch.nn.Module):
 
     def __init__(self, network):
         super().__init__()
-        self.vision_model, self.classifier = network.vision_model, network.classifier
+        self.vision_model, self.classifier = network.vision_model, torch.nn.Identity()
         self.vision_model.use_head = False
 
     def reset_classifier(self, classes):
@@ -43,7 +43,7 @@ def opened():
     import transformers
 
     if config["model_type"] == "siglip":
-        return Siglip(transformers.SiglipForImageClassification.from_pretrained(folder, num_labels=0)).eval()
+        return Siglip(transformers.SiglipForImageClassification.from_pretrained(folder)).eval()
     classifier = transformers.AutoModelForImageClassification.from_pretrained(folder).eval()
     return lambda x: classifier(x).logits
 
