@@ -24,6 +24,8 @@ export const timmGraph = (name: string) => (options: BuildOptions): Graph => tim
 export interface Recorded {
   /** config.json, for a network of transformers. */
   readonly config?: object;
+  /** Scales the variance of the made matrices, where that is not the usual one. */
+  readonly gain?: number;
   /** Digest of the names and shapes of the library's tensors. */
   readonly shapes: string;
   readonly height: number;
@@ -41,10 +43,10 @@ export async function recordedNetworks(): Promise<ReadonlyMap<string, Recorded>>
 }
 
 /** The largest distance of a logit from the recorded one, as a share of how much the two pictures' logits differ. */
-export function distanceFrom(name: string, { config, shapes, height, width, logits }: Recorded): number {
+export function distanceFrom(name: string, { config, gain, shapes, height, width, logits }: Recorded): number {
   const build = config ? readTorchConfig(config, name).build : timmNetwork(name.split(' ')[0] as string);
   const built = build({ height, width, classes });
-  const tensors = madeTensors(built);
+  const tensors = madeTensors(built, gain);
   const listed = [...tensors].map(([key, { shape }]) => `${key} ${shape.join()}`).sort();
   assert.equal(createHash('sha256').update(listed.join('\n')).digest('hex').slice(0, 16), shapes, `${name}: tensors`);
   const graph = withoutSoftmax(built.graph);
@@ -55,19 +57,19 @@ export function distanceFrom(name: string, { config, shapes, height, width, logi
 }
 
 /** Made tensors under the library's names, in its shapes. */
-export function madeTensors(built: TorchGraph): Weights {
+export function madeTensors(built: TorchGraph, gain = 4.5): Weights {
   const specs = built.graph.layers.flatMap(({ weights }) => weights);
   const zeros = new Map(specs.map(({ name, shape }) => [name, { shape, data: new Float32Array(elementsOf(shape)) }]));
-  return new Map([...torchTensors(built, zeros)].map(([name, { shape }]) => [name, madeTensor(name, shape)]));
+  return new Map([...torchTensors(built, zeros)].map(([name, { shape }]) => [name, madeTensor(name, shape, gain)]));
 }
 
 /** Values repeat after so many, which makes large networks quickly. */
 const period = 65_537;
 
-function madeTensor(name: string, shape: readonly number[]): Tensor {
+function madeTensor(name: string, shape: readonly number[], gain: number): Tensor {
   const data = new Float32Array(elementsOf(shape));
   const isMatrix = name.endsWith('weight') && shape.length > 1 && !name.includes('.grn.');
-  const high = isMatrix ? Math.sqrt(4.5 / elementsOf(shape.slice(1))) : 0.3;
+  const high = isMatrix ? Math.sqrt(gain / elementsOf(shape.slice(1))) : 0.3;
   const middle = !isMatrix && /(running_var|weight|gamma|scale_parameter)$/.test(name) ? 1 : 0;
   data.set(uniform(name, Math.min(period, data.length)).map((value) => middle + high * (2 * value - 1)));
   for (let at = period; at < data.length; at += period) data.copyWithin(at, 0, period);

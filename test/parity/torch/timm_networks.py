@@ -24,6 +24,10 @@ PERIOD = 65537
 # Sizes beside the usual one: odd lengths pad in another way, and windows have to be filled up or made smaller.
 ODD = ["resnet18d", "efficientnet_b0", "mobilenetv2_100", "tf_efficientnetv2_b0", "mobilenetv3_small_100", "convnext_atto"]
 OTHER_SIZES = {**{name: (75, 61) for name in ODD}, "swin_tiny_patch4_window7_224": (160, 96)}
+# The made matrices of some deep networks need another variance than the usual one. With it their logits would either not
+# depend on the picture, or grow until rounding decides them.
+USUAL_GAIN = 4.5
+GAINS = {"(tf_)?efficientnet_b3": 5.5, "tf_efficientnetv2_[ml]|efficientnetv2_rw_s": 3}
 STAGES = {"hidden_sizes": [8, 16, 24, 32], "depths": [1, 2, 2, 1]}
 SWIN = {"model_type": "swin", "embed_dim": 8, "depths": [2, 2], "num_heads": [2, 4], "window_size": 4}
 SIGLIP = {"hidden_size": 16, "intermediate_size": 24, "num_hidden_layers": 2, "num_attention_heads": 2, "image_size": 48}
@@ -38,17 +42,17 @@ TRANSFORMERS = {
 }
 
 
-def made_value(name, shape):
+def made_value(name, shape, gain):
     count = int(np.prod(shape))
     is_matrix = name.endswith("weight") and len(shape) > 1 and ".grn." not in name
-    high = np.sqrt(4.5 / np.prod(shape[1:])) if is_matrix else 0.3
+    high = np.sqrt(gain / np.prod(shape[1:])) if is_matrix else 0.3
     middle = 1 if not is_matrix and re.search("(running_var|weight|gamma|scale_parameter)$", name) else 0
     values = (middle + high * (2 * uniform(name, min(PERIOD, count)) - 1)).astype(np.float32)
     return torch.from_numpy(np.resize(values, count).reshape(shape))
 
 
-def made(state):
-    return {name: made_value(name, tuple(tensor.shape)) for name, tensor in state.items() if tensor.is_floating_point()}
+def made(state, gain=USUAL_GAIN):
+    return {name: made_value(name, tuple(tensor.shape), gain) for name, tensor in state.items() if tensor.is_floating_point()}
 
 
 def recorded(state, logits_of, height, width):
@@ -66,9 +70,10 @@ def of_timm(name, size=None):
     # Swin computes constants when it is built; the others need not be drawn.
     with torch.device("cpu" if name.startswith("swin") else "meta"):
         model = timm.create_model(name, **settings).eval()
-    state = made(model.state_dict())
+    other = {"gain": gain for names, gain in GAINS.items() if re.fullmatch(names, name)}
+    state = made(model.state_dict(), **other)
     model.load_state_dict(state, strict=False, assign=True)
-    return recorded(state, model, height, width)
+    return {**other, **recorded(state, model, height, width)}
 
 
 def of_transformers(settings, side):
