@@ -6,7 +6,7 @@ for (const [source, message] of [
   ['https://', /found https:\/\/; expected an address such as/],
   [
     'https://host/model.pt',
-    /found https:\/\/host\/model\.pt; expected one file: \.h5, \.keras, \.safetensors, or the model\.json of/,
+    /found https:\/\/host\/model\.pt; expected one file: \.h5, \.keras, \.onnx, \.safetensors, or the model\.json of/,
   ],
   ['https://me:secret@', /found https:\/\/…@; expected an address such as/],
   ['https://me:sec/ret@host/net.h5', /found https:\/\/…@host\/net\.h5; expected an address such as/],

@@ -157,7 +157,7 @@ const refused: readonly (readonly [what: string, name: string, weights: ModelWei
       'a part of what torchvision has, and more',
       'resnet50',
       { source: 'file:torch.safetensors' },
-      /^spec\.model\.weights\.source: torch\.safetensors: weights do not fit .*\n.*conv1_conv is missing/,
+      /^spec\.model\.weights\.source: torch\.safetensors: weights do not fit .*\n.*conv1\.weight is missing/,
     ],
     [
       'a weight that is no number',

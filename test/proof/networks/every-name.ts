@@ -1,6 +1,7 @@
-// Every network that Thaw knows by timm's name beside timm, with made weights. By hand, in a few minutes:
+// Every network that Thaw knows by timm's name beside timm, with made weights. By hand, in a quarter of an hour:
 // `node --import tsx test/proof/networks/every-name.ts [PATTERN]`. With UPDATE_GOLDEN=1 it first has Python record its
-// logits again. It ends by counting the names of names.txt that are known, for which it asks no hub.
+// logits again. It ends by counting the names of names.txt that are known, for which it asks no hub. Memory grows
+// with every network, so that on less than 32 GB they are best run in parts, by PATTERN.
 
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
