@@ -14,13 +14,19 @@ export interface Origin {
   readonly hasInputsFirst: boolean;
 }
 
+/** What transformers calls a module or a tensor of its files once it has loaded them. */
+export function loadedName({ family }: TransformerFacts, name: string): string {
+  return family.asLoaded?.(name) ?? name;
+}
+
 export function transformersOrigin(facts: TransformerFacts): Origin {
   const { family } = facts;
   return {
     moduleOf: (path) => {
       const name = originName(facts, `${path}/kernel`)?.replace(/\.weight$/, '');
       if (name === undefined) return null;
-      return family.moduleOf ? family.moduleOf(name) : { name };
+      const module = family.moduleOf ? family.moduleOf(name) : { name };
+      return module && { ...module, name: loadedName(facts, module.name) };
     },
     hasInputsFirst: family.hasInputsFirst === true,
   };

@@ -16,6 +16,7 @@ import { usualName } from '../transformers/tensor-names.ts';
 import {
   fromOriginLayout,
   lastName,
+  loadedName,
   type Origin,
   originByModules,
   originShape,
@@ -82,7 +83,7 @@ function originOf({
   torchModules,
 }: PeftOptions['source']): Origin & { readonly usual: (name: string) => string } {
   const facts = transformersConfig && transformerFacts(transformersConfig, 'the source');
-  if (facts) return { ...transformersOrigin(facts), usual: (name) => usualName(facts, name) };
+  if (facts) return { ...transformersOrigin(facts), usual: (name) => loadedName(facts, usualName(facts, name)) };
   if (torchModules) return { ...originByModules(torchModules), usual: (name) => name };
   const found = 'found adapters of PEFT for a network that is neither of transformers nor of timm';
   throw new ThawError('NotSupported', `${found}; expected rank and layers in place of source`);

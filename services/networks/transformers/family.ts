@@ -29,6 +29,11 @@ interface FamilyOf<Facts> {
    * The module whose matrix `name` is, or is a part of. Null where the module there has another matrix than the graph.
    */
   moduleOf?(name: string): OriginModule | null;
+  /**
+   * What a module or a tensor of the files is called once transformers has loaded it, where that differs: PEFT looks for
+   * those names. A name that is such a one already stays as it is.
+   */
+  asLoaded?(name: string): string;
 }
 
 export interface FamilyNames {

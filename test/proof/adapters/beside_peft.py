@@ -3,6 +3,7 @@ MODEL ADAPTER` puts ADAPTER on the source and prints the largest difference of i
 KIND is a class of transformers, or a name of timm's."""
 
 import json
+import os
 import sys
 
 import torch
@@ -34,9 +35,10 @@ def compare(kind, source, model, adapter):
     torch.manual_seed(2)
     config = json.load(open(f"{adapter}/adapter_config.json"))
     if kind.endswith("ForImageClassification"):
-        merged = opened(kind, f"{model}/transformers")
+        merged = opened(kind, model if os.path.exists(f"{model}/config.json") else f"{model}/transformers")
+        side = merged.config.image_size
         labels = {"num_labels": merged.config.num_labels, "ignore_mismatched_sizes": True}
-        given = torch.randn(4, 3, 64, 64)
+        given = torch.randn(4, 3, side, side)
         answer = lambda network: network(pixel_values=given).logits
     elif hasattr(transformers, kind):
         merged = opened(kind, model)

@@ -20,6 +20,7 @@ interface Case {
   readonly what: string;
   /** The network's class in transformers, or its name in timm. */
   readonly kind: string;
+  /** A folder of the proof, or a model of the hub as `hf:NAME`. */
   readonly source: string;
   readonly spec: Fields;
   readonly adapters: Fields;
@@ -35,7 +36,11 @@ const pictures = (source: string, format: string): Fields => ({
   model: { source, input: { preset: undefined, size: 64, resize: 'squash' }, head: undefined },
   output: { formats: [format] },
 });
-const ofTimm = (what: string, kind: string): Case => ({ what, kind, source: '', spec: pictures(`hf:timm/${kind}`, 'timm'), adapters: { rank: 4 } }); // biome-ignore format: one case
+const ofTimm = (what: string, kind: string): Case => ({ what, kind, source: `hf:timm/${kind}`, spec: pictures(`hf:timm/${kind}`, 'timm'), adapters: { rank: 4 } }); // biome-ignore format: one case
+const ofTransformers = (what: string, kind: string, source: string): Case => ({
+  ...{ what, kind, source, adapters: { rank: 2 } },
+  spec: { model: { source, input: undefined, head: undefined } },
+});
 const cases: readonly Case[] = [
   { what: 'queries and values of GPT-2', kind: gpt, source: 'gpt', spec: textChanges, adapters: { rank: 3 } },
   {
@@ -70,6 +75,8 @@ const cases: readonly Case[] = [
     spec: pictures('file:net', 'transformers'),
     adapters: { rank: 2 },
   },
+  ofTransformers("transformers' ViT", 'ViTForImageClassification', 'hf:google/vit-base-patch16-224'),
+  ofTransformers("transformers' DINOv2", 'Dinov2ForImageClassification', 'hf:facebook/dinov2-small'),
   {
     what: 'GPT-2 from PEFT',
     kind: gpt,
@@ -106,7 +113,9 @@ try {
 async function compare({ what, kind, source, spec, adapters, ...own }: Case, out: string): Promise<void> {
   const run = (args: readonly string[]): Promise<string> =>
     (python as Exclude<typeof python, string>).run(script, args);
-  const origin = source === '' ? await hubFolder(`timm/${kind}`, folder) : path.join(folder, source);
+  const origin = source.startsWith('hf:')
+    ? await hubFolder(source.slice('hf:'.length), folder)
+    : path.join(folder, source);
   const isOfPeft = 'source' in adapters;
   if (isOfPeft) await run(['write', kind, origin, path.join(folder, 'of-peft')]);
   const model = { ...(spec.model as Fields), adapters };

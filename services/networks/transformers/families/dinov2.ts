@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { count, dropped, encoderFacts, epsilon, patchEncoder } from '../config-fields.ts';
 import type { PictureFacts, PictureFamily } from '../family.ts';
 import { nothing } from '../layouts.ts';
-import { vit } from './vit.ts';
+import { attentionAsLoaded, vit } from './vit.ts';
 
 /** Modules by the factors behind them, which are a part of their matrices here. */
 const scaled = { layer_scale1: 'attention.output.dense', layer_scale2: 'mlp.fc2' } as const;
@@ -35,6 +35,7 @@ export const dinov2: PictureFamily = {
     network: 'dinov2.',
     modules: { ...vit.names.modules, norm1: 'norm1', norm2: 'norm2', mlp1: 'mlp.fc1', mlp2: scaled.layer_scale2 },
   },
+  asLoaded: attentionAsLoaded,
 
   features(add, normed, [places, width]) {
     const whole = add('class_token', 'TakeToken', [normed]);

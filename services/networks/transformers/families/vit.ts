@@ -12,6 +12,12 @@ const namesOf = ({ family }: PictureFacts): { readonly places: string; readonly 
   return { places: `${embeddings}.position_embeddings`, token: `${embeddings}.cls_token` };
 };
 
+/** Renames the matrices of an attention as transformers 5 does when it loads a ViT or a DINOv2. */
+export const attentionAsLoaded = (name: string): string =>
+  name
+    .replace(/\.attention\.attention\.(q|k|v)\w+/, '.attention.$1_proj')
+    .replace('.attention.output.dense', '.attention.o_proj');
+
 export const vit: PictureFamily = {
   type: 'vit',
   title: 'ViT',
@@ -31,6 +37,11 @@ export const vit: PictureFamily = {
     }, // biome-ignore format: a table
     classifier: { predictions: 'classifier' },
   },
+  asLoaded: (name) =>
+    attentionAsLoaded(name)
+      .replace('.encoder.layer.', '.layers.')
+      .replace('.intermediate.dense', '.mlp.fc1')
+      .replace('.output.dense', '.mlp.fc2'),
 
   features(add, normed) {
     return add('class_token', 'TakeToken', [normed]);

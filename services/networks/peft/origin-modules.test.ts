@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { transformerFacts } from '../transformers/families.ts';
+import { loadedName, transformersOrigin } from './origin-modules.ts';
+
+const sizes = { patch_size: 8, image_size: 32, hidden_size: 16, num_hidden_layers: 2, num_attention_heads: 2 };
+
+for (const [type, block] of [
+  ['vit', 'vit.layers.1'],
+  ['dinov2', 'dinov2.encoder.layer.1'],
+] as const) {
+  const facts = transformerFacts({ model_type: type, ...sizes }, type) ?? assert.fail(type);
+
+  test(`adapters of ${type} are named as transformers 5 names its modules`, () => {
+    const { moduleOf } = transformersOrigin(facts);
+    assert.deepEqual(moduleOf('backbone/block_1_query'), { name: `${block}.attention.q_proj` });
+    assert.deepEqual(moduleOf('backbone/block_1_mlp1'), { name: `${block}.mlp.fc1` });
+  });
+
+  test(`adapters of ${type} are read by the names of transformers 4 and 5`, () => {
+    const loaded = `${block}.attention.v_proj.lora_A.weight`;
+    assert.equal(loadedName(facts, `${type}.encoder.layer.1.attention.attention.value.lora_A.weight`), loaded);
+    assert.equal(loadedName(facts, loaded), loaded);
+  });
+}
