@@ -31,9 +31,11 @@ export interface HubClassifier {
   readonly preprocessing: PictureSettings;
 }
 
-export async function openHubClassifier(name: string): Promise<HubClassifier> {
+export const openHubClassifier = (name: string): Promise<HubClassifier> => openClassifier(`hf:${name}`);
+
+export async function openClassifier(source: string): Promise<HubClassifier> {
   const options = { baseDirectory: '.', cacheDirectory: cacheDirectory(process.env) };
-  const model = await openModelSource(`hf:${name}`, options);
+  const model = await openModelSource(source, options);
   const [height = 0, width = 0] = model.graph.layers[0]?.outputShape ?? [];
   return { model, preprocessing: { height, width, resize: 'squash', ...model.preprocessing } as PictureSettings };
 }

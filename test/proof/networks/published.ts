@@ -15,12 +15,13 @@ import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
 import { firstWeights } from '@thaw/networks/sources/own-head.ts';
 import { readTorchConfig } from '@thaw/networks/torch/read-config.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
+import { ofTimm, writeMadeNetwork } from '../../support/fixtures/made-family.ts';
 import {
   emojiFiles,
   type HubClassifier,
   hubFolder,
   logitsOf,
-  openHubClassifier,
+  openClassifier,
   pixelsOf,
 } from '../../support/hub-logits.ts';
 import { peftPython } from '../../support/torch.ts';
@@ -37,7 +38,6 @@ const networks: Readonly<Record<string, readonly [blocks: number, rate: number] 
   'timm/resnext50_32x4d.a1h_in1k': [1, 0.003],
   'timm/tf_efficientnetv2_b0.in1k': [2, 0.003],
   'timm/deit_tiny_patch16_224.fb_in1k': [1, 0.001],
-  'timm/regnety_016.tv2_in1k': [1, 0.003],
   'timm/mobilenetv3_small_100.lamb_in1k': null,
   'timm/mobilenetv4_conv_small.e2400_r224_in1k': null,
   'timm/efficientnet_b2.ra_in1k': null,
@@ -46,6 +46,17 @@ const networks: Readonly<Record<string, readonly [blocks: number, rate: number] 
   'timm/vit_tiny_patch16_224.augreg_in21k_ft_in1k': null,
   'microsoft/resnet-18': null,
   'microsoft/swin-tiny-patch4-window7-224': null,
+};
+
+/** Families of which a mirror of the hub may have no weights are compared with made ones, by their config.json. */
+const size = 224;
+const made: Readonly<Record<string, object>> = {
+  'made/regnety_016': ofTimm('regnety_016', size),
+  'made/convnextv2_atto': ofTimm('convnextv2_atto', size),
+  'made/vgg11_bn': ofTimm('vgg11_bn', size),
+  'made/vit_base_patch16_siglip_224': ofTimm('vit_base_patch16_siglip_224', size),
+  'made/convnext': { model_type: 'convnext' },
+  'made/convnextv2': { model_type: 'convnextv2' },
 };
 
 interface Trained {
@@ -62,15 +73,13 @@ const folder = await mkdtemp(path.join(tmpdir(), 'thaw-published-'));
 const files = await emojiFiles();
 const missed: string[] = [];
 try {
-  for (const [name, training] of Object.entries(networks).filter(([one]) =>
-    new RegExp(process.argv[2] ?? '').test(one),
-  )) {
-    const classifier = await openHubClassifier(name).catch((thrown) => {
-      if (thrown.code !== 'SourceNotFound') throw thrown;
-      console.log(`${name}: NOT COMPARED, ${thrown.message}`);
-    });
-    if (!classifier) continue;
-    const [pixels, model] = [await pixelsOf(files, classifier), await hubFolder(name, folder)];
+  const names = [...Object.keys(networks), ...Object.keys(made)];
+  for (const name of names.filter((one) => new RegExp(process.argv[2] ?? '').test(one))) {
+    const [config, training] = [made[name], networks[name]];
+    const model = config ? path.join(folder, name) : await hubFolder(name, folder);
+    if (config) await writeMadeNetwork(model, config, size);
+    const classifier = await openClassifier(config ? `file:${model}` : `hf:${name}`);
+    const pixels = await pixelsOf(files, classifier);
     const own = training && (await trained(classifier, { pixels, model, training }));
     await writeFile(path.join(model, 'pixels'), Buffer.concat(pixels));
     await writeFile(
