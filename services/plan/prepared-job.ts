@@ -26,7 +26,7 @@ export interface PreparedJob {
   readonly tokenizer?: TokenizerFiles;
   /** Content of config.json as the source has it, for a network of transformers. */
   readonly transformersConfig?: object;
-  /** What timm calls the source's layers, where it is timm's as it stands. */
+  /** What PyTorch calls the layers of a network for pictures, unless it was inflated. */
   readonly torchModules?: ReadonlyMap<string, OriginModule>;
   /** The source's network with its own classifier; absent without retention. */
   readonly oldGraph?: Graph;
