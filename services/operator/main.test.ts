@@ -11,6 +11,7 @@ import { compiledProgram } from '../../test/support/compiled-program.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 
 const settings = { data: { image: 'thaw', trainerImage: 'thaw-trainer' } };
+const secret = { data: { key: Buffer.alloc(32).toString('base64') } };
 const lease = { metadata: { resourceVersion: '1' }, spec: { holderIdentity: 'another' } };
 
 it('an operator that waits for another one ends at once when it is asked to', async (context) => {
@@ -21,7 +22,12 @@ it('an operator that waits for another one ends at once when it is asked to', as
     validity,
   );
   const server = createServer({ cert, key }, ({ url = '' }, response) => {
-    const found = url.endsWith('/configmaps/thaw-operator') ? settings : url.endsWith('/leases/thaw-operator') && lease;
+    const held = {
+      'configmaps/thaw-operator': settings,
+      'secrets/thaw-operator-key': secret,
+      'leases/thaw-operator': lease,
+    };
+    const [, found] = Object.entries(held).find(([place]) => url.endsWith(place)) ?? [];
     response.writeHead(found ? 200 : 404).end(JSON.stringify(found || { reason: 'NotFound', message: url }));
     if (found === lease) server.emit('leaseRead');
   });

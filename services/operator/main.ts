@@ -11,6 +11,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { createLogger, logLevelOf } from '@thaw/common/system/logger.ts';
 import { kubernetesApi } from './adapters/kubernetes-api.ts';
 import { type HeldLease, takeLease } from './adapters/lease.ts';
+import { readKey } from './adapters/read-key.ts';
 import { readSettings, type SettingsPlace } from './adapters/read-settings.ts';
 import { requestBudget } from './adapters/request-budget.ts';
 import { operatorMetrics } from './metrics.ts';
@@ -57,8 +58,9 @@ async function main(): Promise<void> {
   const budget = requestBudget(() => systemClock.monotonic());
   const api = kubernetesApi(config, budget);
   const settings = () => readSettings(api, place);
-  // Reads the settings once at the start, so that whoever installs the operator hears at once what cannot be used.
+  // Reads settings and key once at the start, so that whoever installs the operator hears at once what cannot be used.
   await settings();
+  await readKey(api, place.namespace);
   const ending = new AbortController();
   const { signal } = ending;
   let operators: readonly Operator[] = [];
@@ -81,8 +83,10 @@ async function main(): Promise<void> {
   for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => void end(name, 0));
   lease = await takeLease({ api, namespace: place.namespace, name: 'thaw-operator', identity, log, signal });
   log.info({ identity, namespaces }, 'this operator is at work');
+  // The key may have been replaced while this operator waited for another one.
+  const key = await readKey(api, place.namespace);
   // Each namespace of a list is watched by itself, so that one in which rights are missing holds up no other.
-  const common = { api, settings, ownNamespace: place.namespace, clock: systemClock, log, signal };
+  const common = { api, settings, key, ownNamespace: place.namespace, clock: systemClock, log, signal };
   operators = (namespaces ?? [null]).map((onlyNamespace) => runOperator({ ...common, onlyNamespace }));
   await lease.lost;
   await end('another operator may begin', 1);

@@ -2,7 +2,7 @@
 // most one job among its names. Keys are EC P-256, in PKCS 8. Nothing is written here.
 
 import 'reflect-metadata'; // x509 asks for it before it is loaded
-import { randomBytes, webcrypto } from 'node:crypto';
+import { createECDH, createHash, randomBytes, webcrypto } from 'node:crypto';
 import * as x509 from '@peculiar/x509';
 import { type Identity, identityUris } from './role.ts';
 
@@ -22,13 +22,25 @@ const dayMilliseconds = 86_400_000;
 /** How far the clock of another machine may be behind, in milliseconds. */
 const clockToleranceMilliseconds = 3_600_000;
 const serialBytes = 16;
+/** The order of the curve P-256, below which its private keys lie. */
+const curveOrder = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n;
+const coordinateBytes = 32;
+/** A seed is longer than a key, so that the remainder by the curve's order favours no key. */
+export const authoritySeedBytes = 48;
 
-export async function makeAuthority(validity: Validity): Promise<KeyPair> {
-  const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
+/**
+ * Makes an authority. Those of one `seed` have the same key and name, so each accepts the certificates that another has
+ * signed.
+ */
+export async function makeAuthority(
+  validity: Validity,
+  seed: Buffer = randomBytes(authoritySeedBytes),
+): Promise<KeyPair> {
+  const { keys, name } = await keysOf(seed);
   const usage = x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign;
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     serialNumber: serial(),
-    name: `CN=Thaw authority ${randomBytes(4).toString('hex')}`,
+    name: `CN=Thaw authority ${name}`,
     ...between(validity),
     keys,
     signingAlgorithm: algorithm,
@@ -67,6 +79,20 @@ export async function makeCertificate(authority: KeyPair, identity: Identity, va
     ],
   });
   return { cert: pem(certificate), key: await keyPem(keys.privateKey) };
+}
+
+/** The keys of a seed, and a short name that is taken from the public one. */
+async function keysOf(seed: Buffer): Promise<{ readonly keys: webcrypto.CryptoKeyPair; readonly name: string }> {
+  const scalar = (BigInt(`0x${seed.toString('hex')}`) % (curveOrder - 1n)) + 1n;
+  const secret = Buffer.from(scalar.toString(16).padStart(2 * coordinateBytes, '0'), 'hex');
+  const curve = createECDH('prime256v1');
+  curve.setPrivateKey(secret);
+  const point = curve.getPublicKey();
+  const publicKey = await webcrypto.subtle.importKey('raw', point, algorithm, true, ['verify']);
+  const fields = { ...(await webcrypto.subtle.exportKey('jwk', publicKey)), key_ops: ['sign'] };
+  const whole = { ...fields, d: secret.toString('base64url') };
+  const privateKey = await webcrypto.subtle.importKey('jwk', whole, algorithm, true, ['sign']);
+  return { keys: { publicKey, privateKey }, name: createHash('sha256').update(point).digest('hex').slice(0, 8) };
 }
 
 function between({ from, days }: Validity) {

@@ -46,6 +46,10 @@ export const annotations = {
   pause: 'thaw.dev/pause',
   /** Set on a trial of a sweep: its values, for people. */
   settings: 'thaw.dev/settings',
+  /** Set on the Deployments of a job: the fingerprint of the operator's key from which its credentials come. */
+  key: 'thaw.dev/key',
+  /** Set on a coordinator's Deployment: the fingerprint of the key of the operator that last took the job over. */
+  takenBy: 'thaw.dev/taken-by',
 } as const;
 
 /** Finds the pods of a job's trainers, as `kubectl get pods --selector` takes it. */
@@ -54,6 +58,9 @@ export function trainerSelector(uid: string): string {
 }
 
 export const managerName = 'thaw-operator';
+
+/** The Secret in an operator's namespace from which it derives the credentials of its jobs. */
+export const operatorKeyName = `${managerName}-key`;
 
 /** The state that a coordinator reports to the operator while it cannot serve its job yet. */
 export const waitingState = 'Waiting';

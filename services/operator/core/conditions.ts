@@ -76,6 +76,10 @@ function running(facts: Facts, outcome: Outcome | null): Stated {
   if (waitsForEarlier(facts)) {
     return no('EarlierJobEnding', `pods of the deleted job of this name are still ending: ${facts.earlier.join(', ')}`);
   }
+  if (facts.isForeign) {
+    const cause = 'its credentials are those of an earlier version or of another operator';
+    return no('NewCredentials', `${cause}; training is stored, and goes on in new pods`);
+  }
   const broker = problemOf(facts, 'broker');
   if (said && isReachable) {
     // Trainers keep their state, and the coordinator its place, until there is a broker again.

@@ -10,6 +10,8 @@ export interface Facts {
   readonly job: FineTuneJob;
   /** The job's existing Deployments: how many pods each should keep, and why it cannot make one. */
   readonly deployments: ReadonlyMap<PodRole, DeploymentFacts>;
+  /** True when the job's credentials are not of this operator's key, so that it cannot speak to the coordinator. */
+  readonly isForeign: boolean;
   readonly pods: readonly PodFacts[];
   /** Pods that have ended though the API server still names them, newest first. Nobody waits for these. */
   readonly gone: readonly GonePod[];

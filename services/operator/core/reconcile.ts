@@ -5,13 +5,17 @@ import type { FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { PodRole } from '@thaw/common/cluster/names.ts';
 import type { Facts } from './facts.ts';
 import { type Outcome, outcomeOf } from './outcome.ts';
-import { isStopped, type QueueStep, queueStep, trainersAdmitted } from './queue.ts';
+import { hasNoPods, isStopped, type QueueStep, queueStep, trainersAdmitted } from './queue.ts';
 import { statusOf } from './status.ts';
 import { type Ask, waitsForEarlier, wantedPods } from './wanted-pods.ts';
 
 export interface Decision {
   /** True when the job's objects have to exist; existing ones stay as they are. */
   readonly needsObjects: boolean;
+  /** True when the job's first pods are about to start, or to start again, and get a new Secret before. */
+  readonly needsCredentials: boolean;
+  /** True while the pods of a job with foreign credentials are ended or started. One that rests is left as it is. */
+  readonly takesOver: boolean;
   readonly replicas: Readonly<Record<PodRole, number>>;
   /** What the coordinator is asked to do. */
   readonly ask: Ask | null;
@@ -32,6 +36,8 @@ export function reconcile(facts: Facts): Decision {
   const isDone = outcome !== null && facts.pods.length === 0 && Object.values(replicas).every((count) => count === 0);
   return {
     needsObjects: outcome === null && !isStopped(facts) && !waitsForEarlier(facts),
+    needsCredentials: replicas.broker > 0 && (hasNoPods(facts) || facts.deployments.size === 0),
+    takesOver: facts.isForeign && outcome === null && (replicas.broker > 0 || !hasNoPods(facts)),
     replicas,
     ask,
     queueStep: queueStep(facts, outcome),

@@ -71,6 +71,7 @@ function stateOf(facts: Facts, outcome: Outcome | null): string {
   if (outcome) return outcome.reason === 'Cancelled' ? 'Cancelled' : 'Failed';
   if (isStopped(facts) && pods.length > 0) return 'Suspending';
   if (isStopped(facts)) return job.spec.suspend ? 'Suspended' : isHeld(facts) ? 'Paused' : 'Queued';
+  if (facts.isForeign) return 'Pending';
   const { said, isReachable } = coordinator;
   if (said && isReachable) return said.state;
   if (isKnownToRun(facts)) return 'Unreachable';

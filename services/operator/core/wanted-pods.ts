@@ -5,7 +5,7 @@ import { annotations, type PodRole } from '@thaw/common/cluster/names.ts';
 import { type Facts, podsOf } from './facts.ts';
 import type { Outcome } from './outcome.ts';
 import { isOverdue } from './overdue.ts';
-import { isStopped, trainersAdmitted, trainersNeeded } from './queue.ts';
+import { hasNoPods, isStopped, trainersAdmitted, trainersNeeded } from './queue.ts';
 
 export type Ask =
   | { readonly kind: 'scale'; readonly replicas: number }
@@ -27,6 +27,8 @@ export const lingerSeconds = 20;
 export function wantedPods(facts: Facts, outcome: Outcome | null): Wanted {
   if (outcome) return { replicas: afterEnd(facts), ask: null };
   if (waitsForEarlier(facts)) return { replicas: asTheyAre(facts), ask: null };
+  // The coordinator cannot be asked for anything. Trainers that are told to end have their state stored by themselves.
+  if (facts.isForeign && !hasNoPods(facts)) return { replicas: inOrder(facts), ask: null };
   const reason = facts.job.metadata.annotations?.[annotations.cancelled];
   if (reason !== undefined && facts.coordinator.isReachable) {
     return { replicas: asTheyAre(facts), ask: { kind: 'cancel', reason } };

@@ -1,14 +1,21 @@
 // All secrets of a job, in one Secret, so that they exist together or not at all: an authority of its own with a
-// certificate for each role, the passwords of its broker, and its token. Each pod sees only its own part.
+// certificate for each role, the passwords of its broker, and its token. Each pod sees only its own part. The
+// operator writes this Secret and cannot read it: it derives what it needs from its own key again.
 
-import { randomBytes } from 'node:crypto';
-import { makeAuthority, makeCertificate, type Validity } from '@thaw/common/certificates/make-certificates.ts';
-import { certificateFiles } from '@thaw/common/certificates/read-certificates.ts';
+import {
+  authoritySeedBytes,
+  type KeyPair,
+  makeAuthority,
+  makeCertificate,
+  type Validity,
+} from '@thaw/common/certificates/make-certificates.ts';
+import { type Certificates, certificateFiles } from '@thaw/common/certificates/read-certificates.ts';
 import { roles } from '@thaw/common/certificates/role.ts';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { baseName, ports, roleName } from '@thaw/common/cluster/names.ts';
 import { brokerConfig, type JobAccount, userName } from '@thaw/common/network/broker-config.ts';
 import type { KubernetesObject } from './kubernetes.ts';
+import type { OperatorKey } from './operator-key.ts';
 import { metaOf } from './owned.ts';
 
 export interface Secret extends KubernetesObject {
@@ -28,19 +35,10 @@ export const credentialKeys = {
 /** Folders of the broker's pod for its data and its certificates. */
 export const brokerFolders = { data: '/data', certificates: '/certs' } as const;
 
-/**
- * Days for which certificates are valid, longer than any job runs without a break. A job that is resumed after half of
- * that time gets new ones.
- */
+/** Days for which certificates are valid, longer than any job runs without a break. Each resume brings new ones. */
 export const certificateDays = 365;
-const dayMilliseconds = 86_400_000;
 const passwordBytes = 24;
 const tokenBytes = 32;
-
-export function areOld({ metadata }: Secret, now: Date): boolean {
-  const made = new Date(metadata.creationTimestamp ?? now).getTime();
-  return now.getTime() - made > (certificateDays / 2) * dayMilliseconds;
-}
 
 export function credentialsName(job: FineTuneJob): string {
   return `${baseName(job.metadata)}-credentials`;
@@ -52,18 +50,19 @@ export function certificateKeys(role: (typeof roles)[number]): readonly string[]
   return [ca, cert, key];
 }
 
-export async function makeCredentials(job: FineTuneJob, now: Date): Promise<Secret> {
+export async function makeCredentials(job: FineTuneJob, key: OperatorKey, now: Date): Promise<Secret> {
   const { uid } = job.metadata;
   const validity: Validity = { from: now, days: certificateDays };
-  const authority = await makeAuthority(validity);
+  const authority = await authorityOf(job, key, validity);
   const pairs = await Promise.all(
     roles.map(async (role) => {
-      const { cert, key } = await makeCertificate(authority, { role, job: uid }, validity);
+      const pair = await makeCertificate(authority, { role, job: uid }, validity);
       const [, certName = '', keyName = ''] = certificateKeys(role);
-      return { [certName]: cert, [keyName]: key };
+      return { [certName]: pair.cert, [keyName]: pair.key };
     }),
   );
-  const account = { uid, passwords: { coordinator: secret(passwordBytes), trainer: secret(passwordBytes) } };
+  const password = (user: string): string => key.derive(uid, `${user} password`, passwordBytes).toString('base64url');
+  const account = { uid, passwords: { coordinator: password('coordinator'), trainer: password('trainer') } };
   return {
     apiVersion: 'v1',
     kind: 'Secret',
@@ -71,10 +70,30 @@ export async function makeCredentials(job: FineTuneJob, now: Date): Promise<Secr
     stringData: {
       ...Object.assign({}, ...pairs),
       [credentialKeys.authority]: authority.cert,
-      [credentialKeys.token]: secret(tokenBytes),
+      [credentialKeys.token]: tokenOf(job, key),
       ...brokerAccess(job, account),
     },
   };
+}
+
+/** What the operator shows to a coordinator whose Secret was made with the same key, at whatever time. */
+export async function operatorAccess(
+  job: FineTuneJob,
+  key: OperatorKey,
+  now: Date,
+): Promise<{ readonly certificates: Certificates; readonly token: string }> {
+  const validity: Validity = { from: now, days: certificateDays };
+  const authority = await authorityOf(job, key, validity);
+  const pair = await makeCertificate(authority, { role: 'operator', job: job.metadata.uid }, validity);
+  return { certificates: { ca: authority.cert, ...pair }, token: tokenOf(job, key) };
+}
+
+function authorityOf({ metadata }: FineTuneJob, key: OperatorKey, validity: Validity): Promise<KeyPair> {
+  return makeAuthority(validity, key.derive(metadata.uid, 'authority', authoritySeedBytes));
+}
+
+function tokenOf({ metadata }: FineTuneJob, key: OperatorKey): string {
+  return key.derive(metadata.uid, 'token', tokenBytes).toString('base64url');
 }
 
 function brokerAccess(job: FineTuneJob, account: JobAccount): Readonly<Record<string, string>> {
@@ -95,8 +114,4 @@ function brokerAccess(job: FineTuneJob, account: JobAccount): Readonly<Record<st
     [credentialKeys.coordinatorUrl]: url('coordinator'),
     [credentialKeys.trainerUrl]: url('trainer'),
   };
-}
-
-function secret(bytes: number): string {
-  return randomBytes(bytes).toString('base64url');
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { aJob } from '../testing/some-facts.ts';
 import { coordinatorAddress, coordinatorObjects, pausingTemplate } from './coordinator.ts';
-import { areOld, certificateKeys } from './credentials.ts';
+import { certificateKeys } from './credentials.ts';
 import type { Deployment } from './kubernetes.ts';
 import { policyObjects } from './policies.ts';
 import { settingsOf } from './settings.ts';
@@ -147,9 +147,6 @@ test('only the claim that jobs share by default is made', () => {
   assert.deepEqual(workspaceObjects(aJob({ workspace: { pvc: 'own' } }), settings), []);
 });
 
-test('certificates are old after half of their time', () => {
-  const secret = { metadata: { creationTimestamp: '2030-01-01T00:00:00Z' } } as Parameters<typeof areOld>[0];
-  const days = (count: number) => new Date(Date.UTC(2030, 0, 1 + count));
-  assert.deepEqual([areOld(secret, days(182)), areOld(secret, days(183))], [false, true]);
+test('the files of a role have the names that `thaw certs` gives them', () => {
   assert.deepEqual(certificateKeys('trainer'), ['ca.pem', 'trainer.pem', 'trainer-key.pem']);
 });

@@ -10,20 +10,40 @@ import type { Settings } from './settings.ts';
 
 export function policyObjects(job: FineTuneJob, { namespace }: Settings): readonly KubernetesObject[] {
   const pods = (role: PodRole) => ({ podSelector: { matchLabels: selectorOf(job, role) } });
-  const operator = {
-    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
-    podSelector: { matchLabels: { 'app.kubernetes.io/name': managerName } },
-  };
-  const open = (port: number, from?: readonly unknown[]) => ({ ports: [{ port }], ...(from && { from }) });
-  const policy = (role: PodRole, ingress: readonly unknown[]): KubernetesObject & { readonly spec: unknown } => ({
+  const toCoordinator = open(ports.coordinator, [pods('trainer'), operatorIn(namespace)]);
+  return [
+    policy(job, 'coordinator', [toCoordinator, open(ports.metrics)]),
+    policy(job, 'broker', [open(ports.broker, [pods('coordinator'), pods('trainer')])]),
+    policy(job, 'trainer', [open(ports.blobs, [pods('trainer'), pods('coordinator')]), open(ports.metrics)]),
+  ];
+}
+
+/** Lets an operator reach the coordinator of a job that it takes over, whose own policy may name another namespace. */
+export function takeoverPolicy(job: FineTuneJob, namespace: string): KubernetesObject {
+  const made = policy(job, 'coordinator', [open(ports.coordinator, [operatorIn(namespace)])]);
+  return { ...made, metadata: { ...made.metadata, name: `${made.metadata.name}-from-${namespace}` } };
+}
+
+function policy(
+  job: FineTuneJob,
+  role: PodRole,
+  ingress: readonly unknown[],
+): KubernetesObject & { readonly spec: unknown } {
+  return {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',
     metadata: metaOf(job, role),
-    spec: { podSelector: pods(role).podSelector, policyTypes: ['Ingress'], ingress },
-  });
-  return [
-    policy('coordinator', [open(ports.coordinator, [pods('trainer'), operator]), open(ports.metrics)]),
-    policy('broker', [open(ports.broker, [pods('coordinator'), pods('trainer')])]),
-    policy('trainer', [open(ports.blobs, [pods('trainer'), pods('coordinator')]), open(ports.metrics)]),
-  ];
+    spec: { podSelector: { matchLabels: selectorOf(job, role) }, policyTypes: ['Ingress'], ingress },
+  };
+}
+
+function open(port: number, from?: readonly unknown[]): unknown {
+  return { ports: [{ port }], ...(from && { from }) };
+}
+
+function operatorIn(namespace: string): unknown {
+  return {
+    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
+    podSelector: { matchLabels: { 'app.kubernetes.io/name': managerName } },
+  };
 }

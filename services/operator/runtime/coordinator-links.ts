@@ -1,14 +1,11 @@
-// One connection for each job whose coordinator's pod is wanted, with the credentials of the job's Secret.
+// One connection for each job whose coordinator's pod is wanted.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
-import { type CoordinatorLink, linkCoordinator } from '../adapters/coordinator-link.ts';
-import type { KubernetesApi } from '../adapters/kubernetes-api.ts';
-import { pathOf } from '../adapters/resource-paths.ts';
+import { type CoordinatorLink, type LinkOptions, linkCoordinator } from '../adapters/coordinator-link.ts';
 import type { CoordinatorFacts } from '../core/facts.ts';
 import type { Ask } from '../core/wanted-pods.ts';
 import { coordinatorAddress } from '../objects/coordinator.ts';
-import { certificateKeys, credentialKeys, credentialsName, type Secret } from '../objects/credentials.ts';
 
 export interface CoordinatorLinks {
   /** What the job's coordinator says. `isWanted`: whether there is, or will be, a pod that may answer. */
@@ -30,7 +27,8 @@ interface Held {
 }
 
 export interface LinksOptions {
-  readonly api: KubernetesApi;
+  /** The credentials that the job's coordinator accepts. */
+  readonly access: (job: FineTuneJob) => Promise<Pick<LinkOptions, 'certificates' | 'token'>>;
   readonly log: Logger;
   readonly changed: (key: string) => void;
 }
@@ -38,7 +36,7 @@ export interface LinksOptions {
 const silent: CoordinatorFacts = { said: null, isReachable: false };
 const connectingMilliseconds = 3000;
 
-export function coordinatorLinks({ api, log, changed }: LinksOptions): CoordinatorLinks {
+export function coordinatorLinks({ access, log, changed }: LinksOptions): CoordinatorLinks {
   const links = new Map<string, Held>();
   const keyOf = ({ metadata }: FineTuneJob): string => `${metadata.namespace}/${metadata.name}`;
   const drop = (key: string): void => {
@@ -47,13 +45,9 @@ export function coordinatorLinks({ api, log, changed }: LinksOptions): Coordinat
   };
   const open = async (job: FineTuneJob): Promise<Held> => {
     const key = keyOf(job);
-    const secret = await api.get<Secret>(pathOf('Secret', job.metadata.namespace, credentialsName(job)));
-    const value = (name: string): string => Buffer.from(secret.data?.[name] ?? '', 'base64').toString();
-    const [ca = '', cert = '', keyFile = ''] = certificateKeys('operator').map(value);
     const link = linkCoordinator({
       address: coordinatorAddress(job),
-      certificates: { ca, cert, key: keyFile },
-      token: value(credentialKeys.token),
+      ...(await access(job)),
       changed: () => changed(key),
     });
     const held: Held = { uid: job.metadata.uid, link, openedAt: performance.now(), asked: '' };

@@ -1,21 +1,33 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { annotations } from '@thaw/common/cluster/names.ts';
 import type { KubernetesApi } from '../adapters/kubernetes-api.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
+import { operatorKey } from '../objects/operator-key.ts';
+import { settingsOf } from '../objects/settings.ts';
 import { aJob, startedAt } from '../testing/some-facts.ts';
-import { renewCredentials } from './job-objects.ts';
+import { makeObjects, writeCredentials } from './job-objects.ts';
 
-it('a job that is resumed after half a year gets certificates that last', async () => {
+const key = operatorKey(Buffer.alloc(32, 1));
+const now = new Date(startedAt);
+
+it('a Secret is replaced without being read, and one that cannot be replaced is named', async () => {
   const done: string[] = [];
-  const creationTimestamp = new Date(startedAt).toISOString();
-  const api = {
-    get: async () => ({ kind: 'Secret', metadata: { name: 'a', namespace: 'team', uid: 'old', creationTimestamp } }),
-    remove: async (_path: string, { uid }: { uid: string }) => void done.push(`removed ${uid}`),
-    create: async ({ kind }: KubernetesObject) => void done.push(`made ${kind}`),
-  } as unknown as KubernetesApi;
-  const after = (days: number) => renewCredentials(api, aJob(), new Date(startedAt + days * 86_400_000));
-  await after(180);
-  assert.deepEqual(done, []);
-  await after(185);
-  assert.deepEqual(done, ['removed old', 'made Secret']);
+  const remove = async (path: string) => void done.push(`removed ${path}`);
+  const create = async ({ kind }: KubernetesObject) => done.push(`made ${kind}`) > 0;
+  await writeCredentials({ remove, create } as unknown as KubernetesApi, aJob(), { key, now });
+  assert.deepEqual(done, ['removed /api/v1/namespaces/team/secrets/digits-0a1b2-credentials', 'made Secret']);
+  const keeping = { remove, create: async () => false } as unknown as KubernetesApi;
+  await assert.rejects(writeCredentials(keeping, aJob(), { key, now }), /digits-0a1b2-credentials is still there/);
+});
+
+it('the Deployments of a job say from which key its credentials come', async () => {
+  const made: KubernetesObject[] = [];
+  const api = { create: async (object: KubernetesObject) => made.push(object) > 0 } as unknown as KubernetesApi;
+  await makeObjects(api, aJob(), { settings: settingsOf({ image: 'a', trainerImage: 'b' }, 'thaw-system'), key });
+  const marked = made.filter(({ metadata }) => metadata.annotations?.[annotations.key] === key.fingerprint);
+  assert.deepEqual(
+    marked.map(({ kind }) => kind),
+    ['Deployment', 'Deployment', 'Deployment'],
+  );
 });

@@ -2,12 +2,14 @@
 // end.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { type PodRole, roleName } from '@thaw/common/cluster/names.ts';
-import type { KubernetesApi } from '../adapters/kubernetes-api.ts';
+import { annotations, type PodRole, roleName } from '@thaw/common/cluster/names.ts';
+import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import { brokerObjects } from '../objects/broker.ts';
 import { coordinatorObjects } from '../objects/coordinator.ts';
-import { areOld, credentialsName, makeCredentials, type Secret } from '../objects/credentials.ts';
+import { credentialsName, makeCredentials } from '../objects/credentials.ts';
+import type { KubernetesObject } from '../objects/kubernetes.ts';
+import type { OperatorKey } from '../objects/operator-key.ts';
 import { policyObjects } from '../objects/policies.ts';
 import { withPullSecrets } from '../objects/pull-secrets.ts';
 import type { Settings } from '../objects/settings.ts';
@@ -20,10 +22,8 @@ const roles: readonly PodRole[] = ['trainer', 'coordinator', 'broker'];
 export async function makeObjects(
   api: KubernetesApi,
   job: FineTuneJob,
-  { settings, now }: { readonly settings: Settings; readonly now: Date },
+  { settings, key }: { readonly settings: Settings; readonly key: OperatorKey },
 ): Promise<void> {
-  // The Secret is created whole or not at all, so that one operator's certificates hold where two create it.
-  await api.create(await makeCredentials(job, now));
   const objects = [
     ...workspaceObjects(job, settings),
     ...policyObjects(job, settings),
@@ -31,16 +31,33 @@ export async function makeObjects(
     ...coordinatorObjects(job, settings),
     ...trainerObjects(job, settings),
   ];
-  for (const object of objects) await api.create(withPullSecrets(object, settings));
+  for (const object of objects) await api.create(withFingerprint(withPullSecrets(object, settings), key));
 }
 
-/** Replaces certificates that would expire while the job runs. None of its pods may be running. */
-export async function renewCredentials(api: KubernetesApi, job: FineTuneJob, now: Date): Promise<void> {
-  const place = pathOf('Secret', job.metadata.namespace, credentialsName(job));
-  const held = await api.get<Secret>(place);
-  if (!areOld(held, now)) return;
-  await api.remove(place, held.metadata);
-  await api.create(await makeCredentials(job, now));
+function withFingerprint(object: KubernetesObject, { fingerprint }: OperatorKey): KubernetesObject {
+  if (object.kind !== 'Deployment') return object;
+  return { ...object, metadata: { ...object.metadata, annotations: { [annotations.key]: fingerprint } } };
+}
+
+/**
+ * Gives the job a Secret with new certificates, in place of any that it has. None of its pods may be running. The Secret
+ * is deleted and made again, because the answer to a patch would show what is in it, and that right is not wanted.
+ */
+export async function writeCredentials(
+  api: KubernetesApi,
+  job: FineTuneJob,
+  { key, now }: { readonly key: OperatorKey; readonly now: Date },
+): Promise<void> {
+  const secret = await makeCredentials(job, key, now);
+  // A quota that is used up would refuse the new one for as long as the old one is there.
+  await api.remove(pathOf('Secret', job.metadata.namespace, credentialsName(job)));
+  if (!(await api.create(secret))) {
+    throw new ApiRefusal(
+      422,
+      'SecretKept',
+      `the Secret ${credentialsName(job)} is still there after it was deleted; expected no finalizer on it`,
+    );
+  }
 }
 
 /** Deletes what a job needs no more after its end. Deployments go last: as long as they exist, this is repeated. */

@@ -17,17 +17,20 @@ import { livingAndGone } from '../core/gone-pods.ts';
 import { deploymentFacts } from '../core/pod-facts.ts';
 import { type Decision, reconcile } from '../core/reconcile.ts';
 import { pausingTemplate } from '../objects/coordinator.ts';
+import { operatorAccess } from '../objects/credentials.ts';
 import type { Deployment, KubernetesObject, Pod } from '../objects/kubernetes.ts';
+import type { OperatorKey } from '../objects/operator-key.ts';
 import { overlaid } from '../objects/overlay.ts';
 import type { Settings } from '../objects/settings.ts';
 import { resizedTemplate } from '../objects/trainer-size.ts';
 import type { Workload } from '../objects/workload.ts';
 import { coordinatorLinks } from './coordinator-links.ts';
-import { makeObjects, removeObjects, renewCredentials } from './job-objects.ts';
+import { makeObjects, removeObjects, writeCredentials } from './job-objects.ts';
 import { ownJobs } from './own-jobs.ts';
 import { refusedJobs } from './refused-jobs.ts';
 import { type Refusal, statusWriter } from './status-writer.ts';
 import { type HeldJob, type HeldSweep, runSweeps } from './sweeps.ts';
+import { takeovers } from './takeovers.ts';
 import { workQueue } from './work-queue.ts';
 import { kueueWorkloads } from './workloads.ts';
 
@@ -35,6 +38,8 @@ export interface OperatorOptions {
   readonly api: KubernetesApi;
   /** Reads the operator's settings, whenever a job begins. */
   readonly settings: () => Promise<Settings>;
+  /** The key from which the credentials of jobs are derived. */
+  readonly key: OperatorKey;
   /** The only namespace whose jobs are served; null serves all. */
   readonly onlyNamespace: string | null;
   /** The namespace that this operator runs in. */
@@ -88,7 +93,19 @@ export function runOperator(options: OperatorOptions): Operator {
   const workloads = kueueWorkloads({ api, settings, onlyNamespace, clock, watch });
   const watchSweeps = (changed: (sweep: HeldSweep) => void) => watched<HeldSweep>(sweepKind, changed, false);
   const sweeps = runSweeps({ api, clock, log, jobs, ready, isOwn, watch: watchSweeps });
-  const links = coordinatorLinks({ api, log, changed: (key) => queue.add(key) });
+  const links = coordinatorLinks({
+    access: (job) => operatorAccess(job, options.key, new Date(clock.wall())),
+    log,
+    changed: (key) => queue.add(key),
+  });
+  const taken = takeovers({
+    api,
+    fingerprint: options.key.fingerprint,
+    ownNamespace: options.ownNamespace,
+    deploymentsOf: (job) => ownedBy(deployments, job),
+    written: (deployment) => deployments.put(deployment),
+    monotonic: () => clock.monotonic(),
+  });
   const refusals = refusedJobs(() => clock.monotonic());
   const statuses = statusWriter({
     api,
@@ -103,8 +120,10 @@ export function runOperator(options: OperatorOptions): Operator {
     const job = jobs.objects.get(key);
     if (!job || job.metadata.deletionTimestamp || !isOwn(job)) {
       if (job) refusals.forget(job.metadata.uid);
+      taken.forget(key);
       return links.drop(key);
     }
+    if (taken.isLost(job)) return links.drop(key);
     if (refusals.isWaiting(job)) return;
     try {
       const facts = await factsOf(job);
@@ -129,12 +148,14 @@ export function runOperator(options: OperatorOptions): Operator {
       const isOfName = namespace === job.metadata.namespace && found?.[labels.job] === job.metadata.name;
       return isOfName && found[labels.uid] !== job.metadata.uid;
     });
+    const isForeign = taken.isForeign(job);
     return {
       job,
       deployments: ofRole,
+      isForeign,
       ...livingAndGone(ownedBy(pods, job), now),
       earlier: livingAndGone(ofEarlier, now).pods.map(({ name }) => name),
-      coordinator: await links.facts(job, (ofRole.get('coordinator')?.replicas ?? 0) > 0),
+      coordinator: await links.facts(job, !isForeign && (ofRole.get('coordinator')?.replicas ?? 0) > 0),
       queue: await workloads.facts(job),
       now,
     };
@@ -142,11 +163,13 @@ export function runOperator(options: OperatorOptions): Operator {
 
   const carryOut = async (facts: Facts, decision: Decision): Promise<void> => {
     const { job, deployments: there } = facts;
-    if (decision.needsObjects && there.size < 3) {
-      await makeObjects(api, job, { settings: await settings(), now: new Date(clock.wall()) });
+    const { key } = options;
+    if (decision.takesOver) await taken.begin(job);
+    if (decision.needsCredentials) {
+      await writeCredentials(api, job, { key, now: new Date(clock.wall()) });
+      if (facts.isForeign) await taken.finish(job);
     }
-    const isResumed = there.size === 3 && decision.replicas.broker > 0 && facts.pods.length === 0;
-    if (isResumed && there.get('broker')?.replicas === 0) await renewCredentials(api, job, new Date(clock.wall()));
+    if (decision.needsObjects && there.size < 3) await makeObjects(api, job, { settings: await settings(), key });
     if (decision.queueStep) await workloads.carryOut(job, decision.queueStep);
     if (decision.ask) await links.ask(job, decision.ask);
     if (decision.rescale !== null) {

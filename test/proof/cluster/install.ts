@@ -63,8 +63,9 @@ async function tryWay(name: string, way: Way): Promise<void> {
   await way.install('shared', { ...chosen, workspaceSize: '2Gi' });
   await requireClaim('2Gi');
   await way.uninstall('shared');
-  assert.deepEqual(differences(before, await inventory()), [], 'after uninstalling');
-  say(`${name}: updated and uninstalled; all other objects are as they were`);
+  assert.deepEqual(differences(before, await inventory()), ['+ Secret shared/thaw-operator-key'], 'after uninstalling');
+  await kubectl('delete', 'secret', 'thaw-operator-key', '-n', 'shared');
+  say(`${name}: updated and uninstalled; its key stays, and all other objects are as they were`);
 }
 
 const folder = await mkdtemp(path.join(os.tmpdir(), 'thaw-install-'));

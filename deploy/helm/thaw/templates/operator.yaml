@@ -7,14 +7,22 @@ apiVersion: v1
 kind: ServiceAccount
 metadata: {name: thaw-operator, namespace: {{ .Release.Namespace | quote }}}
 ---
-# One operator works at a time: the one that holds the Lease.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: thaw-operator, namespace: {{ .Release.Namespace | quote }}}
 rules:
+  # One operator works at a time: the one that holds the Lease.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, create, update]
+  # It makes its key once, and derives the credentials of jobs from it. Kubernetes cannot limit `create` to a name.
+  - apiGroups: ['']
+    resources: [secrets]
+    verbs: [create]
+  - apiGroups: ['']
+    resources: [secrets]
+    resourceNames: [thaw-operator-key]
+    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

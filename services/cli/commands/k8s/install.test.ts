@@ -207,8 +207,12 @@ it('ends with --jobs those that it serves, and removes the definition only as th
     const jobs = (await calls()).filter(({ args }) => args[0] === 'delete' && args[1] === 'finetunejobs.thaw.dev');
     return { jobs: jobs.map(({ args }) => args[3]), objects: await handed('delete') };
   };
-  assert.deepEqual(await gone([]), { jobs: ['--all-namespaces'], objects: [...goes, ...definition] });
-  assert.deepEqual(await gone([operator({ namespace: 'ops' })]), { jobs: ['--namespace=team'], objects: goes });
+  const key = 'Secret thaw-operator-key';
+  assert.deepEqual(await gone([]), { jobs: ['--all-namespaces'], objects: [...goes, ...definition, key] });
+  assert.deepEqual(await gone([operator({ namespace: 'ops' })]), {
+    jobs: ['--namespace=team'],
+    objects: [...goes, key],
+  });
 });
 
 it('ends with --jobs no other jobs than those of its namespace, where it serves that alone', async (context) => {

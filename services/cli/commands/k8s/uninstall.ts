@@ -2,7 +2,7 @@
 // without it, results stay where they are, and a later install takes up what it finds. No namespace is deleted, because
 // everything in it would go too; and the definition of FineTuneJobs stays as long as there are any.
 
-import { labels, managerName } from '@thaw/common/cluster/names.ts';
+import { labels, managerName, operatorKeyName } from '@thaw/common/cluster/names.ts';
 import { reachOf } from '@thaw/common/cluster/operator-reach.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
@@ -60,8 +60,9 @@ async function uninstall(world: World, options: UninstallOptions): Promise<void>
   const isLast = options.jobs && others.length === 0;
   const own = [...going, ...withdrawn(ofOperator, served, null), ...operators.map(leaseOf)];
   const all = [...own, ...(isLast ? await objectsThere(kubectl, ofCluster) : [])];
+  // Jobs that stay need the key: with it the next operator goes on without starting their pods again.
+  await removeObjects(kubectl, [...all, ...(options.jobs ? ofOperator.filter(isOperator).map(keyOf) : [])]);
   if (all.length === 0) return say('there is no operator to take away');
-  await removeObjects(kubectl, all);
   const left = options.jobs || kinds.length === 0 || ofCluster.length === 0 ? [] : await jobsThere(kubectl);
   const jobs = left.length === 0 ? '' : `, and ${plural(left.length, 'FineTuneJob')}`;
   say(`the operator is gone; results stay in their PersistentVolumeClaims${jobs}\n${whichClaims}`);
@@ -80,6 +81,10 @@ function earlierName(object: ClusterObject): readonly ClusterObject[] {
 function leaseOf(operator: OperatorDeployment): ClusterObject {
   const metadata = { name: managerName, namespace: namespaceOf(operator) };
   return { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata };
+}
+
+function keyOf(operator: OperatorDeployment): ClusterObject {
+  return { apiVersion: 'v1', kind: 'Secret', metadata: { name: operatorKeyName, namespace: namespaceOf(operator) } };
 }
 
 /** Whether an object belongs to this operator: a binding of the same name may be that of an operator elsewhere. */

@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { it } from 'node:test';
+import { connect, createServer } from 'node:tls';
+import { expectRole } from '@thaw/common/certificates/role.ts';
+import { aJob } from '../testing/some-facts.ts';
+import { certificateKeys, makeCredentials, operatorAccess } from './credentials.ts';
+import { operatorKey } from './operator-key.ts';
+
+const aKey = (byte: number) => operatorKey(Buffer.alloc(32, byte));
+const job = aJob();
+
+it('an operator with the same key is let in a month later; with another key, or for another job, it is not', async (context) => {
+  const { stringData = {} } = await makeCredentials(job, aKey(1), new Date(Date.now() - 30 * 86_400_000));
+  const [ca, cert, key] = certificateKeys('coordinator').map((name) => stringData[name]);
+  const server = createServer({ ca, cert, key, requestCert: true }, (socket) => socket.end('let in'));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  context.after(() => void server.close());
+  const place = { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
+  const answerTo = (certificates: object): Promise<string> =>
+    text(connect({ ...place, ...certificates, checkServerIdentity: expectRole('coordinator') })).catch(() => '');
+
+  const again = await operatorAccess(job, aKey(1), new Date());
+  assert.deepEqual([await answerTo(again.certificates), again.token], ['let in', stringData.token]);
+  const otherJob = { ...job, metadata: { ...job.metadata, uid: 'another' } };
+  for (const other of [
+    await operatorAccess(job, aKey(2), new Date()),
+    await operatorAccess(otherJob, aKey(1), new Date()),
+  ]) {
+    assert.equal(await answerTo({ ...other.certificates, ca }), '');
+    assert.notEqual(other.token, stringData.token);
+  }
+});
+
+it('what a key gives stays as it is, because running jobs have it', async () => {
+  const { token, certificates } = await operatorAccess(job, aKey(1), new Date());
+  const { subject } = new X509Certificate(certificates.ca);
+  assert.deepEqual(
+    [aKey(1).fingerprint, token, subject],
+    ['963fd27b47abc52e', 'pC05PipWRRHybw5WlKnnmi7X63Wj8iZlZtVrESopY4s', 'CN=Thaw authority 1b7c7123'],
+  );
+});

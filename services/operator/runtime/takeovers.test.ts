@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { KubernetesApi } from '../adapters/kubernetes-api.ts';
+import type { Deployment, KubernetesObject } from '../objects/kubernetes.ts';
+import { overlaid } from '../objects/overlay.ts';
+import { metaOf } from '../objects/owned.ts';
+import { aJob } from '../testing/some-facts.ts';
+import { takeovers } from './takeovers.ts';
+
+const job = aJob();
+
+/** A job of a version that left no marks, and operators that see the same Deployments. */
+function aCluster() {
+  const held = new Map<string, Deployment>();
+  const written = (one: Deployment): void => void held.set(one.metadata.name, one);
+  for (const role of ['broker', 'coordinator', 'trainer'] as const) {
+    written({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: metaOf(job, role), spec: {} });
+  }
+  const [made, time]: [string[], { now: number }] = [[], { now: 0 }];
+  const api = {
+    patch: async (path: string, change: unknown) => overlaid(held.get(path.split('/').at(-1) ?? ''), change),
+    create: async ({ metadata }: KubernetesObject) => made.push(metadata.name) > 0,
+  } as unknown as KubernetesApi;
+  const common = { api, written, deploymentsOf: () => [...held.values()], monotonic: () => time.now };
+  return { made, time, operator: (name: string) => takeovers({ ...common, fingerprint: name, ownNamespace: name }) };
+}
+
+it('a job is foreign until its Secret is replaced, and then lets its new operator in', async () => {
+  const { operator, made } = aCluster();
+  const one = operator('one');
+  await one.begin(job);
+  assert.deepEqual([one.isForeign(job), one.isLost(job)], [true, false]);
+  await one.finish(job);
+  assert.deepEqual(
+    [one.isForeign(job), operator('one').isForeign(job), operator('two').isForeign(job)],
+    [false, false, true],
+  );
+  assert.deepEqual(made, ['digits-0a1b2-coordinator-from-one']);
+});
+
+it('an operator leaves a job to the one that took it, until that one has written nothing for five minutes', async () => {
+  const { operator, time } = aCluster();
+  const [one, two] = [operator('one'), operator('two')];
+  await one.begin(job);
+  await one.finish(job);
+  assert.deepEqual([one.isLost(job), two.isLost(job)], [false, false]);
+  await two.begin(job);
+  assert.deepEqual([one.isLost(job), two.isLost(job)], [true, false]);
+  const later = { ...job, metadata: { ...job.metadata, resourceVersion: '8' } };
+  const lostAfter = (seconds: number): boolean => {
+    time.now += seconds * 1000;
+    return one.isLost(later);
+  };
+  assert.deepEqual([lostAfter(400), lostAfter(299), lostAfter(1), one.isForeign(later)], [true, true, false, true]);
+});

@@ -1,0 +1,73 @@
+// Jobs whose credentials come from another key than this operator's: those of an earlier version, of another operator,
+// or of a key that was deleted. The marks on their Deployments say who has a job, so that two operators which serve one
+// namespace by mistake do not take it from each other for ever.
+
+import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import { annotations, labels } from '@thaw/common/cluster/names.ts';
+import type { KubernetesApi } from '../adapters/kubernetes-api.ts';
+import { pathOf } from '../adapters/resource-paths.ts';
+import type { Deployment } from '../objects/kubernetes.ts';
+import { takeoverPolicy } from '../objects/policies.ts';
+
+export interface Takeovers {
+  /** Whether the job's Secret was made without this operator's key. */
+  isForeign(job: FineTuneJob): boolean;
+  /** Whether another operator has taken the job from this one, and still seems to work on it. */
+  isLost(job: FineTuneJob): boolean;
+  /** Tells other operators that this one takes the job over. */
+  begin(job: FineTuneJob): Promise<void>;
+  /** Records that the job's Secret is now of this operator's key. */
+  finish(job: FineTuneJob): Promise<void>;
+  forget(key: string): void;
+}
+
+export interface TakeoverOptions {
+  readonly api: KubernetesApi;
+  readonly fingerprint: string;
+  readonly ownNamespace: string;
+  readonly deploymentsOf: (job: FineTuneJob) => readonly Deployment[];
+  readonly written: (deployment: Deployment) => void;
+  readonly monotonic: () => number;
+}
+
+/** How long a lost job's object has to stay as it is before the operator that took it counts as gone. */
+const quietMilliseconds = 300_000;
+
+export function takeovers(options: TakeoverOptions): Takeovers {
+  const { api, fingerprint, ownNamespace, deploymentsOf, written, monotonic } = options;
+  /** The jobs that this operator has had, with the version of each and since when it is known. */
+  const had = new Map<string, { readonly version: string; readonly since: number }>();
+  const isOther = ({ metadata }: Deployment): boolean => metadata.annotations?.[annotations.key] !== fingerprint;
+  const coordinatorOf = (job: FineTuneJob): Deployment | undefined =>
+    deploymentsOf(job).find(({ metadata }) => metadata.labels?.[labels.role] === 'coordinator');
+  const holderOf = (job: FineTuneJob): string | undefined => {
+    const marks = coordinatorOf(job)?.metadata.annotations;
+    return marks?.[annotations.takenBy] ?? marks?.[annotations.key];
+  };
+  const mark = async ({ metadata: { namespace, name } }: Deployment, annotation: string): Promise<void> => {
+    const change = { metadata: { annotations: { [annotation]: fingerprint } } };
+    written(await api.patch<Deployment>(pathOf('Deployment', namespace, name), change));
+  };
+  return {
+    isForeign: (job) => deploymentsOf(job).some(isOther) || (holderOf(job) ?? fingerprint) !== fingerprint,
+    isLost(job) {
+      const { namespace, name, resourceVersion: version } = job.metadata;
+      const [key, holder] = [`${namespace}/${name}`, holderOf(job)];
+      if (holder === undefined) had.delete(key);
+      const known = had.get(key);
+      if (holder !== fingerprint && !known) return false;
+      if (holder === fingerprint || known?.version !== version) had.set(key, { version, since: monotonic() });
+      else if (monotonic() - known.since >= quietMilliseconds) had.delete(key);
+      return holder !== fingerprint && had.has(key);
+    },
+    async begin(job) {
+      const coordinator = coordinatorOf(job);
+      if (coordinator && holderOf(job) !== fingerprint) await mark(coordinator, annotations.takenBy);
+    },
+    async finish(job) {
+      await api.create(takeoverPolicy(job, ownNamespace));
+      for (const deployment of deploymentsOf(job).filter(isOther)) await mark(deployment, annotations.key);
+    },
+    forget: (key) => void had.delete(key),
+  };
+}
