@@ -39,6 +39,8 @@ export interface PodFacts {
   readonly restarts: number;
   /** True when the last container ran for minutes at most, so that its end counts as one of a row of failures. */
   readonly hasEndedSoon: boolean;
+  /** True when the pod has no node, and may be waiting for the default workspace to be made. */
+  readonly awaitsWorkspace: boolean;
   /** What keeps the pod from running, or why its container ended last. */
   readonly problem: Problem | null;
 }

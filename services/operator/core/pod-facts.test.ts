@@ -57,6 +57,20 @@ describe('why a pod does not run', () => {
     );
   });
 
+  it('is a claim that its user has to make, and not the one that the operator makes', () => {
+    const lacking = (claimName: string) => {
+      const status = unscheduled(`0/1 nodes are available: persistentvolumeclaim "${claimName}" not found. not found`);
+      const spec = { volumes: [{ persistentVolumeClaim: { claimName } }] };
+      const facts = podFacts({ apiVersion: 'v1', kind: 'Pod', metadata, spec, ...(status && { status }) });
+      return [facts.awaitsWorkspace, facts.problem?.message];
+    };
+    assert.deepEqual(lacking('own'), [
+      false,
+      'found no PersistentVolumeClaim own in team; expected it to be made first',
+    ]);
+    assert.deepEqual(lacking('thaw'), [true, undefined]);
+  });
+
   it('names the command that tells why a claim has no volume', () => {
     const message = '0/1 nodes are available: pod has unbound immediate PersistentVolumeClaims. not found';
     const volumes = [{}, { persistentVolumeClaim: { claimName: 'thaw' } }];

@@ -1,7 +1,7 @@
 // Reads from pods and Deployments what a person wants to know: whether a pod runs, and if not, why, in the words of
 // whoever refused it. `kubectl describe` would say the same in fifty lines.
 
-import { labels, type PodRole } from '@thaw/common/cluster/names.ts';
+import { defaultClaim, labels, type PodRole } from '@thaw/common/cluster/names.ts';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
 import type { ContainerState, ContainerStatus, Deployment, Pod } from '../objects/kubernetes.ts';
 import type { DeploymentFacts, PodFacts, Problem } from './facts.ts';
@@ -33,6 +33,7 @@ export function podFacts(pod: Pod, now = 0): PodFacts {
     isDeleting: metadata.deletionTimestamp !== undefined,
     restarts: container?.restartCount ?? 0,
     hasEndedSoon: hasEndedSoon(startedAt, finishedAt),
+    awaitsWorkspace: awaitsWorkspace(pod),
     problem:
       evicted(pod) ??
       unplaced(pod) ??
@@ -70,6 +71,18 @@ function besides(pod: Pod, own: ContainerStatus | undefined): Problem | null {
   return null;
 }
 
+/** A scheduler that has said nothing of the pod may be one that keeps silent about missing claims. */
+function awaitsWorkspace({ spec, status }: Pod): boolean {
+  const mounts = spec?.volumes?.some(({ persistentVolumeClaim: claim }) => claim?.claimName === defaultClaim);
+  if (!mounts || spec?.nodeName !== undefined) return false;
+  const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
+  return scheduled === undefined || missingClaim(scheduled.message ?? '') === defaultClaim;
+}
+
+function missingClaim(message: string): string | undefined {
+  return /persistentvolumeclaim "([^"]+)" not found/.exec(message)?.[1];
+}
+
 function unplaced({ metadata, spec, status }: Pod): Problem | null {
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   if (scheduled?.status !== 'False') return null;
@@ -81,7 +94,9 @@ function unplaced({ metadata, spec, status }: Pod): Problem | null {
     const remedy = `unless spec.trainers.resources.requests.${short} says less`;
     return { reason, message: `${message}; each trainer asks for ${short}: ${asked ?? 'its limit'}, ${remedy}` };
   }
-  const [, missing] = /persistentvolumeclaim "([^"]+)" not found/.exec(message) ?? [];
+  const missing = missingClaim(message);
+  // The operator makes this one in a moment.
+  if (missing === defaultClaim) return null;
   if (missing !== undefined) {
     return {
       reason,

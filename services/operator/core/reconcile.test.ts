@@ -19,6 +19,18 @@ function after(facts: Facts, changes: SomeFacts, seconds: number): Facts {
 }
 
 describe('a job that begins', () => {
+  it('gets a workspace once its broker runs, and only if its coordinator waits for one', () => {
+    const needs = (isRunning: boolean, awaitsWorkspace: boolean, job = aJob()): boolean => {
+      const pods = [aPod('broker', { isRunning }), aPod('coordinator', { isRunning: false, awaitsWorkspace })];
+      return reconcile(someFacts({ job, pods, says: null })).needsWorkspace;
+    };
+    assert.equal(needs(true, true), true);
+    assert.deepEqual(
+      [needs(false, true), needs(true, false), needs(true, true, aJob({ suspend: true }))],
+      [false, false, false],
+    );
+  });
+
   it('gets its objects, coordinator and broker first, trainers once the coordinator has taken the job', () => {
     const nothing = { deployments: new Map(), pods: [], says: null } as const;
     const first = reconcile({ ...someFacts(nothing), deployments: new Map() });

@@ -2,8 +2,8 @@
 // a step that failed or was forgotten is repeated. Nothing here waits, asks or writes.
 
 import type { FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { PodRole } from '@thaw/common/cluster/names.ts';
-import type { Facts } from './facts.ts';
+import { annotations, type PodRole } from '@thaw/common/cluster/names.ts';
+import { type Facts, podsOf } from './facts.ts';
 import { type Outcome, outcomeOf } from './outcome.ts';
 import { hasNoPods, isStopped, type QueueStep, queueStep, trainersAdmitted } from './queue.ts';
 import { statusOf } from './status.ts';
@@ -16,6 +16,8 @@ export interface Decision {
   readonly needsCredentials: boolean;
   /** True while the pods of a job with foreign credentials are ended or started. One that rests is left as it is. */
   readonly takesOver: boolean;
+  /** True when the namespace's workspace has to be made. */
+  readonly needsWorkspace: boolean;
   readonly replicas: Readonly<Record<PodRole, number>>;
   /** What the coordinator is asked to do. */
   readonly ask: Ask | null;
@@ -38,6 +40,7 @@ export function reconcile(facts: Facts): Decision {
     needsObjects: outcome === null && !isStopped(facts) && !waitsForEarlier(facts),
     needsCredentials: replicas.broker > 0 && (hasNoPods(facts) || facts.deployments.size === 0),
     takesOver: facts.isForeign && outcome === null && (replicas.broker > 0 || !hasNoPods(facts)),
+    needsWorkspace: outcome === null && needsWorkspace(facts),
     replicas,
     ask,
     queueStep: queueStep(facts, outcome),
@@ -46,6 +49,16 @@ export function reconcile(facts: Facts): Decision {
     isDone,
     isExpired: isDone && isPastTime(facts, outcome),
   };
+}
+
+/**
+ * A workspace is large and never removed, so it is made only for a job that can begin. A broker that runs shows that:
+ * its pod was let in, has a node and a volume, and has pulled the coordinator's image.
+ */
+function needsWorkspace(facts: Facts): boolean {
+  if (isStopped(facts) || facts.job.metadata.annotations?.[annotations.cancelled] !== undefined) return false;
+  const isAwaited = podsOf(facts, 'coordinator').some(({ awaitsWorkspace }) => awaitsWorkspace);
+  return isAwaited && podsOf(facts, 'broker').some(({ isRunning }) => isRunning);
 }
 
 /** The advised number of trainers for a job that scales itself, once the coordinator has taken the last number. */

@@ -25,13 +25,17 @@ export async function makeObjects(
   { settings, key }: { readonly settings: Settings; readonly key: OperatorKey },
 ): Promise<void> {
   const objects = [
-    ...workspaceObjects(job, settings),
     ...policyObjects(job, settings),
     ...brokerObjects(job, settings),
     ...coordinatorObjects(job, settings),
     ...trainerObjects(job, settings),
   ];
   for (const object of objects) await api.create(withFingerprint(withPullSecrets(object, settings), key));
+}
+
+/** Creates the namespace's workspace, unless it is there. Throws ApiRefusal. */
+export async function makeWorkspace(api: KubernetesApi, job: FineTuneJob, settings: Settings): Promise<void> {
+  for (const claim of workspaceObjects(job, settings)) await api.create(claim);
 }
 
 function withFingerprint(object: KubernetesObject, { fingerprint }: OperatorKey): KubernetesObject {

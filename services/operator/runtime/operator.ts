@@ -25,7 +25,7 @@ import type { Settings } from '../objects/settings.ts';
 import { resizedTemplate } from '../objects/trainer-size.ts';
 import type { Workload } from '../objects/workload.ts';
 import { coordinatorLinks } from './coordinator-links.ts';
-import { makeObjects, removeObjects, writeCredentials } from './job-objects.ts';
+import { makeObjects, makeWorkspace, removeObjects, writeCredentials } from './job-objects.ts';
 import { ownJobs } from './own-jobs.ts';
 import { refusedJobs } from './refused-jobs.ts';
 import { type Refusal, statusWriter } from './status-writer.ts';
@@ -170,6 +170,7 @@ export function runOperator(options: OperatorOptions): Operator {
       if (facts.isForeign) await taken.finish(job);
     }
     if (decision.needsObjects && there.size < 3) await makeObjects(api, job, { settings: await settings(), key });
+    if (decision.needsWorkspace) await makeWorkspace(api, job, await settings());
     if (decision.queueStep) await workloads.carryOut(job, decision.queueStep);
     if (decision.ask) await links.ask(job, decision.ask);
     if (decision.rescale !== null) {

@@ -42,6 +42,7 @@ export function aPod(role: PodRole, changes: Partial<PodFacts> = {}): PodFacts {
     isDeleting: false,
     restarts: 0,
     hasEndedSoon: false,
+    awaitsWorkspace: false,
     problem: null,
     ...changes,
   };

@@ -39,7 +39,7 @@ const blocked: Readonly<Record<string, Blocked>> = {
   'claim-quota': {
     prepare: (namespace) => kubectl('create', 'quota', 'none', '--hard=persistentvolumeclaims=0', '-n', namespace),
     reason: 'QuotaExceeded',
-    message: /"thaw" is forbidden: exceeded quota: none/,
+    message: /-broker" is forbidden: exceeded quota: none/,
   },
   'storage-class': {
     prepare: (namespace) => apply(claim, namespace),
