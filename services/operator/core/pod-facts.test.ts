@@ -138,3 +138,14 @@ it('a Deployment says which quota refuses its pods', () => {
   const refused: Deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: {}, status: { conditions } };
   assert.deepEqual(deploymentFacts(refused), { replicas: 1, refusal: { reason: 'QuotaExceeded', message } });
 });
+
+it('a quota that wants limits is answered with the fields of the job', () => {
+  const message =
+    'pods "a" is forbidden: failed quota: q: must specify limits.cpu for: broker; limits.memory for: broker';
+  const status = { conditions: [{ type: 'ReplicaFailure', status: 'True', message }] };
+  const { refusal } = deploymentFacts({ apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: {}, status });
+  assert.match(
+    refusal?.message ?? '',
+    /; create the job again with limits\.cpu and limits\.memory in spec\.coordinator\.resources/,
+  );
+});

@@ -16,7 +16,16 @@ export function deploymentFacts({ spec, status }: Deployment): DeploymentFacts {
   const failure = status?.conditions?.find(({ type, status: is }) => type === 'ReplicaFailure' && is === 'True');
   const message = failure?.message ?? '';
   const reason = /exceeded quota/.test(message) ? 'QuotaExceeded' : 'PodsRefused';
-  return { replicas: spec.replicas ?? 1, refusal: failure ? { reason, message: shortened(message) } : null };
+  const refusal = failure ? { reason, message: `${shortened(message)}${quotaRemedy(message)}` } : null;
+  return { replicas: spec.replicas ?? 1, refusal };
+}
+
+/** The fields of a job that give what a quota wants to be said of each container. */
+function quotaRemedy(message: string): string {
+  const wanted = [...message.matchAll(/(limits\.[\w-]+) for: /g)].map(([, field]) => field);
+  if (wanted.length === 0 || !message.includes('must specify')) return '';
+  const fields = 'spec.coordinator.resources, which the broker follows, and in spec.trainers.resources';
+  return `; create the job again with ${wanted.join(' and ')} in ${fields}`;
 }
 
 /** `now`: milliseconds since 1970; without it nothing is said of how long the pod has waited. */
