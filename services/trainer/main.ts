@@ -26,8 +26,8 @@ const featureMemoryShare = 0.25;
 
 /** Seconds between SIGTERM and SIGKILL, as Kubernetes has it (terminationGracePeriodSeconds). */
 const graceSecondsDefault = 30;
-/** Share of that time in which a trainer waits to be let go. */
-const graceShare = 0.5;
+/** Seconds of that time which a trainer keeps for its goodbye, or half if that is less. For the rest it waits to be let go. */
+const goodbyeSeconds = 5;
 
 /** How long a trainer waits for the end of its pod after it was let go. */
 const letGoMilliseconds = 60_000;
@@ -181,7 +181,7 @@ function leaveWhenAsked(link: CommsLink, { launched, graceSeconds }: Environment
   const ask = async (reason: string): Promise<void> => {
     const isHeard = await link.askToLeave(reason).catch(() => false);
     if (!isHeard) return leave(reason);
-    const milliseconds = graceSeconds * 1000 * graceShare;
+    const milliseconds = (graceSeconds - Math.min(goodbyeSeconds, graceSeconds / 2)) * 1000;
     setTimeout(() => void leave(`${reason}, not let go within ${milliseconds / 1000} s`), milliseconds).unref();
   };
   let signals = 0;

@@ -36,3 +36,11 @@ it('all of the workspace, what leads out of it and volumes of their own are not 
     assert.deepEqual(sharing(shared), { mount: null, isBeside: false }, shared);
   }
 });
+
+it('a trainer is told the grace period that its template gives to its pod', () => {
+  const told = (template: Record<string, unknown>) => {
+    const [pods] = trainerObjects(aJob({ trainers: { ...aJob().spec.trainers, template } }), {} as Settings);
+    return pods?.spec.template?.spec.containers[0]?.env?.find(({ name }) => name === 'THAW_GRACE_SECONDS')?.value;
+  };
+  assert.deepEqual([told({}), told({ spec: { terminationGracePeriodSeconds: 300 } })], ['30', '300']);
+});

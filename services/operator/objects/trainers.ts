@@ -18,7 +18,7 @@ import { type TrainerSize, trainerSize } from './trainer-size.ts';
 const certificatesFolder = '/certs';
 const cacheFolder = '/cache';
 /** Seconds for storing the state, and for another trainer to take over, when a node is drained. */
-const graceSeconds = 30;
+const graceSecondsDefault = 30;
 
 export function trainerObjects(
   job: FineTuneJob,
@@ -53,7 +53,7 @@ export function trainerObjects(
       resources: size.resources,
       // Only a member that trains is ready, not one that loads, waits or was released.
       ready: { httpGet: { path: '/ready', port: ports.metrics }, periodSeconds: 2 },
-      graceSeconds,
+      graceSeconds: graceSecondsOf(job),
       ...(shared.length > 0 && { labels: workspaceLabel(claimOf(job)) }),
       ...(isOnOneNode && { affinity: besideWorkspace(claimOf(job)) }),
       annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' },
@@ -76,6 +76,14 @@ function sharedFeatures(job: FineTuneJob): readonly Volume[] {
   return [{ name: 'features', mountPath: `${workspaceFolder}/${subPath}`, subPath, source }];
 }
 
+/** The time that a trainer's pod has for ending. The trainer is told, because a process cannot ask for it. */
+function graceSecondsOf({ spec }: FineTuneJob): number {
+  const { terminationGracePeriodSeconds: given } = (spec.trainers.template?.spec ?? {}) as Readonly<
+    Record<string, unknown>
+  >;
+  return typeof given === 'number' && Number.isInteger(given) && given >= 0 ? given : graceSecondsDefault;
+}
+
 function environment(job: FineTuneJob, size: TrainerSize): readonly EnvironmentVariable[] {
   const values = {
     HOME: '/tmp',
@@ -86,7 +94,7 @@ function environment(job: FineTuneJob, size: TrainerSize): readonly EnvironmentV
     THAW_CACHE: cacheFolder,
     THAW_TRAINER_LISTEN: `[::]:${ports.blobs}`,
     THAW_METRICS_LISTEN: `[::]:${ports.metrics}`,
-    THAW_GRACE_SECONDS: String(graceSeconds),
+    THAW_GRACE_SECONDS: String(graceSecondsOf(job)),
     ...size.environment,
   };
   return [
