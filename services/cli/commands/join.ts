@@ -141,6 +141,7 @@ function startTrainer(world: World, { address, name, token, folder, options }: T
     THAW_COORDINATOR: address,
     THAW_TRAINER_NAME: name,
     THAW_TOKEN: token ?? '',
+    THAW_GRACE_SECONDS: String(leaveMilliseconds / 1000),
     THAW_CERTS: folder ?? '',
     THAW_DATA: options.data ? path.resolve(world.cwd, options.data) : (world.env.THAW_DATA ?? ''),
     THAW_INSECURE_PLAINTEXT: options.insecurePlaintext ? '1' : '',
