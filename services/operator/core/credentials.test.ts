@@ -7,7 +7,7 @@ import { aJob, aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts'
 import { reconcile } from './reconcile.ts';
 
 const resting = { replicas: { broker: 0, coordinator: 0, trainer: 0 }, pods: [], says: null } as const;
-const pause = '{"stage":0,"epochs":1}';
+const pause = '{"stage":0,"epochs":1,"comparedBy":"loss"}';
 const foreign = (changes: SomeFacts) => reconcile(someFacts({ isForeign: true, says: null, ...changes }));
 
 it('a job gets a Secret when it begins and when it is resumed, and never under its pods', () => {

@@ -3,7 +3,7 @@
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { labels, managerName, type PodRole, roleName } from '@thaw/common/cluster/names.ts';
+import { labels, managerName, type PodRole } from '@thaw/common/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { jobKind } from '@thaw/common/job/schema/job.ts';
 import { sweepKind } from '@thaw/common/sweep/schema.ts';
@@ -15,17 +15,14 @@ import { pathOf } from '../adapters/resource-paths.ts';
 import type { Facts } from '../core/facts.ts';
 import { livingAndGone } from '../core/gone-pods.ts';
 import { deploymentFacts } from '../core/pod-facts.ts';
-import { type Decision, reconcile } from '../core/reconcile.ts';
-import { pausingTemplate } from '../objects/coordinator.ts';
+import { reconcile } from '../core/reconcile.ts';
 import { operatorAccess } from '../objects/credentials.ts';
 import type { Deployment, KubernetesObject, Pod } from '../objects/kubernetes.ts';
 import type { OperatorKey } from '../objects/operator-key.ts';
-import { overlaid } from '../objects/overlay.ts';
 import type { Settings } from '../objects/settings.ts';
-import { resizedTemplate } from '../objects/trainer-size.ts';
 import type { Workload } from '../objects/workload.ts';
+import { carryOut } from './carry-out.ts';
 import { coordinatorLinks } from './coordinator-links.ts';
-import { makeObjects, makeWorkspace, removeObjects, writeCredentials } from './job-objects.ts';
 import { ownJobs } from './own-jobs.ts';
 import { refusedJobs } from './refused-jobs.ts';
 import { type Refusal, statusWriter } from './status-writer.ts';
@@ -128,7 +125,7 @@ export function runOperator(options: OperatorOptions): Operator {
     try {
       const facts = await factsOf(job);
       const decision = reconcile(facts);
-      await carryOut(facts, decision);
+      await carryOut(facts, decision, { ...options, deployments, links, taken, workloads });
       refusals.forget(job.metadata.uid);
       if (!links.isConnecting(key)) await statuses.write(job, decision.status);
       if (decision.isExpired)
@@ -159,48 +156,6 @@ export function runOperator(options: OperatorOptions): Operator {
       queue: await workloads.facts(job),
       now,
     };
-  };
-
-  const carryOut = async (facts: Facts, decision: Decision): Promise<void> => {
-    const { job, deployments: there } = facts;
-    const { key } = options;
-    if (decision.takesOver) await taken.begin(job);
-    if (decision.needsCredentials) {
-      await writeCredentials(api, job, { key, now: new Date(clock.wall()) });
-      if (facts.isForeign) await taken.finish(job);
-    }
-    if (decision.needsObjects && there.size < 3) await makeObjects(api, job, { settings: await settings(), key });
-    if (decision.needsWorkspace) await makeWorkspace(api, job, await settings());
-    if (decision.queueStep) await workloads.carryOut(job, decision.queueStep);
-    if (decision.ask) await links.ask(job, decision.ask);
-    if (decision.rescale !== null) {
-      // Changing the object's scale, as an HPA does, shows the number to whoever looks at the object.
-      const scale = `${pathOf(jobKind, job.metadata.namespace, job.metadata.name)}/scale`;
-      await api.patch(scale, { spec: { replicas: decision.rescale } });
-    }
-    for (const [role, replicas] of Object.entries(decision.replicas) as [PodRole, number][]) {
-      const deployment = there.get(role);
-      if (!(deployment || decision.needsObjects) || deployment?.replicas === replicas) continue;
-      const path = pathOf('Deployment', job.metadata.namespace, roleName(job.metadata, role));
-      const template = replicas > 0 && !deployment?.replicas ? await templateOf(facts, role) : null;
-      deployments.put(
-        await api.patchByName<Deployment>(path, { spec: { replicas, ...(template !== null && { template }) } }),
-      );
-    }
-    if (decision.isDone && there.size > 0) await removeObjects(api, job);
-  };
-
-  /** Changes to a role's template while it has no pods: what trainers need, where a trial pauses, where Kueue has room. */
-  const templateOf = async ({ job, coordinator }: Facts, role: PodRole): Promise<unknown> => {
-    const needs = coordinator.said?.trainerNeeds;
-    const held = deployments.objects.get(`${job.metadata.namespace}/${roleName(job.metadata, role)}`);
-    const resized = role === 'trainer' && needs && held ? resizedTemplate(held, job, needs) : null;
-    const pausing = role === 'coordinator' ? pausingTemplate(job, held) : null;
-    const placed = await workloads.template(job, role, held);
-    return [placed, resized, pausing].reduce<unknown>(
-      (all, one) => (all && one ? overlaid(all, one) : (all ?? one)),
-      null,
-    );
   };
 
   /** Writes a refusal into the job's status and tries again later, because its cause may pass. */

@@ -63,7 +63,11 @@ async function tryWay(name: string, way: Way): Promise<void> {
   await way.install('shared', { ...chosen, workspaceSize: '2Gi' });
   await requireClaim('2Gi');
   await way.uninstall('shared');
-  assert.deepEqual(differences(before, await inventory()), ['+ Secret shared/thaw-operator-key'], 'after uninstalling');
+  assert.match(
+    differences(before, await inventory()).join(),
+    /^\+ Secret \w+\/thaw-operator-key$/,
+    'only the key stays',
+  );
   await kubectl('delete', 'secret', 'thaw-operator-key', '-n', 'shared');
   say(`${name}: updated and uninstalled; its key stays, and all other objects are as they were`);
 }

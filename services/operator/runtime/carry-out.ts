@@ -1,0 +1,79 @@
+// Makes the writes that a decision on one job asks for, in an order in which each finds what it needs. Whatever fails
+// is decided again at the next look.
+
+import { type PodRole, roleName } from '@thaw/common/cluster/names.ts';
+import { jobKind } from '@thaw/common/job/schema/job.ts';
+import type { Clock } from '@thaw/common/system/clock.ts';
+import type { KubernetesApi } from '../adapters/kubernetes-api.ts';
+import type { Mirror } from '../adapters/mirror.ts';
+import { pathOf } from '../adapters/resource-paths.ts';
+import type { Facts } from '../core/facts.ts';
+import type { Decision } from '../core/reconcile.ts';
+import { pausingTemplate } from '../objects/coordinator.ts';
+import type { Deployment } from '../objects/kubernetes.ts';
+import type { OperatorKey } from '../objects/operator-key.ts';
+import { overlaid } from '../objects/overlay.ts';
+import type { Settings } from '../objects/settings.ts';
+import { resizedTemplate } from '../objects/trainer-size.ts';
+import type { CoordinatorLinks } from './coordinator-links.ts';
+import { makeObjects, makeWorkspace, removeObjects, writeCredentials } from './job-objects.ts';
+import type { Takeovers } from './takeovers.ts';
+import type { Workloads } from './workloads.ts';
+
+interface Means {
+  readonly api: KubernetesApi;
+  readonly settings: () => Promise<Settings>;
+  readonly key: OperatorKey;
+  readonly clock: Clock;
+  readonly deployments: Mirror<Deployment>;
+  readonly links: CoordinatorLinks;
+  readonly taken: Takeovers;
+  readonly workloads: Workloads;
+}
+
+/** Throws ApiRefusal, and SetupMissing where the operator's settings cannot be used. */
+export async function carryOut(facts: Facts, decision: Decision, means: Means): Promise<void> {
+  const { api, settings, key, clock, deployments, links, taken, workloads } = means;
+  const { job, deployments: there } = facts;
+  if (decision.takesOver) await taken.begin(job);
+  if (decision.needsCredentials) {
+    await writeCredentials(api, job, { key, now: new Date(clock.wall()) });
+    if (facts.isForeign) await taken.finish(job);
+  }
+  if (decision.needsObjects && there.size < 3) await makeObjects(api, job, { settings: await settings(), key });
+  if (decision.needsWorkspace) await makeWorkspace(api, job, await settings());
+  if (decision.queueStep) await workloads.carryOut(job, decision.queueStep);
+  if (decision.ask) await links.ask(job, decision.ask);
+  if (decision.rescale !== null) {
+    // Changing the object's scale, as an HPA does, shows the number to whoever looks at the object.
+    const scale = `${pathOf(jobKind, job.metadata.namespace, job.metadata.name)}/scale`;
+    await api.patch(scale, { spec: { replicas: decision.rescale } });
+  }
+  for (const [role, replicas] of Object.entries(decision.replicas) as [PodRole, number][]) {
+    const deployment = there.get(role);
+    if (!(deployment || decision.needsObjects) || deployment?.replicas === replicas) continue;
+    const path = pathOf('Deployment', job.metadata.namespace, roleName(job.metadata, role));
+    const template = replicas > 0 && !deployment?.replicas ? await templateOf(facts, role, means) : null;
+    deployments.put(
+      await api.patchByName<Deployment>(path, { spec: { replicas, ...(template !== null && { template }) } }),
+    );
+  }
+  if (decision.isDone && there.size > 0) await removeObjects(api, job);
+}
+
+/** Changes to a role's template while it has no pods: what trainers need, where a trial pauses, where Kueue has room. */
+async function templateOf(
+  { job, coordinator }: Facts,
+  role: PodRole,
+  { deployments, workloads }: Means,
+): Promise<unknown> {
+  const needs = coordinator.said?.trainerNeeds;
+  const held = deployments.objects.get(`${job.metadata.namespace}/${roleName(job.metadata, role)}`);
+  const resized = role === 'trainer' && needs && held ? resizedTemplate(held, job, needs) : null;
+  const pausing = role === 'coordinator' ? pausingTemplate(job, held) : null;
+  const placed = await workloads.template(job, role, held);
+  return [placed, resized, pausing].reduce<unknown>(
+    (all, one) => (all && one ? overlaid(all, one) : (all ?? one)),
+    null,
+  );
+}
