@@ -12,6 +12,7 @@ import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMess
 import { decide } from '../core/decide.ts';
 import { scaleProblem } from '../core/membership/members.ts';
 import { welcomeMessage } from '../core/membership/welcome.ts';
+import { asSeen } from '../core/pauses/pause-point.ts';
 import { resumeProblem, suspendProblem } from '../core/pauses/suspending.ts';
 import { nextEpochsKey } from '../core/stages/longer-stage.ts';
 import { jobStatus, type LearnedFigures, learnedFigures } from '../core/stages/progress.ts';
@@ -233,7 +234,7 @@ export class Coordinator {
   }
 
   status(): JobStatus__Output {
-    return { ...jobStatus(this.#state, this.#beats(), this.#ports.clock.wall()), advice: this.#advisor.advice };
+    return { ...jobStatus(asSeen(this.#state), this.#beats(), this.#ports.clock.wall()), advice: this.#advisor.advice };
   }
 
   /** The last heartbeat of a trainer; null before its first one. */
@@ -243,7 +244,7 @@ export class Coordinator {
 
   /** The newest figures of how well the job learns, by set and metric. */
   figures(): LearnedFigures {
-    return learnedFigures(this.#state, this.#beats());
+    return learnedFigures(asSeen(this.#state), this.#beats());
   }
 
   get departures(): readonly Departure[] {
@@ -257,11 +258,6 @@ export class Coordinator {
 
   eventLines(from: number): ReturnType<Publisher['lines']> {
     return this.#publisher.lines(from);
-  }
-
-  /** The newest step that any heartbeat reports. */
-  #reachedStep(): number {
-    return Math.max(0, ...this.#beats().map(({ step }) => step));
   }
 
   #beats(): Heartbeat__Output[] {
@@ -477,9 +473,9 @@ export class Coordinator {
     }, tickMilliseconds);
   }
 
-  /** Has the state written every second, together with the newest step. */
+  /** Has the state written every second, together with the newest step that any heartbeat reports. */
   #renew(): void {
-    const step = this.#reachedStep();
+    const step = Math.max(0, ...this.#beats().map((beat) => beat.step));
     if (step > this.#state.reachedStep) this.post({ kind: 'reached', step });
     else this.#inbox.wake();
   }

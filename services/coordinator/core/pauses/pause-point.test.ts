@@ -4,8 +4,9 @@ import type { Digest } from '@thaw/common/data/digest.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { aPlan, aStage, aTaken, incarnationOf, Play } from '../../testing/builders.ts';
 import { isLostWithProcess } from '../snapshots/take-over.ts';
+import { learnedFigures } from '../stages/progress.ts';
 import { decodeState, encodeState } from '../state/stored-form.ts';
-import { standingAtPause, withPause } from './pause-point.ts';
+import { asSeen, standingAtPause, withPause } from './pause-point.ts';
 
 const file = `sha256:${'9'.repeat(64)}` as Digest;
 const facts = (digit: string) => `sha256:${digit.repeat(64)}`;
@@ -109,6 +110,19 @@ describe('a trial whose coordinator outlives its trainers', () => {
       assert.deepEqual([play.state.phase, standingAtPause(play.state)?.epochs], ['Suspended', 1]);
     });
   }
+
+  it('shows the figures of its last epoch, although its snapshot does not have them', () => {
+    const play = paused(pause);
+    trainEpoch(play);
+    const judged = learnedFigures(play.state, []);
+    assert.equal(judged.validation.loss, standingAtPause(play.state)?.loss);
+    takeUp(play);
+    play.state = decodeState(encodeState(play.state));
+    assert.notDeepEqual(learnedFigures(play.state, []), judged);
+    assert.deepEqual(learnedFigures(asSeen(play.state), []), judged);
+    play.tell({ kind: 'resume' });
+    assert.equal(asSeen(play.state), play.state);
+  });
 
   it('says how well it does, also by another process, and goes on to its next pause point', () => {
     const play = paused(pause);

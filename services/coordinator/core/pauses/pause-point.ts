@@ -29,7 +29,21 @@ export function pausedAt({ plan, stages }: JobState, at: PausePoint | undefined)
     .filter(({ stage }) => stage >= at.stage)
     .flatMap(({ stage, epochs }) => epochs.map(({ epoch, validation }) => ({ stage, epoch, validation })));
   const soFar = { judged, epochs: epochsFrom(stages, at), isTrained: isTrained({ plan, stages }) };
-  return { at, ...progressOf({ ...soFar, metric: at.comparedBy }) };
+  const lastEpoch = stages.at(-1)?.epochs.at(-1);
+  return { at, ...progressOf({ ...soFar, metric: at.comparedBy }), ...(lastEpoch && { lastEpoch }) };
+}
+
+/**
+ * The state as people see it. A job at its pause point has gone back to its snapshot, which was taken before the
+ * last epoch was judged; without that epoch it would show the figures of the one before.
+ */
+export function asSeen(state: JobState): JobState {
+  const { paused, stages } = state;
+  const stage = stages.at(-1);
+  if (!paused?.lastEpoch || !stage || !isAtPause(state)) return state;
+  const { lastEpoch } = paused;
+  const epochs = [...stage.epochs.filter(({ epoch }) => epoch !== lastEpoch.epoch), lastEpoch];
+  return { ...state, stages: [...stages.slice(0, -1), { ...stage, epochs }] };
 }
 
 /** Whether the job is suspended at the pause point that it has now. */

@@ -115,6 +115,8 @@ export interface Stopping {
 
 export interface Paused extends TrialProgress {
   readonly at: PausePoint;
+  /** The epoch that was judged last; absent where none was, and in states of earlier versions. */
+  readonly lastEpoch?: EpochRecord;
 }
 
 export interface ResumeRecord {
