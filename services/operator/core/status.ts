@@ -26,7 +26,7 @@ export function statusOf(facts: Facts, outcome: Outcome | null): FineTuneJobStat
   const advice = said && !outcome ? adviceText(said) : null;
   const progress = said?.progress
     ? { ...progressOf(said.progress, outcome), ...(advice !== null && { advice }) }
-    : before?.progress;
+    : before?.progress && keptProgress(before.progress, outcome);
   const result = resultOf(facts, outcome);
   const state = stateOf(facts, outcome);
   const paused = pausedOf(facts);
@@ -96,6 +96,12 @@ function progressOf(said: ProgressWords, outcome: Outcome | null): JobProgressSt
     ...(Object.keys(texts).length > 0 && { metrics: texts }),
     ...(!outcome && remaining > 0 && { estimatedRemainingSeconds: remaining, estimatedRemaining: timeText(remaining) }),
   };
+}
+
+/** The progress of a job whose coordinator is gone. One that ends without pods, as a trial does, has no time left. */
+function keptProgress(progress: JobProgressStatus, outcome: Outcome | null): JobProgressStatus {
+  const { now, estimatedRemaining, estimatedRemainingSeconds, advice, ...reached } = progress;
+  return outcome ? reached : progress;
 }
 
 /** Names of phases, short enough for a column of kubectl. */

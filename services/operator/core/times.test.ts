@@ -89,3 +89,12 @@ test('the status of a running job has its progress in words, that of a finished 
   );
   assert.deepEqual([over.completionTime, over.reason], [at(60), undefined]);
 });
+
+test('a job that ends while it has no coordinator keeps its figures, and has no time left', () => {
+  const facts = someFacts();
+  const status = statusOf(facts, null);
+  const unheard = { ...facts, job: { ...facts.job, status }, coordinator: { said: null, isReachable: false } };
+  assert.deepEqual(statusOf(unheard, null).progress, status.progress);
+  const { progress } = statusOf(unheard, { type: 'Failed', reason: 'Cancelled', message: 'another trial is better' });
+  assert.deepEqual([progress?.loss, progress?.now, progress?.estimatedRemaining], ['0.5000', undefined, undefined]);
+});
