@@ -12,6 +12,7 @@ import { parse, stringify } from 'yaml';
 import { fleetDashboard } from '../grafana/source/fleet.ts';
 import { internalsDashboard } from '../grafana/source/internals.ts';
 import { jobDashboard } from '../grafana/source/job.ts';
+import { dashboardText } from '../grafana/source/panels.ts';
 import { sweepDashboard } from '../grafana/source/sweep.ts';
 import { repositoryRoot } from '../services/setup/locations.mjs';
 import { docTables } from './generate/doc-tables.ts';
@@ -22,7 +23,7 @@ import { type GeneratedFiles, staleFiles } from './generate/stale-files.ts';
 
 function dashboards(): [string, string][] {
   const all = { job: jobDashboard, fleet: fleetDashboard, internals: internalsDashboard, sweep: sweepDashboard };
-  return Object.entries(all).map(([name, board]) => [`grafana/${name}.json`, `${JSON.stringify(board, null, 2)}\n`]);
+  return Object.entries(all).map(([name, board]) => [`grafana/${name}.json`, dashboardText(board)]);
 }
 
 /** The same alerts, as the Prometheus Operator takes them. */

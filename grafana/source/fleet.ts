@@ -33,7 +33,7 @@ export const fleetDashboard = dashboard(
   .withPanel(
     stat(
       { title: 'Trainers at work', unit: 'none' },
-      'sum(thaw_coordinator_trainers_ready and thaw_coordinator_phase < 5) or vector(0)',
+      'sum(thaw_coordinator_trainers_ready{namespace=~"$namespaces"} and thaw_coordinator_phase < 5) or vector(0)',
     ),
   )
   .withPanel(

@@ -1,7 +1,10 @@
 // The dashboard of what is inside: for who looks for the cause of something slow or strange.
 
 import { dashboardOfJob, of, rate } from './one-job.ts';
-import { curves, question } from './panels.ts';
+import { curves, question, quotient } from './panels.ts';
+
+/** What a trainer has counted, also after it is gone. A rate would be 0 all through an epoch, and leap at its end. */
+const soFar = (metric: string): string => `max_over_time(${of(metric)}[$__range])`;
 
 export const internalsDashboard = dashboardOfJob(
   'thaw-internals',
@@ -18,7 +21,10 @@ export const internalsDashboard = dashboardOfJob(
         description: 'Usually some milliseconds. More: its disk is slow.',
       },
       {
-        'a write': `${rate('thaw_coordinator_state_write_seconds_total')} / ${rate('thaw_coordinator_state_writes_total')}`,
+        'a write': quotient(
+          rate('thaw_coordinator_state_write_seconds_total'),
+          rate('thaw_coordinator_state_writes_total'),
+        ),
       },
     ),
   )
@@ -74,11 +80,12 @@ export const internalsDashboard = dashboardOfJob(
   .withRow(question('Do the caches help?'))
   .withPanel(
     curves(
-      { title: 'Features a second', unit: 'none' },
+      { title: 'Features so far', unit: 'none', description: 'They are counted when an epoch ends.' },
       {
-        'from {{level}}': `sum by (level) (${rate('thaw_trainer_feature_cache_hits_total')})`,
-        'computed from {{from}}': `sum by (from) (${rate('thaw_trainer_features_computed_total')})`,
-        'no room': `sum(${rate('thaw_trainer_feature_cache_misses_total')})`,
+        'from {{level}}': `sum by (level) (${soFar('thaw_trainer_feature_cache_hits_total')})`,
+        'computed from {{from}}': `sum by (from) (${soFar('thaw_trainer_features_computed_total')})`,
+        decoded: `sum(${soFar('thaw_trainer_images_decoded_total')})`,
+        'no room': `sum(${soFar('thaw_trainer_feature_cache_misses_total')})`,
       },
     ),
   )
@@ -99,8 +106,12 @@ export const internalsDashboard = dashboardOfJob(
   )
   .withPanel(
     curves(
-      { title: 'Pictures decoded a second', unit: 'none' },
-      { '{{trainer}}': rate('thaw_trainer_images_decoded_total') },
+      {
+        title: 'Samples prepared a second',
+        unit: 'none',
+        description: 'Read, decoded and taken through the frozen layers, or found computed.',
+      },
+      { '{{trainer}}': rate('thaw_trainer_samples_prepared_total') },
     ),
   )
   .build();

@@ -2,19 +2,43 @@
 
 import { BigValueTextMode, ReduceDataOptionsBuilder } from '@grafana/grafana-foundation-sdk/common';
 import { metricRules } from '@thaw/common/results/metric-text.ts';
-import { type Phase, phases } from '@thaw/common/results/phase.ts';
+import { phases } from '@thaw/common/results/phase.ts';
 import { taskNames } from '@thaw/common/task-names.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
-import { dashboardOfJob, of, rate } from './one-job.ts';
-import { curves, marks, parts, question, stat, table, words } from './panels.ts';
+import { dashboardOfJob, inState, of, rate } from './one-job.ts';
+import { curves, marks, parts, question, quotient, stat, table, words } from './panels.ts';
 
 const working = ', phase=~"features|compute|apply|evaluate"';
 /** Seconds of work for a second and a shard: of equal trainers all have the same. */
-const workPerShard = `sum by (trainer) (${rate('thaw_trainer_phase_seconds_total', working)}) / on (trainer) ${of('thaw_coordinator_trainer_shards')}`;
-const secondsPerStep = `sum(${rate('thaw_trainer_step_seconds_sum')}) / sum(${rate('thaw_trainer_step_seconds_count', ', part="compute"')})`;
+const workPerShard = quotient(
+  `sum by (trainer) (${rate('thaw_trainer_phase_seconds_total', working)})`,
+  `max by (trainer) (${of('thaw_coordinator_trainer_shards')})`,
+);
+const secondsPerStep = quotient(
+  `sum(${rate('thaw_trainer_step_seconds_sum')})`,
+  `sum(${rate('thaw_trainer_step_seconds_count', ', part="compute"')})`,
+);
+const unsavedSteps = `max(${of('thaw_coordinator_step')} - ${of('thaw_coordinator_restore_point_step')})`;
 
-const waiting = rate('thaw_trainer_sample_wait_seconds_total');
-const preparing = rate('thaw_trainer_phase_seconds_total', ', phase="features"');
+const waiting = `sum(${rate('thaw_trainer_sample_wait_seconds_total')})`;
+const preparing = `sum(${rate('thaw_trainer_phase_seconds_total', ', phase="features"')})`;
+/** A wait is counted when it is over, so that it may seem longer than the time in which it fell. */
+const waitingShare = `clamp_max(${quotient(waiting, preparing)}, 1)`;
+
+/** States in which a job has no pods, or soon has none. */
+const ended = ['Complete', 'Failed', 'Cancelled'];
+const stopped = [...ended, 'Suspended', 'Paused', 'Queued'];
+/** States in which no coordinator speaks for the job, and the words of the panel, which begin with its phases. */
+const unheard = [...stopped, 'Pending', 'Preparing', 'Unreachable'];
+const wordOf = (state: string): string => (state === 'Complete' ? 'Succeeded' : state);
+const stateWords = [...new Set([...phases, ...unheard.map(wordOf)])];
+const state = [
+  ...unheard.map((one) => `${stateWords.indexOf(wordOf(one))} * ${inState(one)}`),
+  `max(${of('thaw_coordinator_phase')})`,
+].join(' or ');
+
+/** The first generation is the beginning, and no change. */
+const generation = of('thaw_coordinator_generation');
 
 /** Metrics without an upper end. */
 const errors = [...metricRules]
@@ -26,12 +50,13 @@ const mainMetrics = [...new Set(taskNames.flatMap((task) => Object.keys(objectiv
   '|',
 );
 
-const colours: Partial<Record<Phase, string>> = {
+const colours: Readonly<Record<string, string>> = {
   Training: 'blue',
   Succeeded: 'green',
   Failed: 'red',
   Cancelled: 'orange',
   Suspended: 'yellow',
+  Unreachable: 'red',
 };
 
 export const jobDashboard = dashboardOfJob(
@@ -41,13 +66,13 @@ export const jobDashboard = dashboardOfJob(
 )
   .annotation(marks('Stage', 'rgba(120, 120, 220, 0.5)', of('thaw_coordinator_stage_info'), '{{stage}}'))
   .annotation(
-    marks('Trainers changed', 'orange', `changes(${of('thaw_coordinator_generation')}[20s]) > 0`, 'others train now'),
+    marks('Trainers changed', 'orange', `changes(${generation}[30s]) > 0 and ${generation} > 1`, 'others train now'),
   )
 
   .withRow(question('How far is it, and did it end well?'))
   .withPanel(
-    stat({ title: 'State', unit: 'none' }, `max(${of('thaw_coordinator_phase')})`, {
-      mappings: [words(phases, colours)],
+    stat({ title: 'State', unit: 'none' }, state, {
+      mappings: [words(stateWords, colours)],
     }),
   )
   .withPanel(
@@ -66,14 +91,17 @@ export const jobDashboard = dashboardOfJob(
       `max(${of('thaw_coordinator_features_ratio')})`,
     ),
   )
-  .withPanel(stat({ title: 'Left, at most', unit: 's' }, `max(${of('thaw_coordinator_remaining_seconds')})`))
   .withPanel(
-    stat({ title: 'Trainers ready', unit: 'none' }, `max(${of('thaw_coordinator_trainers_ready')})`, {
-      limits: [
-        [null, 'red'],
-        [1, 'text'],
-      ],
-    }),
+    stat(
+      { title: 'Left, at most', unit: 's' },
+      `0 * ${inState(...ended)} or max(${of('thaw_coordinator_remaining_seconds')})`,
+    ),
+  )
+  .withPanel(
+    stat(
+      { title: 'Trainers ready', unit: 'none' },
+      `0 * ${inState(...stopped)} or max(${of('thaw_coordinator_trainers_ready')})`,
+    ),
   )
   .withPanel(
     stat(
@@ -92,7 +120,7 @@ export const jobDashboard = dashboardOfJob(
         unit: 's',
         description: 'Steps since the last snapshot, at the speed of today.',
       },
-      `max(${of('thaw_coordinator_step')} - ${of('thaw_coordinator_restore_point_step')}) * (${secondsPerStep})`,
+      `0 * ${inState(...stopped)} or ${unsavedSteps} == 0 or ${unsavedSteps} * ${secondsPerStep}`,
       {
         limits: [
           [null, 'text'],
@@ -134,7 +162,7 @@ export const jobDashboard = dashboardOfJob(
         unit: 'none',
         description: 'Before clipping. One that grows without end comes before NaN.',
       },
-      { norm: `max(${of('thaw_trainer_gradient_norm')})` },
+      { norm: of('thaw_trainer_gradient_norm') },
     ),
   )
 
@@ -173,8 +201,8 @@ export const jobDashboard = dashboardOfJob(
           'Of the time in which samples are prepared. Mostly decoding: more trainers, or smaller videos, help.',
       },
       {
-        decoding: `sum(${waiting}) / sum(${preparing})`,
-        'nothing: they compute': `1 - sum(${waiting}) / sum(${preparing})`,
+        decoding: waitingShare,
+        'nothing: they compute': `1 - ${waitingShare}`,
       },
     ).max(1),
   )
@@ -196,7 +224,10 @@ export const jobDashboard = dashboardOfJob(
         description: 'Part of the trainers’ time that went into work, not into waiting, loading or exchange.',
       },
       {
-        work: `sum(${rate('thaw_trainer_phase_seconds_total', working)}) / sum(${rate('thaw_trainer_phase_seconds_total')})`,
+        work: quotient(
+          `sum(${rate('thaw_trainer_phase_seconds_total', working)})`,
+          `sum(${rate('thaw_trainer_phase_seconds_total')})`,
+        ),
       },
     ).max(1),
   )
@@ -234,7 +265,7 @@ export const jobDashboard = dashboardOfJob(
         unit: 'none',
         description: 'By set: cannot be read. missing: listed, and not there.',
       },
-      { '{{set}}': of('thaw_coordinator_bad_samples'), missing: `max(${of('thaw_coordinator_missing_samples')})` },
+      { '{{set}}': of('thaw_coordinator_bad_samples'), missing: of('thaw_coordinator_missing_samples') },
     ),
   )
   .withPanel(
@@ -243,7 +274,7 @@ export const jobDashboard = dashboardOfJob(
         title: 'Frozen layers that run again',
         unit: 'none',
         description:
-          'Samples a second whose features found no room in the cache. More memory or more trainers end that.',
+          'Samples a second whose features found no room in the cache, counted when an epoch ends. More memory or more trainers end that.',
       },
       { '{{trainer}}': rate('thaw_trainer_feature_cache_misses_total') },
     ),

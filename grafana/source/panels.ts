@@ -15,6 +15,7 @@ import {
 import {
   type AnnotationQuery,
   AnnotationQueryBuilder,
+  type Dashboard,
   DashboardBuilder,
   DashboardCursorSync,
   DashboardLinkBuilder,
@@ -54,6 +55,16 @@ export function dashboard(uid: string, title: string, description: string): Dash
         .includeVars(true)
         .keepTime(true),
     );
+}
+
+/**
+ * The text of a dashboard's file. The builders give panels no ids, and give every variable the fields of an interval,
+ * which Grafana's schema does not know.
+ */
+export function dashboardText(board: Dashboard): string {
+  const panels = board.panels?.map((panel, i) => ({ ...panel, id: i + 1 }));
+  const list = board.templating.list?.map(({ auto, auto_min, auto_count, ...known }) => known);
+  return `${JSON.stringify({ ...board, templating: { list }, panels }, null, 2)}\n`;
 }
 
 /** One that is chosen from the values of a label. */
@@ -108,7 +119,7 @@ export function stat(
     .noValue('not known')
     .thresholds(thresholds(limits))
     .mappings(mappings)
-    .withTarget(new DataqueryBuilder().expr(query).legendFormat(legend));
+    .withTarget(target(query).legendFormat(legend));
 }
 
 /** Queries by legend. */
@@ -124,10 +135,27 @@ export function curves(figure: Figure, queries: Readonly<Record<string, string>>
         .calcs([]),
     )
     .tooltip(new VizTooltipOptionsBuilder().mode(TooltipDisplayMode.Multi));
-  for (const [legend, query] of Object.entries(queries)) {
-    panel.withTarget(new DataqueryBuilder().expr(query).legendFormat(legend));
+  for (const [i, [legend, query]] of Object.entries(queries).entries()) {
+    panel.withTarget(target(oneForEach(legend, query), i).legendFormat(legend));
   }
   return panel;
+}
+
+/** A query with one curve for each name in the legend, which goes on where another pod takes over. */
+function oneForEach(legend: string, query: string): string {
+  if (/^(sum|avg|count)\b/.test(query)) return query;
+  const labels = [...legend.matchAll(/\{\{(\w+)\}\}/g)].map(([, label]) => label);
+  return labels.length > 0 ? `max by (${labels.join(', ')}) (${query})` : `max(${query})`;
+}
+
+/** Grafana tells the queries of a panel apart by a letter. */
+function target(query: string, index = 0): DataqueryBuilder {
+  return new DataqueryBuilder().refId(String.fromCharCode('A'.charCodeAt(0) + index)).expr(query);
+}
+
+/** A quotient that has a gap, and no NaN, where the divisor is 0. */
+export function quotient(dividend: string, divisor: string): string {
+  return `${dividend} / (${divisor} > 0)`;
 }
 
 /** Parts of a whole, one above the other. */
@@ -143,7 +171,7 @@ export function table(figure: Figure, query: string, columns: Readonly<Record<st
   return titled(new TableBuilder(), figure)
     .height(8)
     .noValue('none')
-    .withTarget(new DataqueryBuilder().expr(query).instant().format(PromQueryFormat.Table))
+    .withTarget(target(query).instant().format(PromQueryFormat.Table))
     .withTransformation({ id: 'filterFieldsByName', options: { include: { names } } })
     .withTransformation({
       id: 'organize',

@@ -5,6 +5,8 @@ import { choice, curves, dashboard, parts, question, stat, table } from './panel
 const chosen = 'finetunesweep_namespace="$sweep_namespace", finetunesweep="$sweep"';
 /** Coordinators of the sweep's trials, which are named after it. */
 const trials = 'namespace="$sweep_namespace", finetunejob=~"$sweep-[0-9]+"';
+/** 1 once no trial goes on to another comparison. Those that were stopped stay paused in the sweep's record. */
+const decided = `max(thaw_operator_sweep_info{${chosen}, state=~"Testing|Complete|Failed"})`;
 
 export const sweepDashboard = dashboard(
   'thaw-sweep',
@@ -24,7 +26,10 @@ export const sweepDashboard = dashboard(
 
   .withRow(question('How far is it?'))
   .withPanel(stat({ title: 'Trials that train', unit: 'none' }, count('running')))
-  .withPanel(stat({ title: 'Wait to go on', unit: 'none' }, count('paused')))
+  .withPanel(stat({ title: 'Wait to go on', unit: 'none' }, `0 * ${decided} or ${count('paused')}`))
+  .withPanel(
+    stat({ title: 'Stopped early', unit: 'none' }, `${count('paused')} * ${decided} or 0 * ${count('paused')}`),
+  )
   .withPanel(stat({ title: 'Trained to their end', unit: 'none' }, count('trained')))
   .withPanel(
     stat({ title: 'Failed', unit: 'none' }, count('failed'), {
@@ -53,7 +58,16 @@ export const sweepDashboard = dashboard(
   )
 
   .withRow(question('How do they learn?'))
-  .withPanel(curves({ title: 'Validation loss', unit: 'none' }, { '{{finetunejob}}': validation('="loss"') }))
+  .withPanel(
+    curves(
+      {
+        title: 'Validation loss',
+        unit: 'none',
+        description: 'A trial that is stopped takes the figures of its last seconds with it.',
+      },
+      { '{{finetunejob}}': validation('="loss"') },
+    ),
+  )
   .withPanel(
     curves(
       { title: 'Other validation figures', unit: 'none' },
