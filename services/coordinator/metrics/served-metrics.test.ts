@@ -87,6 +87,17 @@ test('what is not known yet is not served', async () => {
   assertServed(await metricsOf(play), { 'failure{code="Internal"}': 1, phase: 6 });
 });
 
+test('the pass of the frozen layers is served as the share of its samples that are through', async () => {
+  const play = new Play(aPlan()).gather(2);
+  for (const [progress, share] of [
+    [{ phase: 'loading', step: 0 }, 0],
+    [{ phase: 'features', phaseDone: 32, phaseTotal: 80, step: 0 }, 0.4],
+    [{ phase: 'compute', phaseDone: 1, phaseTotal: 8, step: 1 }, 1],
+  ] as const) {
+    assertServed(await metricsOf(play, { status: () => ({ progress }) }), { features_ratio: share });
+  }
+});
+
 test('traffic is counted as it happens', async () => {
   const registry = new Registry();
   const blobs = blobMetrics(registry);
