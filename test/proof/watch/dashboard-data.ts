@@ -1,12 +1,14 @@
 // What a real Prometheus answers to every query of a Grafana dashboard, with the variables filled in as Grafana does.
 
 export interface Target {
+  readonly refId?: string;
   readonly expr: string;
   readonly legendFormat?: string;
   readonly instant?: boolean;
 }
 
 export interface Panel {
+  readonly id?: number;
   readonly type: string;
   readonly title: string;
   readonly gridPos: { readonly x: number; readonly y: number; readonly w: number; readonly h: number };
@@ -32,6 +34,8 @@ export interface Series {
   readonly name: string;
   readonly labels: Names;
   readonly points: readonly (readonly [seconds: number, value: number])[];
+  /** Number of further points, which were NaN or infinite. */
+  readonly notNumbers: number;
 }
 
 export interface Look {
@@ -52,10 +56,10 @@ export function stepOf({ from, to }: Look): number {
 export function filled(text: string, look: Look): string {
   const step = stepOf(look);
   const values: Names = {
-    ...look.variables,
     // Grafana: four scrapes at least.
     __rate_interval: `${Math.max(step * 4, 20)}s`,
     __range: `${Math.ceil(look.to - look.from)}s`,
+    ...look.variables,
   };
   return text.replace(/\$\{?(\w+)(?::\w+)?\}?/g, (whole, name: string) => values[name] ?? whole);
 }
@@ -72,13 +76,16 @@ export async function ask(
   const response = await fetch(`${look.server}/api/v1/${instant ? 'query' : 'query_range'}?${search}`);
   const answer = (await response.json()) as Answer;
   if (answer.status !== 'success') throw new Error(`${answer.error}\n  ${query}`);
-  return answer.data.result.map(({ metric, values, value }) => ({
-    name: legendFormat.replace(/\{\{\s*(\w+)\s*\}\}/g, (_whole, label: string) => metric[label] ?? ''),
-    labels: metric,
-    points: (values ?? (value ? [value] : []))
-      .map(([seconds, text]) => [seconds, Number(text)] as const)
-      .filter(([, number]) => Number.isFinite(number)),
-  }));
+  return answer.data.result.map(({ metric, values, value }) => {
+    const all = (values ?? (value ? [value] : [])).map(([seconds, text]) => [seconds, Number(text)] as const);
+    const points = all.filter(([, number]) => Number.isFinite(number));
+    return {
+      name: legendFormat.replace(/\{\{\s*(\w+)\s*\}\}/g, (_whole, label: string) => metric[label] ?? ''),
+      labels: metric,
+      points,
+      notNumbers: all.length - points.length,
+    };
+  });
 }
 
 interface Answer {
