@@ -1,4 +1,4 @@
-// A real Prometheus on this machine that asks the processes of a run on it.
+// A real Prometheus on this machine that asks the processes of a run on it, or the pods of the test cluster.
 
 import { spawn } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
@@ -23,20 +23,30 @@ export async function startPrometheus(folder: string, rules?: string): Promise<P
   await mkdir(folder, { recursive: true });
   if (rules !== undefined) await writeFile(path.join(folder, 'rules.yaml'), rules);
   const targets = Array.from({ length: processes }, (_, i) => `127.0.0.1:${firstPort + i}`);
-  const config = {
+  return runPrometheus(folder, {
     global: { scrape_interval: '1s', evaluation_interval: '1s' },
     rule_files: rules === undefined ? [] : ['rules.yaml'],
     scrape_configs: [{ job_name: 'thaw', static_configs: [{ targets }] }],
-  };
+  });
+}
+
+/** Starts it with the content of a prometheus.yml. What it collects stays in `folder`. */
+export async function runPrometheus(folder: string, config: object): Promise<Prometheus> {
+  await mkdir(folder, { recursive: true });
   const file = path.join(folder, 'prometheus.yml');
   await writeFile(file, JSON.stringify(config));
   const child = spawn(
     'prometheus',
     [`--config.file=${file}`, `--storage.tsdb.path=${folder}/data`, `--web.listen-address=${address}`],
-    { stdio: 'ignore' },
+    { stdio: ['ignore', 'ignore', 'pipe'] },
   );
+  let lastWords = '';
+  child.stderr.on('data', (data) => (lastWords = String(data)));
   const ended = new Promise((resolve) => child.once('close', resolve));
-  while (!(await fetch(`${server}/-/ready`).catch(() => null))?.ok) await delay(100);
+  while (!(await fetch(`${server}/-/ready`).catch(() => null))?.ok) {
+    await delay(100);
+    if (child.exitCode !== null) throw new Error(`prometheus has ended: ${lastWords}`);
+  }
   return {
     async ask(query) {
       const response = await fetch(`${server}/api/v1/query?${new URLSearchParams({ query })}`);

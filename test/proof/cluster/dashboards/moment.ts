@@ -1,0 +1,145 @@
+// What is wrong with the dashboards at one moment: a query that is empty without a reason, a NaN, or a panel that shows
+// something else than the truth. Panels are named by file and title, as in `job/Loss`, and curves by their legend too.
+
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { repositoryRoot } from '../../../../services/setup/locations.mjs';
+import { allPanels, ask, type Dashboard, type Look, type Panel, type Series } from '../../watch/dashboard-data.ts';
+import { server } from '../../watch/prometheus.ts';
+
+type Reasons = Readonly<Record<string, string>>;
+
+const ofClassifier: Reasons = { 'job/Errors': 'a classifier has no figure of which less is better, but its loss' };
+const nobodyGone: Reasons = {
+  'job/Who is gone': 'no trainer has gone',
+  'job/Trainers changed': 'the first trainers still train',
+};
+const untested: Reasons = { 'job/On the test set': 'the test comes at the end' };
+const noResult: Reasons = { 'fleet/Results on the test set': 'no job is complete' };
+const noPass: Reasons = { 'job/What the frozen layers wait for': 'they do not run between two passes' };
+const noStep = 'no step is done';
+
+/** For each moment: the dashboards that are opened, whether their curves still go on, and what may be empty and why. */
+const expectations = {
+  'first pass': {
+    files: ['job', 'internals', 'fleet'],
+    isLive: true,
+    mayBeEmpty: {
+      ...ofClassifier,
+      ...nobodyGone,
+      ...untested,
+      ...noResult,
+      'job/Loss': noStep,
+      'job/Metrics': noStep,
+      'job/Learning rate': noStep,
+      'job/Gradient norm': noStep,
+      'internals/Features so far': 'no epoch has ended',
+    },
+  },
+  training: {
+    files: ['job', 'internals', 'fleet'],
+    isLive: true,
+    mayBeEmpty: { ...ofClassifier, ...nobodyGone, ...untested, ...noResult, ...noPass },
+  },
+  'fewer trainers': {
+    files: ['job', 'internals'],
+    isLive: true,
+    mayBeEmpty: { ...ofClassifier, ...untested, ...noPass },
+  },
+  end: { files: ['job', 'internals', 'fleet'], isLive: false, mayBeEmpty: ofClassifier },
+  sweep: {
+    files: ['sweep', 'fleet'],
+    isLive: true,
+    mayBeEmpty: { 'sweep/Trials by their last comparison': 'no trial has come to its first comparison' },
+  },
+  'end of the sweep': { files: ['sweep', 'fleet'], isLive: false, mayBeEmpty: {} },
+  'stopped trial': { files: ['job'], isLive: false, mayBeEmpty: { ...ofClassifier, ...nobodyGone, ...untested } },
+} satisfies Record<string, { files: readonly string[]; isLive: boolean; mayBeEmpty: Reasons }>;
+
+/** A number, the word for it, the bounds of a number, or the values in one column of a table. */
+type Truth = number | string | { readonly least: number; readonly most: number } | Record<string, readonly string[]>;
+
+export interface Moment extends Omit<Look, 'server'> {
+  readonly name: keyof typeof expectations;
+  readonly shows: Readonly<Record<string, Truth>>;
+}
+
+/** A curve that goes on has a point in the last seconds. */
+const liveSeconds = 15;
+
+export async function faultsAt(moment: Moment): Promise<{ readonly queries: number; readonly faults: string[] }> {
+  const { files, isLive, mayBeEmpty } = expectations[moment.name];
+  // Grafana takes four scrapes for a rate.
+  const look = { ...moment, server, variables: { ...moment.variables, __rate_interval: '40s' } };
+  const shown = new Map<string, { readonly panel: Panel; readonly series: readonly Series[] }>();
+  const faults: string[] = [];
+  let queries = 0;
+  for (const file of files) {
+    for (const panel of await panelsOf(file)) {
+      const name = `${file}/${panel.title}`;
+      const since = isLive && panel.type === 'timeseries' ? moment.to - liveSeconds : 0;
+      const all: Series[] = [];
+      for (const target of panel.targets ?? []) {
+        const series = await ask(look, target);
+        queries += 1;
+        all.push(...series);
+        const isEmpty = !series.some(({ points }) => points.some(([seconds]) => seconds >= since));
+        if (isEmpty && !(name in mayBeEmpty)) faults.push(`${name} is empty: ${target.expr}`);
+      }
+      faults.push(...senseless(panel, all).map((fault) => `${name} ${fault}`));
+      shown.set(name, { panel, series: all });
+      for (const one of all) shown.set(`${name}/${one.name}`, { panel, series: [one] });
+    }
+  }
+  for (const [name, truth] of Object.entries(moment.shows)) {
+    const { panel, series = [] } = shown.get(name) ?? {};
+    const found = untrue(truth, series, panel);
+    if (found !== null) faults.push(`${name} shows ${found}; the truth is ${JSON.stringify(truth)}`);
+  }
+  return { queries, faults };
+}
+
+/** The panels of a dashboard, and its marks as if they were panels. */
+async function panelsOf(file: string): Promise<readonly Panel[]> {
+  const text = await readFile(path.join(repositoryRoot, 'grafana', `${file}.json`), 'utf8');
+  const dashboard = JSON.parse(text) as Dashboard;
+  const gridPos = { x: 0, y: 0, w: 0, h: 0 };
+  const marks = (dashboard.annotations.list ?? []).flatMap(({ name, expr }) =>
+    expr ? [{ type: 'marks', title: name, gridPos, targets: [{ expr }] }] : [],
+  );
+  return [...allPanels(dashboard), ...marks];
+}
+
+/** Prometheus extrapolates rates, so a share may seem a little more than the whole. */
+const shareMax = 1.05;
+
+function senseless({ type, fieldConfig }: Panel, series: readonly Series[]): readonly string[] {
+  const values = series.flatMap(({ points }) => points.map(([, value]) => value));
+  const names = series.map(({ name }) => name);
+  const isShare = fieldConfig?.defaults?.unit === 'percentunit';
+  return [
+    ...(series.some(({ notNumbers }) => notNumbers > 0) ? ['has NaN or infinity'] : []),
+    ...(values.some((value) => value < 0) ? [`has ${Math.min(...values)}`] : []),
+    ...(isShare && values.some((value) => value > shareMax) ? [`has a share of ${Math.max(...values)}`] : []),
+    ...(['stat', 'timeseries'].includes(type) && new Set(names).size < names.length
+      ? [`names two alike: ${names}`]
+      : []),
+  ];
+}
+
+/** What the panel shows, where that is not the truth. A single figure is the last one of its curve, as in Grafana. */
+function untrue(truth: Truth, series: readonly Series[], panel: Panel | undefined): string | null {
+  const value = series.length === 1 ? series[0]?.points.at(-1)?.[1] : undefined;
+  if (typeof truth === 'number') return value === truth ? null : String(value);
+  if (typeof truth === 'string') {
+    const word = panel?.fieldConfig?.defaults?.mappings?.[0]?.options[String(value)]?.text;
+    return word === truth ? null : String(word);
+  }
+  const { least, most } = truth;
+  if (typeof least === 'number' && typeof most === 'number') {
+    return value !== undefined && value >= least && value <= most ? null : String(value);
+  }
+  const [column = '', wanted = []] = Object.entries(truth)[0] ?? [];
+  const cells = series.map(({ labels }) => labels[column]).sort();
+  return String(cells) === String([...wanted].sort()) ? null : `[${cells}]`;
+}
