@@ -10,6 +10,7 @@ import type { JobsClient as _thaw_v1_JobsClient, JobsDefinition as _thaw_v1_Jobs
 import type { ReportExitRequest as _thaw_v1_ReportExitRequest, ReportExitRequest__Output as _thaw_v1_ReportExitRequest__Output } from './thaw/v1/ReportExitRequest.ts';
 import type { ReportExitResponse as _thaw_v1_ReportExitResponse, ReportExitResponse__Output as _thaw_v1_ReportExitResponse__Output } from './thaw/v1/ReportExitResponse.ts';
 import type { ResumeJobRequest as _thaw_v1_ResumeJobRequest, ResumeJobRequest__Output as _thaw_v1_ResumeJobRequest__Output } from './thaw/v1/ResumeJobRequest.ts';
+import type { RunServing as _thaw_v1_RunServing, RunServing__Output as _thaw_v1_RunServing__Output } from './thaw/v1/RunServing.ts';
 import type { ScaleAdvice as _thaw_v1_ScaleAdvice, ScaleAdvice__Output as _thaw_v1_ScaleAdvice__Output } from './thaw/v1/ScaleAdvice.ts';
 import type { ScaleJobRequest as _thaw_v1_ScaleJobRequest, ScaleJobRequest__Output as _thaw_v1_ScaleJobRequest__Output } from './thaw/v1/ScaleJobRequest.ts';
 import type { SuspendJobRequest as _thaw_v1_SuspendJobRequest, SuspendJobRequest__Output as _thaw_v1_SuspendJobRequest__Output } from './thaw/v1/SuspendJobRequest.ts';
@@ -33,6 +34,7 @@ export interface ProtoGrpcType {
       ReportExitRequest: MessageTypeDefinition<_thaw_v1_ReportExitRequest, _thaw_v1_ReportExitRequest__Output>
       ReportExitResponse: MessageTypeDefinition<_thaw_v1_ReportExitResponse, _thaw_v1_ReportExitResponse__Output>
       ResumeJobRequest: MessageTypeDefinition<_thaw_v1_ResumeJobRequest, _thaw_v1_ResumeJobRequest__Output>
+      RunServing: MessageTypeDefinition<_thaw_v1_RunServing, _thaw_v1_RunServing__Output>
       ScaleAdvice: MessageTypeDefinition<_thaw_v1_ScaleAdvice, _thaw_v1_ScaleAdvice__Output>
       ScaleJobRequest: MessageTypeDefinition<_thaw_v1_ScaleJobRequest, _thaw_v1_ScaleJobRequest__Output>
       SuspendJobRequest: MessageTypeDefinition<_thaw_v1_SuspendJobRequest, _thaw_v1_SuspendJobRequest__Output>

@@ -240,9 +240,10 @@ async function takeUp(
   blobs: BlobStore,
 ): Promise<TakenUp> {
   const found = await findSnapshot(blobs, before);
-  const { job, graph, oldGraph, manifest, weights } = plan.artifacts;
+  const { job, graph, oldGraph, manifest, weights, served } = plan.artifacts;
   const points = found.restorePoints.flatMap(({ digest, states }) => [digest, ...states]);
-  await blobs.removeOthers(new Set([job, graph, manifest, ...(oldGraph ? [oldGraph] : []), ...weights, ...points]));
+  const artifacts = [job, graph, manifest, oldGraph, served, ...weights].filter((digest) => digest !== undefined);
+  await blobs.removeOthers(new Set([...artifacts, ...points]));
   return found;
 }
 

@@ -12,6 +12,8 @@ import { jobFolder, orMoved } from './output/job-folder.ts';
 import { openToken } from './output/job-token.ts';
 import { claimOutput, reclaimOutput, removeStates, runningMark, writeMark } from './output/output-folder.ts';
 import { prepareAgain } from './prepare-again.ts';
+import { concludeRun } from './repeat/conclude-run.ts';
+import { withServed } from './repeat/served-model.ts';
 import { type NatsUrls, type RunOptions, runJob, type WaysToEnd } from './run-job.ts';
 
 export interface ServeOptions
@@ -48,7 +50,8 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   invariant(text !== null, 'a run that is begun has a job file');
   const given = { ...options, ...text };
   const preparing = before ? prepareAgain(given, before) : prepareJob(given);
-  const prepared = await Promise.race([preparing, early.asked]).catch((thrown: unknown) => {
+  const beside = preparing.then((alone) => withServed(alone, out));
+  const prepared = await Promise.race([beside, early.asked]).catch((thrown: unknown) => {
     throw before && !options.given ? orMoved(thrown, out) : thrown;
   });
   if (before) requireSameJob(before, prepared);
@@ -61,6 +64,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   let isOurs = !takeOver;
   const mark = async (pid: number | null, state: string): Promise<void> => {
     await writeMark(out, { uid, ...claimed, pid, state });
+    if (pid === null) await concludeRun(out, { job: prepared.job, hasSucceeded: state === 'Succeeded', log });
     // Until the folder says that the run has succeeded, it may be taken up.
     if (state !== 'Succeeded') return;
     await removeStates(out).catch((err: unknown) =>

@@ -23,6 +23,7 @@ export async function storeArtifacts(prepared: PreparedJob, blobs: BlobStore): P
       manifest: await blobs.put(writeManifest(manifest)),
       ...(oldGraph && { oldGraph: await blobs.put(canonicalJson(oldGraph)) }),
       weights: weightsDigests,
+      ...(prepared.servedState && { served: await blobs.put(prepared.servedState) }),
       dataRoot,
       ...(sharedFolder !== undefined && { sharedFolder: sharedBucket ? sharedFolder : await made(sharedFolder) }),
     },

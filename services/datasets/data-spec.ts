@@ -5,14 +5,14 @@ import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { DataSpec } from './list-samples.ts';
 
-export function dataSpecOf({ task, data }: Pick<JobSpec, 'task' | 'data'>): DataSpec {
+export function dataSpecOf({ task, data, repeat }: Pick<JobSpec, 'task' | 'data' | 'repeat'>): DataSpec {
   const { source, columns, encoding, split, maxBadSamples } = data;
   return {
     source,
     columns,
     encoding,
     format: formatOf(data),
-    split: resolveSplit(split),
+    split: resolveSplit(split, repeat),
     labels: objectiveOf(task).labels,
     of: modalityOf(task),
     missingMax: maxBadSamples,

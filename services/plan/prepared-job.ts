@@ -51,6 +51,8 @@ export interface PreparedJob {
   /** Reads samples in a bucket or on a web server; absent if they are on this machine. */
   readonly remote?: RemoteFiles;
   readonly stages: readonly PreparedStage[];
+  /** The trained tensors of the served model, as a state of this run's network; absent where there is none to test. */
+  readonly servedState?: Uint8Array;
   /** The plan for the core; artifacts get their digests when they are stored. */
   readonly plan: Omit<JobPlan, 'artifacts'>;
 }

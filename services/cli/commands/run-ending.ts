@@ -6,6 +6,7 @@ import { readFile } from 'node:fs/promises';
 import type { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { epochsField } from '@thaw/common/job/set-fields.ts';
+import { jobOfRun } from '@thaw/common/repeat/run-names.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { askCommand } from '@thaw/common/tasks.ts';
@@ -52,19 +53,20 @@ export async function successOf(
   out: string,
 ): Promise<Extract<RunEnding, { readonly kind: 'succeeded' }>> {
   const report = JSON.parse(await readFile(resultFiles(out).report, 'utf8')) as Report;
-  const predictCommand = `${world.command} ${askCommand(typedPath(world, out), report.task)}`;
+  const served = report.serving && jobOfRun(out);
+  const predictCommand = `${world.command} ${askCommand(typedPath(world, served ?? out), report.task)}`;
   return { kind: 'succeeded', out: shownPath(world, out), report, predictCommand };
 }
 
 /**
- * The report's advice as a command; none where the job file is not at hand, or has a preset in place of the stages that
- * the advice is about.
+ * The report's advice as a command; none where the job file is not at hand, repeats, or has a preset in place of the
+ * stages that the advice is about.
  */
 async function betterRun(
   { world, jobFile, out, options }: Run,
-  { advice }: Report,
+  { advice, serving }: Report,
 ): Promise<{ readonly betterCommand?: string }> {
-  if (!advice?.set || jobFile === null) return {};
+  if (!advice?.set || jobFile === null || serving) return {};
   const nameOf = (field: string): string => field.slice(0, field.indexOf('='));
   const replaced = advice.set.map(nameOf);
   const isKept = (name: string): boolean => !replaced.some((outer) => name === outer || name.startsWith(`${outer}.`));

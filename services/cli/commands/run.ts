@@ -19,6 +19,7 @@ import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { jobFileFor, namesTrainers, parsedJob } from './job-to-run.ts';
 import { checkedEnding } from './model-check.ts';
+import { nextRunFolder } from './next-run.ts';
 import { addFieldOptions, fieldsOf, listenAddress, wholeNumber } from './options.ts';
 import { outputFolder, shownPath, typedPath } from './places.ts';
 import { requireCuda } from './prepare-file.ts';
@@ -123,13 +124,16 @@ async function trainHere(world: World, jobFile: string | null, options: RunOptio
     })
     .catch(toThawError);
   if (parsed instanceof ThawError) return refused(parsed);
+  const named = outputFolder(world, parsed, options.resume ?? options.out);
+  const isNextRun = parsed.job.spec.repeat !== undefined && options.resume === undefined;
+  const out = isNextRun ? await nextRunFolder(world, named, systemClock.wall()).catch(toThawError) : named;
+  if (out instanceof ThawError) return refused(out);
   const children: Child[] = [];
   const stopping = watchSignals(env, () => {
     for (const child of children) void child.stop(0);
   });
   const { trainers: ofJob } = parsed.job.spec;
   const isAutoscaled = ofJob.autoscale !== undefined || (options.trainers === undefined && !namesTrainers(parsed));
-  const out = outputFolder(world, parsed, options.resume ?? options.out);
   const ending = await train({
     world,
     jobFile: jobFile === null ? null : path.resolve(world.cwd, jobFile),

@@ -1,7 +1,7 @@
 // `thaw serve OUT`: a finished model over HTTP, until it is asked to end; with --kube the objects by which a cluster does so.
 
 import path from 'node:path';
-import type { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { type ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { Command } from 'commander';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
@@ -11,9 +11,10 @@ import { chosenEngine, type EngineChoice, engineOption } from '../results/engine
 import { openResult, type Result, readsPairs } from '../results/open-result.ts';
 import { openAnswerQueue } from '../serving/answer-queue.ts';
 import { chatEndpoints } from '../serving/chat/chat-endpoints.ts';
+import { type Following, followLink, linkedFolder } from '../serving/follow-link.ts';
 import { generateRoute } from '../serving/generate-route.ts';
 import type { ModelQueueOptions } from '../serving/model-queue.ts';
-import { type Route, startModelServer } from '../serving/model-server.ts';
+import { type ModelServer, type Route, startModelServer } from '../serving/model-server.ts';
 import { predictRoute } from '../serving/predict-route.ts';
 import { serveOnCluster } from '../serving/serve-on-cluster.ts';
 import { openWritingQueue } from '../serving/writing-queue.ts';
@@ -74,7 +75,9 @@ function givenOf(command: Command): readonly string[] {
 
 async function serve(world: World, out: string, options: ServeOptions): Promise<void> {
   const { env, stderr, stdout } = world;
-  const result = await openResult(path.resolve(world.cwd, out));
+  const link = path.resolve(world.cwd, out);
+  const from = await linkedFolder(link);
+  const result = await openResult(from);
   const engine = chosenEngine(options.engine, world);
   await needParts(engineParts(engine), env);
   const onLost = ({ message }: ThawError) =>
@@ -82,8 +85,8 @@ async function serve(world: World, out: string, options: ServeOptions): Promise<
   const { processes, bodyMegabytes, listen, allowOrigin } = options;
   const stopping = watchSignals(env, () => process.exit(130));
   try {
-    const opening = openRoute({ result, engine, env, processes, onLost }, bodyMegabytes);
-    const route = await Promise.race([opening, stopping.requested]);
+    const open = (one: Result) => openRoute({ result: one, engine, env, processes, onLost }, bodyMegabytes);
+    const route = await Promise.race([open(result), stopping.requested]);
     if (typeof route === 'string') return process.exit(130); // nobody is answered yet
     const server = await startModelServer({ result, route, listen, origins: allowOrigin }).catch(
       async (error: unknown) => {
@@ -94,11 +97,34 @@ async function serve(world: World, out: string, options: ServeOptions): Promise<
     const url = `http://${server.address}/`;
     if (options.json) writeText(stdout, `${JSON.stringify({ kind: 'serving', url, task: result.task })}\n`);
     else writeText(stderr, `${result.name} answers at ${url} ${howToAsk(result, url)}\n`);
+    const ending = new AbortController();
+    void followLink(link, { from, signal: ending.signal, ...replacing(world, { server, open }) });
     await stopping.requested;
+    ending.abort();
     await server.close();
   } finally {
     stopping.release();
   }
+}
+
+interface Replacing {
+  readonly server: ModelServer;
+  readonly open: (result: Result) => Promise<Route>;
+}
+
+/** How the server goes over to the result in another folder. The former model answers until the new one is ready. */
+function replacing({ stderr }: World, { server, open }: Replacing): Pick<Following, 'serve' | 'failed'> {
+  return {
+    async serve(folder) {
+      const result = await openResult(folder);
+      const replaced = server.replace({ result, route: await open(result) });
+      writeText(stderr, `${path.basename(folder)} answers from now on\n`);
+      await replaced;
+    },
+    failed(folder, thrown) {
+      writeText(stderr, `warning: ${path.basename(folder)} is not served: ${toThawError(thrown).message}\n`);
+    },
+  };
 }
 
 async function openRoute(model: ModelQueueOptions, bodyMegabytes: number): Promise<Route> {

@@ -2,6 +2,7 @@
 // refused before it takes memory.
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { setTimeout as delay } from 'node:timers/promises';
 import { dialled, hostOf, isLoopback } from '@thaw/common/environment/address.ts';
 import { everyAddress } from '@thaw/common/environment/every-address.ts';
 import { listenOn } from '@thaw/common/environment/http-listen.ts';
@@ -34,9 +35,13 @@ export interface Route extends Endpoint {
   close(): Promise<void>;
 }
 
-export interface ModelServerOptions {
+/** A model that is ready to answer. */
+export interface OpenModel {
   readonly result: ServedModel;
   readonly route: Route;
+}
+
+export interface ModelServerOptions extends OpenModel {
   /** host:port; port 0 takes a free one. */
   readonly listen: string;
   /** Origins whose web pages may ask too, as a browser names them; "*" stands for all. */
@@ -46,21 +51,24 @@ export interface ModelServerOptions {
 export interface ModelServer {
   /** host:port for who is on the same machine. */
   readonly address: string;
+  /** Answers new requests with another model. Resolves once the former one has answered its own, and is closed. */
+  replace(model: OpenModel): Promise<void>;
   close(): Promise<void>;
 }
 
+/** How long a model that was replaced may take for the requests that it has. */
+const lastRequestsMilliseconds = 300_000;
+
 /** Throws SetupMissing when the address cannot be listened on. */
 export async function startModelServer(options: ModelServerOptions): Promise<ModelServer> {
-  const { result, route, listen, origins = [] } = options;
+  const { listen, origins = [] } = options;
   const isLocal = isLoopback(hostOf(listen));
   const registry = createRegistry();
-  const metrics = servingMetrics(registry, route.waiting);
-  const page = servingPage(result);
-  const endpoints = [route, ...(route.others ?? [])];
-  const named = endpoints.map(({ path, wanted }) => (wanted === undefined ? path : `POST ${path}`));
-  const places = `found nothing here; there are ${named.join(', ')}, /, /healthz and /metrics`;
+  let current = offerOf(options);
+  const metrics = servingMetrics(registry, () => current.route.waiting());
 
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const { route, page, endpoints, places } = current;
     const [path = ''] = (request.url ?? '').split('?', 1);
     const endpoint = endpoints.find((one) => one.path === path);
     const refuse = (status: number, error: string): void =>
@@ -89,21 +97,39 @@ export async function startModelServer(options: ModelServerOptions): Promise<Mod
   };
 
   const server = createServer((request, response) => {
-    serve(request, response).catch(() => response.destroy());
+    const { requests } = current;
+    const served = serve(request, response).catch(() => void response.destroy());
+    requests.add(served);
+    void served.then(() => requests.delete(served));
   });
   const port = await listenOn(server, everyAddress(listen), 'the model');
   server.ref();
   return {
     address: dialled(listen, port),
+    async replace(model) {
+      if (!server.listening) return model.route.close();
+      const former = current;
+      current = offerOf(model);
+      await Promise.race([Promise.all(former.requests), delay(lastRequestsMilliseconds, undefined, { ref: false })]);
+      await former.route.close();
+    },
     async close() {
       const closed = new Promise((resolve) => server.close(resolve));
-      await route.close();
+      await current.route.close();
       server.closeIdleConnections();
       const cut = setTimeout(() => server.closeAllConnections(), 1000);
       await closed;
       clearTimeout(cut);
     },
   };
+}
+
+/** The addresses and the page of one model, and the requests that it is answering. */
+function offerOf({ result, route }: OpenModel) {
+  const endpoints = [route, ...(route.others ?? [])];
+  const named = endpoints.map(({ path, wanted }) => (wanted === undefined ? path : `POST ${path}`));
+  const places = `found nothing here; there are ${named.join(', ')}, /, /healthz and /metrics`;
+  return { route, page: servingPage(result), endpoints, places, requests: new Set<Promise<void>>() };
 }
 
 function send(response: ServerResponse, type: string, text: string): void {

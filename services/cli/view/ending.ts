@@ -137,6 +137,7 @@ function succeededLines(
     fact('result', out),
     fact('report', resultFiles(out).page),
     fact('test', `${changeWords(report.baseline ?? {}, test)}, ${plural(test.count, nounOf(report.task))}${seen}`),
+    ...(report.serving ? [fact(report.serving.isServed ? 'served' : 'not served', report.serving.reason)] : []),
     ...completionFacts(report),
     ...(checked?.checks.map((check) => fact('export', checkText(check, checked.command))) ?? []),
     ...calibrationFacts(report),

@@ -2,6 +2,7 @@
 
 import type { SaidOfSamples } from '../modalities/modality.ts';
 import { rankedCount } from '../model/stages/ranked.ts';
+import { timetableProblems } from '../repeat/timetable.ts';
 import { isLess } from '../results/metric-text.ts';
 import { warmsUpItself } from '../schedule/learning-rate.ts';
 import { modalityOf } from '../tasks.ts';
@@ -27,6 +28,7 @@ export function crossProblems({ spec }: JobFile): Problem[] {
     ...builtinProblems(spec),
     ...peftProblems(spec),
     ...outputProblems(spec),
+    ...repeatProblems(spec),
   ];
 }
 
@@ -42,6 +44,13 @@ function outputProblems({ output, train }: Spec): Problem[] {
   const message =
     'found temperature with the loss binaryCrossEntropy; expected none, because its probabilities come from no softmax';
   return [{ path: ['spec', 'output', 'calibrate'], message }];
+}
+
+function repeatProblems({ repeat, data }: Spec): Problem[] {
+  if (!repeat) return [];
+  if (data.split.fold === undefined) return timetableProblems(repeat);
+  const message = 'found a job that repeats, and folds, each of which tests other samples; expected one of the two';
+  return [{ path: ['spec', 'repeat'], message, atKey: true }];
 }
 
 function encodingProblems({ data: { encoding } }: Spec): Problem[] {

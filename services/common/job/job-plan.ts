@@ -5,6 +5,7 @@ import type { ClassSizes } from '../data/class-counts.ts';
 import type { PerSet, SplitName } from '../data/manifest.ts';
 import type { Pace } from '../modalities/modality.ts';
 import type { OutputScale } from '../objectives/objective.ts';
+import type { RepeatPlan } from '../repeat/serving.ts';
 import type { TaskName } from '../task-names.ts';
 import type { AdvanceRule } from './resolved-job.ts';
 
@@ -72,6 +73,8 @@ export interface JobPlan {
    * time it is tested, before training and after.
    */
   readonly prompts?: readonly (readonly number[])[];
+  /** What the run is compared with; absent in jobs that do not repeat. */
+  readonly repeat?: RepeatPlan;
   /** Where this run stops by itself, to be taken up later; absent for one that goes on to its end. */
   readonly pause?: PausePoint;
   /** Set in a run that trains no more: it tests and exports the best epoch that an earlier run has stored. */
@@ -129,6 +132,8 @@ export interface PlanArtifacts {
   readonly oldGraph?: string;
   readonly manifest: string;
   readonly weights: readonly string[];
+  /** The trained tensors of the served model, as a state; absent where there is none to test. */
+  readonly served?: string;
   /** Folder that the manifest's relative paths start from. */
   readonly dataRoot: string;
   /** Folder where trainers share features; absent in jobs that name none. */

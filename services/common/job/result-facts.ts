@@ -17,7 +17,9 @@ export const numericsVersion = 2;
 export function jobFacts(job: ResolvedJob, rules: string): Digest {
   // The name is for people. The result is made from the stages' results: `output` chooses among them and writes them.
   // How often a state is stored on the way changes nothing in the result.
-  const { name: _name, stages: _stages, output: _output, snapshot: _snapshot, retention, ...rest } = job;
+  const { name: _name, stages: _stages, output: _output, snapshot: _snapshot, ...once } = job;
+  // Which run is served is decided after training.
+  const { repeat: _repeat, retention, ...rest } = once;
   const { model, data, train, trainers } = rest;
   // These fields say where model and weights lie; what they hold is told by digest.
   const { source: _model, weights: _weights, adapters, ...modelRules } = model;

@@ -53,6 +53,8 @@ export function eventText(event: JobEvent, run: SeenRun): EventText {
       return membershipText(event);
     case 'sourceTested':
       return oneLine(`before training: ${figuresText(event.test)}`);
+    case 'servedTested':
+      return oneLine(`served so far, ${event.run}: ${figuresText(event.test)}`);
     case 'oldTaskMeasured':
       return oneLine(`old task before training: ${oldTaskText(event.oldTask)}`);
     case 'stageStarted': {

@@ -116,6 +116,8 @@ export type LogEntry =
     }
   /** The source was tested before any training, as language models are: they can do their task from the start. */
   | { readonly kind: 'sourceTested'; readonly test: Metrics }
+  /** The model that a job that repeats has served so far was tested on this run's test set. */
+  | { readonly kind: 'servedTested'; readonly run: string; readonly test: Metrics }
   | { readonly kind: 'oldTaskMeasured'; readonly oldTask: ClassifierMetrics }
   | {
       readonly kind: 'stageStarted';

@@ -6,6 +6,7 @@ import type { SplitName } from '../data/manifest.ts';
 import type { ColumnNames, Loss } from '../job/resolved-job.ts';
 import type { TestViews } from '../modalities/test-views.ts';
 import type { Confusion } from '../objectives/one-class/confused-pairs.ts';
+import type { Serving } from '../repeat/serving.ts';
 import type { TaskName } from '../task-names.ts';
 import type {
   BadSamples,
@@ -59,6 +60,8 @@ export interface Report {
   readonly testViews?: TestViews;
   /** Metrics of the test set before training, for language models, which can do their task from the start. */
   readonly baseline?: Metrics;
+  /** Whether the model replaces the served one, and why; absent in jobs that do not repeat. */
+  readonly serving?: Serving;
   /** How a language model continues texts of the test set. */
   readonly completions?: readonly Completion[];
   /** The previous task before and after training; each epoch's figures are in its history. Absent without retention. */

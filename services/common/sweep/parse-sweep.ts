@@ -109,7 +109,9 @@ export function parseSweep({ text, fileName, named, set }: GivenSweep): ParsedSw
         ? `${set.text}: ${message}`
         : say({ path: ['spec', 'job', ...path.slice(1)], message, atKey: atKey ?? false });
     };
-    return { given: completed as object, job: checkJob(completed, sayOfJob) };
+    const job = checkJob(completed, sayOfJob);
+    if (job.spec.repeat) throw new ThawError('JobInvalid', sayOfJob(repeatedTrial));
+    return { given: completed as object, job };
   };
   const parsed: ParsedSweep = { sweep, given: whole, fileName, trialJob };
   jobsOfValues(parsed); // so that no sweep fails after hours for a typo
@@ -137,6 +139,13 @@ function crossProblems({ spec }: SweepFile): Problem[] {
   const message = 'found a range of numbers in a grid; expected a list: `values: [1e-4, 1e-3]`, or another search';
   return [...problems, { path: at('parameters', field), message }];
 }
+
+const repeatedTrial: Problem = {
+  path: ['spec', 'repeat'],
+  message:
+    "found a schedule in the job of a sweep, whose trials run once; expected none: give it to the sweep's best.yaml",
+  atKey: true,
+};
 
 const halvedTests: Problem = {
   path: ['spec', 'testAll'],

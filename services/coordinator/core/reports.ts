@@ -24,6 +24,7 @@ import { addFeatureWork, noFeatureGain } from './stages/feature-gain.ts';
 import { exceeds, judgeEpoch } from './stages/judge.ts';
 import { keptEpochs } from './stages/kept-epochs.ts';
 import {
+  afterLastStage,
   directTraining,
   enterNextStage,
   evaluateEpoch,
@@ -136,6 +137,7 @@ function onAllReported(state: JobState, now: number, work: Work, results: readon
     case 'evaluate':
       if (work.split === 'retention') return onOldTask(state, now, results);
       if (isOfSource(work)) return onSourceTested(state, now, results);
+      if (work.isOfServed) return onServedTested(state, now, results);
       if (work.split === 'test') return onTested(state, now, results, work.temperatures);
       if (work.isForThresholds) return onThresholds(state, results);
       return work.temperatures.length > 0
@@ -334,6 +336,12 @@ function onSourceTested(state: JobState, now: number, results: readonly Result[]
   const test = measured(state, 'test', results);
   const baseline = { test, completions: completionsIn(state.plan, results) };
   return measureSource(record({ ...state, baseline }, now, { kind: 'sourceTested', test }), now);
+}
+
+function onServedTested(state: JobState, now: number, results: readonly Result[]): Decision {
+  const { run = '', thresholds } = state.plan.repeat?.served ?? {};
+  const test = measured({ ...state, ...(thresholds && { thresholds }) }, 'test', results);
+  return afterLastStage(record({ ...state, servedTest: test }, now, { kind: 'servedTested', run, test }), now);
 }
 
 /** The tokens written after each prompt, each by one member; a prompt that no member answered has none. */

@@ -20,7 +20,7 @@ export async function adoptFolder(out: string, uid: string): Promise<boolean> {
 }
 
 /** Renames an earlier result, for example `jobs/team/digits` to `jobs/team/digits.1`: names of jobs have no dots. */
-async function setAside(out: string): Promise<void> {
+export async function setAside(out: string): Promise<void> {
   for (let number = 1; number < earlierMax; number++) {
     const place = `${out}.${number}`;
     if (await exists(place)) continue;

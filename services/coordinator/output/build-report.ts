@@ -20,6 +20,7 @@ import { type TestedFold, testedFoldVersion } from '@thaw/common/results/tested-
 import { evaluatedNetwork } from '../core/stages/evaluated-network.ts';
 import { noFeatureGain } from '../core/stages/feature-gain.ts';
 import { rankingOf } from '../core/state/ranking.ts';
+import { servingOf } from '../core/state/standing.ts';
 import type { JobState, StageRecord } from '../core/state/state.ts';
 
 export interface ReportFacts {
@@ -53,7 +54,7 @@ export function buildReport(state: JobState, facts: ReportFacts): Report {
     classSamples: _samples,
     ...digestsAndSeed
   } = facts;
-  const ranking = rankingOf(state);
+  const [ranking, serving] = [rankingOf(state), servingOf(state)];
   return {
     version: 1,
     task: plan.task ?? 'imageClassification',
@@ -78,6 +79,7 @@ export function buildReport(state: JobState, facts: ReportFacts): Report {
     ...(ranking && { ranking }),
     test: testReport(state, facts),
     ...(state.baseline && { baseline: state.baseline.test }),
+    ...(serving && { serving }),
     ...oldTaskReport(state),
     samples: plan.samples,
     badSamples: state.badSamples,

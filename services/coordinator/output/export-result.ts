@@ -29,6 +29,7 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { BlobStore } from '../adapters/blob-store.ts';
 import { badSamplesListedMax } from '../core/stages/bad-samples.ts';
 import { chosenWeights } from '../core/state/standing.ts';
+import { keepTrained } from '../repeat/served-model.ts';
 import type { ResultExporter } from '../runtime/ports.ts';
 import { buildReport, testedFold } from './build-report.ts';
 import { finalWeights, weightsDigest } from './final-weights.ts';
@@ -57,7 +58,8 @@ export function resultExporter({ out, prepared, blobs, clock, lookalikes }: Expo
   return {
     async export(state) {
       const { digest } = chosenWeights(state).stored;
-      const trained = finalWeights(prepared.graph, prepared.weights, await blobs.read(digest), `state ${digest}`);
+      const stored = await blobs.read(digest);
+      const trained = finalWeights(prepared.graph, prepared.weights, stored, `state ${digest}`);
       const weights = mergeAdapters(prepared.graph, trained);
       const nearDuplicates = await lookalikes?.conclude();
       const facts = {
@@ -96,14 +98,15 @@ export function resultExporter({ out, prepared, blobs, clock, lookalikes }: Expo
       const preprocessing = { ...prepared.job.model.preprocessing, ...resampling };
       await writeJsonWhole(files.preprocessing, preprocessing, 'writing the preprocessing');
       if (state.calibration) {
-        const stored: StoredCalibration = { version: storedCalibrationVersion, ...state.calibration };
-        await writeJsonWhole(files.calibration, stored, 'writing the calibration');
+        const fitted: StoredCalibration = { version: storedCalibrationVersion, ...state.calibration };
+        await writeJsonWhole(files.calibration, fitted, 'writing the calibration');
       }
       if (state.thresholds) {
-        const stored = storedThresholds(state.thresholds, manifest.classes);
-        await writeJsonWhole(files.thresholds, stored, 'writing the thresholds');
+        const chosen = storedThresholds(state.thresholds, manifest.classes);
+        await writeJsonWhole(files.thresholds, chosen, 'writing the thresholds');
       }
       await writeQuestions(files.questions, prepared);
+      if (report.serving?.isServed) await keepTrained(out, stored);
       await writeFileWhole(
         files.card,
         modelCard(job, report, {

@@ -21,21 +21,28 @@ export function finalWeights(graph: Graph, source: Weights, state: Uint8Array, w
     if (!tensor) throw new ThawError('ModelInvalid', `${name} has no value in the source weights`);
     final.set(name, tensor);
   }
-  const stored = [...readSafetensors(state, what).tensors].filter(([name]) => !name.startsWith(slotPrefix));
-  const isAverage = ([name]: readonly [string, unknown]): boolean => name.startsWith(averagePrefix);
-  // Averages come last, because they replace the tensors that they average.
-  for (const [key, { shape, data }] of [...stored.filter((one) => !isAverage(one)), ...stored.filter(isAverage)]) {
-    const name = key.startsWith(averagePrefix) ? key.slice(averagePrefix.length) : key;
+  for (const [name, { shape, data }] of trainedTensors(readSafetensors(state, what).tensors)) {
     const expected = final.get(name)?.shape.join('x');
     if (!(data instanceof Float32Array) || expected !== shape.join('x')) {
       throw new ThawError(
         'ModelInvalid',
-        `${what}: found ${key} [${shape.join('x')}]; expected ${expected ?? 'no such tensor'}`,
+        `${what}: found ${name} [${shape.join('x')}]; expected ${expected ?? 'no such tensor'}`,
       );
     }
     final.set(name, { shape, data });
   }
   return final;
+}
+
+/** The tensors of a state that answers are computed with: no slots of the optimizer, and averages in place of theirs. */
+export function trainedTensors<T>(state: ReadonlyMap<string, T>): Map<string, T> {
+  const trained = new Map(
+    [...state].filter(([name]) => !name.startsWith(slotPrefix) && !name.startsWith(averagePrefix)),
+  );
+  for (const [name, tensor] of state) {
+    if (name.startsWith(averagePrefix)) trained.set(name.slice(averagePrefix.length), tensor);
+  }
+  return trained;
 }
 
 /** The sha256 over the tensors in byte order of their names: name, shape, then float32 little-endian values. */

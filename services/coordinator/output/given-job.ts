@@ -96,7 +96,7 @@ interface Difference {
   readonly now: unknown;
 }
 
-function firstDifference(before: unknown, now: unknown, path = ''): Difference | null {
+export function firstDifference(before: unknown, now: unknown, path = ''): Difference | null {
   const isBoth = isObject(before) && isObject(now);
   if (!isBoth) return JSON.stringify(before) === JSON.stringify(now) ? null : { path, before, now };
   for (const key of new Set([...Object.keys(before), ...Object.keys(now)])) {

@@ -117,10 +117,9 @@ async function removeEarlier(out: string): Promise<void> {
 
 /** Removes the result, and the report first, because its presence says that all is there. */
 export async function withdrawResult(out: string): Promise<void> {
-  const { report, page, card, labels, preprocessing, calibration, thresholds, questions, modelFolder, testedFold } =
-    resultFiles(out);
-  const beside = [page, card, labels, preprocessing, calibration, thresholds, questions, modelFolder, testedFold];
-  for (const left of [report, ...beside]) {
+  const { report, page, card, labels, preprocessing, calibration, thresholds, questions, ...more } = resultFiles(out);
+  const beside = [page, card, labels, preprocessing, calibration, thresholds, questions];
+  for (const left of [report, ...beside, more.modelFolder, more.testedFold, more.trained]) {
     await rm(left, { recursive: true, force: true });
   }
 }

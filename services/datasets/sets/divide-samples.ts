@@ -34,7 +34,7 @@ export function divideSamples(listed: SampleList, { split, of, labels = 'classes
   if (split.kind === 'explicit' || areInSets(listed)) {
     if (split.kind === 'hash' && split.fold) throw setsBesideFolds(listed);
     const given = Array.from(listed, ({ set = 'train' }) => set);
-    const complete = withMissingSet(listed, given, { groups, labels, dataRules });
+    const complete = withMissingSet(listed, given, { split, groups, labels, dataRules });
     const { sets, warnings } = labels === 'answers' ? withWholeTexts(listed, complete) : complete;
     return {
       sets,
@@ -84,7 +84,7 @@ const takenFrom = {
   validation: { from: 'train', share: 0.1, said: 'a tenth of the training samples validates' },
 } as const;
 
-interface Completing extends Pick<Dividing, 'dataRules'> {
+interface Completing extends Pick<Dividing, 'split' | 'dataRules'> {
   readonly groups: LikelyGroups | null;
   readonly labels: Objective['labels'];
 }
@@ -93,7 +93,7 @@ interface Completing extends Pick<Dividing, 'dataRules'> {
 function withMissingSet(
   listed: SampleList,
   given: readonly SplitName[],
-  { groups, labels, dataRules }: Completing,
+  { split, groups, labels, dataRules }: Completing,
 ): Pick<Divided, 'sets' | 'warnings'> {
   const missing = splitNames.filter((set) => !given.includes(set));
   const [set] = missing;
@@ -104,7 +104,11 @@ function withMissingSet(
   const ofMoments = labels === 'moments' && toDivide(grouped, { labels, names: listed.regionNames });
   const part = places.map((place) => (ofMoments || grouped).at(place) as ToDivide);
   const shares = { train: 0, validation: 0, test: 0, [from]: 1 - share, [set]: share };
-  const taken = splitSamples(part, shares, dataRules);
+  const taken = splitSamples(
+    part,
+    { ...shares, isStable: split.kind === 'hash' ? split.isStable : undefined },
+    dataRules,
+  );
   const sets = [...given];
   for (const [i, place] of places.entries()) sets[place] = taken[i] as SplitName;
   return { sets, warnings: [`there is no ${set} set: ${said}`] };

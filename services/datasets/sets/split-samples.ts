@@ -1,16 +1,22 @@
 // Divides samples into train, validation and test by the hash of their id, or of their group's, class by class. A group
-// is never divided. The same samples always get the same sets.
+// is never divided. The same samples always get the same sets; in a stable division also beside any others.
 
+import { createHash } from 'node:crypto';
 import type { Column } from '@thaw/common/data/columns.ts';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { coverClasses, learnClasses } from './cover-classes.ts';
-import { type ToDivide, type Units, unitsOf } from './units.ts';
+import { type ToDivide, type Units, unitName, unitsOf } from './units.ts';
 
 export interface Fractions {
   readonly train: number;
   readonly validation: number;
   readonly test: number;
+  /**
+   * Set where the hash alone decides. Shares and classes then come out less evenly, but a model that was trained before
+   * samples were added has never seen one of the later test set.
+   */
+  readonly isStable?: true | undefined;
 }
 
 /** Smallest share of its wanted size with which a set is accepted; a smaller one was rounded away class by class. */
@@ -18,12 +24,18 @@ const shareMin = 0.5;
 
 /** Divides the samples. `dataRules`: the rules by which a run was begun that is resumed. */
 export function splitSamples(samples: Column<ToDivide>, fractions: Fractions, dataRules?: EarlierRules): SplitName[] {
+  if (fractions.isStable) return Array.from(samples, (sample) => setAt(hashPlace(unitName(sample)), fractions));
   const units = unitsOf(samples);
   let sets = splitByClass(units, fractions);
   if (dataRules !== 1 && isRoundedAway(sets, units, fractions)) sets = splitAcross(units, fractions);
   if (units.showSeveral) learnClasses(sets, units);
   if (!isReadBy(3, dataRules) && hasRoom(units, fractions)) coverClasses(sets, units, wantedSizes(units, fractions));
   return Array.from(units.ofSamples, (unit) => sets[unit] as SplitName);
+}
+
+/** A number from 0 to below 1 that is spread evenly over texts. */
+function hashPlace(text: string): number {
+  return createHash('sha256').update(text).digest().readUInt32BE() / 2 ** 32;
 }
 
 function splitByClass({ order, sizes, labels }: Units, fractions: Fractions): SplitName[] {

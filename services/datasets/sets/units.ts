@@ -66,11 +66,13 @@ export function unitsOf(samples: Column<ToDivide>): Units {
   const classesOf = (unit: number): Iterable<string> => classes.get(unit)?.keys() ?? [labels[unit] as string];
   const countsOf = (unit: number): Iterable<readonly [string, number]> =>
     classes.get(unit) ?? [[labels[unit] as string, 1]];
-  const order = hashOrder(firsts.length, (unit) => {
-    const { id, group } = samples.at(firsts[unit] as number) as ToDivide;
-    return group === undefined ? `sample ${id}` : `group ${group}`;
-  });
+  const order = hashOrder(firsts.length, (unit) => unitName(samples.at(firsts[unit] as number) as ToDivide));
   return { order, sizes, labels, classesOf, countsOf, ofSamples, hasGroups: classes.size > 0, showSeveral };
+}
+
+/** The text whose hash decides where the unit of a sample goes. */
+export function unitName({ id, group }: ToDivide): string {
+  return group === undefined ? `sample ${id}` : `group ${group}`;
 }
 
 function countIn(counts: Counts, label: string): void {

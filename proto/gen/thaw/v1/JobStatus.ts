@@ -4,6 +4,7 @@ import type { JobProgress as _thaw_v1_JobProgress, JobProgress__Output as _thaw_
 import type { ScaleAdvice as _thaw_v1_ScaleAdvice, ScaleAdvice__Output as _thaw_v1_ScaleAdvice__Output } from '../../thaw/v1/ScaleAdvice.ts';
 import type { TrainerNeeds as _thaw_v1_TrainerNeeds, TrainerNeeds__Output as _thaw_v1_TrainerNeeds__Output } from '../../thaw/v1/TrainerNeeds.ts';
 import type { TrialStanding as _thaw_v1_TrialStanding, TrialStanding__Output as _thaw_v1_TrialStanding__Output } from '../../thaw/v1/TrialStanding.ts';
+import type { RunServing as _thaw_v1_RunServing, RunServing__Output as _thaw_v1_RunServing__Output } from '../../thaw/v1/RunServing.ts';
 import type { Long } from '@grpc/proto-loader';
 
 export interface JobStatus {
@@ -24,6 +25,7 @@ export interface JobStatus {
   'advice'?: (_thaw_v1_ScaleAdvice | null);
   'trainerNeeds'?: (_thaw_v1_TrainerNeeds | null);
   'standing'?: (_thaw_v1_TrialStanding | null);
+  'serving'?: (_thaw_v1_RunServing | null);
 }
 
 export interface JobStatus__Output {
@@ -44,4 +46,5 @@ export interface JobStatus__Output {
   'advice': (_thaw_v1_ScaleAdvice__Output | null);
   'trainerNeeds': (_thaw_v1_TrainerNeeds__Output | null);
   'standing': (_thaw_v1_TrialStanding__Output | null);
+  'serving': (_thaw_v1_RunServing__Output | null);
 }

@@ -9,6 +9,7 @@ import { coordinatorSchema, lifeFields, podFields, workspaceSchema } from './clu
 import { dataSchema } from './data.ts';
 import { byteQuantity, fraction, source } from './fields.ts';
 import { modelSchema } from './model.ts';
+import { repeatSchema } from './repeat.ts';
 import { selection } from './stage.ts';
 import { trainSchema } from './train.ts';
 
@@ -178,6 +179,7 @@ export const jobSchema = z.strictObject({
         .describe(
           'Samples of the old task: how much of it is forgotten is measured before training and in every epoch.',
         ),
+      repeat: repeatSchema.optional(),
       coordinator: coordinatorSchema.optional(),
       workspace: workspaceSchema.optional(),
       ...lifeFields,

@@ -53,8 +53,8 @@ export function directiveMessage(state: JobState): Directive | null {
     case 'halt':
       return { ...head, halt: { reason: work.reason } };
     case 'evaluate': {
-      const { kind: _, partOwners, temperatures, isForThresholds = false, ...rest } = work;
-      const prompts = work.split === 'test' ? (state.plan.prompts ?? []) : [];
+      const { kind: _, partOwners, temperatures, isForThresholds = false, isOfServed, ...rest } = work;
+      const prompts = work.split === 'test' && !isOfServed ? (state.plan.prompts ?? []) : [];
       const lists = { partOwners: [...partOwners], temperatures: [...temperatures] };
       return {
         ...head,

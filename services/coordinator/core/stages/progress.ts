@@ -9,6 +9,7 @@ import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { wantedNow } from '../membership/choose-members.ts';
 import { trainersUsed } from '../membership/first-pass.ts';
 import { standingAtPause } from '../pauses/pause-point.ts';
+import { servingOf } from '../state/standing.ts';
 import type { JobState } from '../state/state.ts';
 import { remainingSeconds, wholePassSeconds } from './remaining-time.ts';
 
@@ -18,6 +19,7 @@ export function jobStatus(
   now: number,
 ): Omit<JobStatus__Output, 'advice'> {
   const { uid, plan, phase, reason, failure, generation, members } = state;
+  const serving = phase === 'Succeeded' ? servingOf(state) : null;
   return {
     uid,
     name: plan.name,
@@ -35,6 +37,7 @@ export function jobStatus(
     weightsDigest: state.result?.weightsDigest ?? '',
     trainerNeeds: null,
     standing: standingAtPause(state),
+    serving: serving && { isServed: serving.isServed, reason: serving.reason, before: serving.before?.run ?? '' },
   };
 }
 

@@ -1,7 +1,8 @@
 // The order of a job's work: train an epoch, evaluate it, store it when it is the best or the stage's last, go on with
 // the next epoch or stage, and after the last one test the chosen weights. Each function takes a state whose members
 // have all reported and issues the next directive. A language model is tested before the first epoch as well. A job
-// with retention measures the previous task before training and in every epoch.
+// with retention measures the previous task before training and in every epoch. A job that repeats tests its served
+// model before the new one.
 
 import { assignParts } from '@thaw/common/data/evaluation-parts.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -154,8 +155,10 @@ function beginningWith(state: JobState, entry: StoredState | null): string {
 /** Digest of the state that members restore after a finished stage; empty when they already hold it. */
 function restoreOf(state: JobState, { digest, epoch }: StoredState): string {
   // Members hold what they have trained: nothing of a reused stage, and after blocks were ranked the weights that these
-  // were measured with. A rolled-back stage leads back to the state of an earlier epoch.
-  const hasTrained = state.directive !== null && state.directive.work.kind !== 'rank';
+  // were measured with, or the served model that they have tested. A rolled-back stage leads back to the state of an
+  // earlier epoch.
+  const work = state.directive?.work;
+  const hasTrained = work !== undefined && work.kind !== 'rank' && !(work.kind === 'evaluate' && work.isOfServed);
   return currentStage(state).reused === null && hasTrained && epoch === state.cursor.epoch ? '' : digest;
 }
 
@@ -235,17 +238,19 @@ interface Evaluation {
   readonly restoreDigest: string;
   readonly temperatures?: readonly number[];
   readonly isForThresholds?: true;
+  readonly isOfServed?: true;
   /** The stage whose network is evaluated; by default the cursor's. */
   readonly stage?: number;
 }
 
 function evaluate(state: JobState, { split, restoreDigest, temperatures = [], ...of }: Evaluation): Decision {
-  const { stage = state.cursor.stage, isForThresholds } = of;
+  const { stage = state.cursor.stage, isForThresholds, isOfServed } = of;
   const { epoch } = state.cursor;
   const partOwners = ownersOf(state, split);
   return issueDirective(state, {
     ...{ kind: 'evaluate', stage, epoch, split, partOwners, restoreDigest, temperatures },
     ...(isForThresholds && { isForThresholds }),
+    ...(isOfServed && { isOfServed }),
   });
 }
 
@@ -342,8 +347,10 @@ function closeStage(state: JobState, now: number): JobState {
   });
 }
 
-function afterLastStage(state: JobState, now: number): Decision {
+export function afterLastStage(state: JobState, now: number): Decision {
   if (!lastStanding(state.stages)) return fail(state, now, { code: 'NothingLeft', message: nothingLeft(state) });
+  const { served } = state.plan.artifacts;
+  if (served !== undefined && !state.servedTest) return testServed(state, served);
   if (state.plan.calibrate === 'thresholds') return chooseThresholds(state);
   return state.plan.calibrate === 'temperature' ? fitTemperature(state) : test(state);
 }
@@ -355,6 +362,12 @@ function nothingLeft({ plan }: JobState): string {
     `found every stage rolled back (${names}); expected one whose epochs cost the old task at most ` +
     `retention.maxDrop, which is ${plan.retention?.maxDrop}. Lower rates or fewer thawed layers forget less`
   );
+}
+
+/** Tests the served model in the stage of the chosen weights, so that both take the same frozen features. */
+function testServed(state: JobState, restoreDigest: string): Decision {
+  const testing: JobState = { ...state, phase: 'Evaluating', reason: 'testing the model that is served' };
+  return evaluate(testing, { split: 'test', restoreDigest, stage: chosenWeights(state).stage, isOfServed: true });
 }
 
 /**

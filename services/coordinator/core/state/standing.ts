@@ -3,6 +3,8 @@
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
+import { judgeRun, type Serving } from '@thaw/common/repeat/serving.ts';
+import { metricsIn } from '@thaw/common/results/metric-text.ts';
 import type { JobState, StageRecord, StoredState } from './state.ts';
 
 export function lastStanding(stages: readonly StageRecord[]): StageRecord | undefined {
@@ -36,4 +38,9 @@ export function chosenWeights({ stages, plan, held }: JobState): ChosenWeights {
   const stored = plan.weights === 'best' ? last?.best?.stored : held;
   invariant(last !== undefined && stored != null, 'a stage stands, and its best state and its last one are stored');
   return { stage: last.stage, epoch: stored.epoch, stored };
+}
+
+/** Whether the chosen weights replace the served model; null until they are tested, and in jobs that do not repeat. */
+export function servingOf({ plan, test, servedTest }: JobState): Serving | null {
+  return plan.repeat && test ? judgeRun(plan.repeat, metricsIn(test), servedTest) : null;
 }

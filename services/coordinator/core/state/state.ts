@@ -92,6 +92,8 @@ export interface JobState {
   readonly oldTask?: ClassifierMetrics;
   /** How well a language model does before training; absent in other jobs. */
   readonly baseline?: Baseline;
+  /** How well the model that is served does on this run's test set; absent until it is tested, and where none is. */
+  readonly servedTest?: Metrics;
   readonly test: TestResult | null;
   readonly result: { readonly weightsDigest: string } | null;
   /** What the feature cache saved, as trainers reported it; absent before the first report. */
@@ -190,6 +192,8 @@ export type Work =
       readonly temperatures: readonly number[];
       /** Set where the thresholds of labels are chosen by what comes out. */
       readonly isForThresholds?: true;
+      /** Set where the model that is served so far is tested, and not this run's. */
+      readonly isOfServed?: true;
     }
   | { readonly kind: 'store'; readonly member: number; readonly isBest: boolean }
   | { readonly kind: 'rank'; readonly restoreDigest: string }

@@ -1,5 +1,6 @@
 // The top of the page: what was trained, when, and how good it is.
 
+import { servingText } from '@thaw/common/repeat/serving.ts';
 import { definedTest } from '@thaw/common/results/defined-test.ts';
 import { figuresIn } from '@thaw/common/results/metric-text.ts';
 import type { Report, TestReport } from '@thaw/common/results/report.ts';
@@ -45,7 +46,11 @@ export function summaryHeader({ report, origin, endedAt, history }: PageData): M
 <p class="lead">Pretrained model: ${origin}.</p>
 ${(report.warnings ?? []).map((warning) => markup`<p class="note">Warning: ${warning}.</p>`)}
 <dl class="tiles">${tiles.map(([term, value, about]) => markup`<div><dt>${term}</dt><dd><b>${value}</b><span>${about}</span></dd></div>`)}</dl>
-<p class="note">${intervalNote(test)}</p>${adviceNote(report)}</header>`;
+<p class="note">${intervalNote(test)}</p>${servingNote(report)}${adviceNote(report)}</header>`;
+}
+
+function servingNote({ serving }: Report): Markup | null {
+  return serving ? markup`<p class="note">This model is ${servingText(serving)}.</p>` : null;
 }
 
 function adviceNote({ advice }: Report): Markup | null {

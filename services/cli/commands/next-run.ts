@@ -1,0 +1,25 @@
+// Chooses the output folder of a run on this machine for a job that repeats: a new one beside the link to the served run.
+
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { runName } from '@thaw/common/repeat/run-names.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { isUnderWay, readMark } from '@thaw/coordinator/output/output-folder.ts';
+import { runsOf } from '@thaw/coordinator/repeat/conclude-run.ts';
+import type { World } from '../world.ts';
+import { shownPath, typedPath } from './places.ts';
+
+/** `link`: the output folder that the job names. Throws OutputConflict while another of its runs is under way. */
+export async function nextRunFolder(world: World, link: string, now: number): Promise<string> {
+  const runs = (await runsOf(link)).map((run) => path.join(path.dirname(link), run));
+  for (const out of [link, ...runs]) {
+    const mark = await readMark(resultFiles(out).jobMark);
+    if (!mark || !isUnderWay(mark)) continue;
+    const remedy = `wait for it, or end it with \`${world.command} cancel ${typedPath(world, out)}\``;
+    throw new ThawError('OutputConflict', `${shownPath(world, out)} is under way (process ${mark.pid}); ${remedy}`);
+  }
+  let at = now;
+  while (existsSync(runName(link, at))) at += 1000;
+  return runName(link, at);
+}

@@ -1,0 +1,34 @@
+// The times at which a job that repeats begins its runs. No clock is read here.
+
+import { Cron } from 'croner';
+import type { Problem } from '../job/problem.ts';
+
+export interface Timetable {
+  /** Five fields of cron, or a word such as @daily. */
+  readonly schedule: string;
+  readonly timeZone: string;
+}
+
+/** The first time of the schedule after the given one, both in milliseconds since 1970; null where there is none. */
+export function nextTime({ schedule, timeZone }: Timetable, after: number): number | null {
+  return new Cron(schedule, { timezone: timeZone, mode: '5-part' }).nextRun(new Date(after))?.getTime() ?? null;
+}
+
+export function timetableProblems({ schedule, timeZone }: Timetable): Problem[] {
+  const at = (key: keyof Timetable, message: string): Problem[] => [{ path: ['spec', 'repeat', key], message }];
+  if (!hasTimes({ schedule: '@daily', timeZone })) {
+    return at('timeZone', `found "${timeZone}"; expected the name of a time zone, such as Europe/Berlin or UTC`);
+  }
+  // The library takes a text with a colon for a single moment.
+  if (!schedule.includes(':') && hasTimes({ schedule, timeZone })) return [];
+  const expected = "expected minute, hour, day, month and weekday of times that come, such as '0 2 * * *', or '@daily'";
+  return at('schedule', `found "${schedule}"; ${expected}`);
+}
+
+function hasTimes(timetable: Timetable): boolean {
+  try {
+    return nextTime(timetable, 0) !== null;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,106 @@
+// The served model of a job that repeats, as a later run tests it. Both have the same frozen layers, so that the model
+// is no more than a state of trained tensors, and its test costs no pass over the data.
+
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
+import { networkOutput, outputLayer } from '@thaw/common/model/network-output.ts';
+import { storedThresholdsSchema } from '@thaw/common/objectives/many-labels/stored-thresholds.ts';
+import type { OutputScale } from '@thaw/common/objectives/objective.ts';
+import { jobOfRun } from '@thaw/common/repeat/run-names.ts';
+import type { ServedRun } from '@thaw/common/repeat/serving.ts';
+import { readJsonFile } from '@thaw/common/results/read-json-file.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { floatsOf, readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { z } from 'zod';
+import { finalWeights, trainedTensors } from '../output/final-weights.ts';
+import { firstDifference, readGivenJob } from '../output/given-job.ts';
+import { requireLinkPlace, servedRun } from './served-link.ts';
+
+/** Keeps what later runs need to test this run's model. `state`: the chosen one. */
+export async function keepTrained(out: string, state: Uint8Array): Promise<void> {
+  const { tensors, metadata } = readSafetensors(state, 'the chosen state');
+  // The mark also keeps these bytes apart from every state that a run stores, and deletes again.
+  const { kind = '', version = '' } = metadata;
+  const bytes = writeSafetensors(trainedTensors(tensors), { kind, version, of: 'served' });
+  await writeFileWhole(resultFiles(out).trained, bytes, 'keeping the trained tensors');
+}
+
+/** Adds the served model to a run of a job that repeats. Other jobs stay as they are. */
+export async function withServed(prepared: PreparedJob, out: string): Promise<PreparedJob> {
+  const { repeat, output } = prepared.job;
+  const link = jobOfRun(out);
+  if (!repeat || link === null) return prepared;
+  await requireLinkPlace(link);
+  const rules = { serve: repeat.serve, metric: output.metric };
+  const run = await servedRun(link);
+  if (run === null) return { ...prepared, plan: { ...prepared.plan, repeat: rules } };
+  const withRun = (served: Omit<ServedRun, 'run'>) => ({
+    ...prepared.plan,
+    repeat: { ...rules, served: { run, ...served } },
+  });
+  try {
+    const { state, ...served } = await openServed(path.join(path.dirname(out), run), prepared);
+    return { ...prepared, servedState: state, plan: withRun(served) };
+  } catch (thrown) {
+    return { ...prepared, plan: withRun({ unlike: toThawError(thrown).message }) };
+  }
+}
+
+/** Throws why the model in the folder cannot be tested in this run. */
+async function openServed(folder: string, prepared: PreparedJob) {
+  const { graph, weights, manifest, plan } = prepared;
+  const files = resultFiles(folder);
+  const given = await readGivenJob(folder);
+  const classes = await readJsonFile(files.labels, z.array(z.string()));
+  const changed = firstDifference(networkOf(given.resolved), networkOf(prepared.job));
+  const unlike = (how: string): ThawError => new ThawError('ModelInvalid', how);
+  if (!isDeepStrictEqual(classes, [...manifest.classes])) throw unlike(otherClasses(classes, manifest.classes));
+  if (given.modelDigest !== prepared.modelDigest) throw unlike('it began with another pretrained model');
+  if (changed)
+    throw unlike(`its ${changed.path} is ${JSON.stringify(changed.before)}, not ${JSON.stringify(changed.now)}`);
+  const kept = await readFile(files.trained);
+  // This refuses tensors that the network does not have.
+  finalWeights(graph, weights, kept, files.trained);
+  const scale = given.resolved.model.head.find((layer) => layer.kind === 'rescaling');
+  const state = scale ? atScaleOf(graph, kept, scale) : kept;
+  if (plan.calibrate !== 'thresholds') return { state };
+  const { thresholds } = await readJsonFile(files.thresholds, storedThresholdsSchema);
+  return { state, thresholds: classes.map((name) => thresholds[name] ?? 0.5) };
+}
+
+/** What has to be the same for the tensors of one run to mean the same in another. */
+function networkOf({ task, model: { source: _source, weights: _weights, head, ...model } }: ResolvedJob): object {
+  return { task, model: { ...model, head: head.filter(({ kind }) => kind !== 'rescaling') } };
+}
+
+function otherClasses(before: readonly string[], now: readonly string[]): string {
+  const [known, wanted] = [new Set(before), new Set(now)];
+  const [added, gone] = [now.find((name) => !known.has(name)), before.find((name) => !wanted.has(name))];
+  if (added !== undefined) return `it does not know the class "${added}"`;
+  return gone === undefined ? 'it has its classes in another order' : `the data have lost its class "${gone}"`;
+}
+
+/**
+ * A network for numbers answers in deviations of its own training labels, which every run has others of. The layer
+ * before the scale takes up the difference, so that the answers stay the same.
+ */
+export function atScaleOf(graph: Graph, state: Uint8Array, from: OutputScale): Uint8Array {
+  const { scale: to } = networkOutput(graph);
+  if (from.scale === to.scale && from.offset === to.offset) return state;
+  const { tensors: stored, metadata } = readSafetensors(state, 'the served state');
+  const tensors = new Map<string, Tensor>(floatsOf(stored, 'the served state'));
+  const last = graph.layers.find((layer) => layer.path === outputLayer(graph)?.inputs[0]);
+  for (const { name, shape } of last?.weights ?? []) {
+    const values = tensors.get(name)?.data;
+    if (!values) throw new ThawError('ModelInvalid', `it has other labels, and no stage trains ${name}`);
+    const shift = shape.length === 1 ? (from.offset - to.offset) / to.scale : 0;
+    tensors.set(name, { shape, data: values.map((value) => (value * from.scale) / to.scale + shift) });
+  }
+  return writeSafetensors(tensors, metadata);
+}
