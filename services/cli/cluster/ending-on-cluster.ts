@@ -2,7 +2,7 @@
 // FineTuneJob, and from the files in the workspace.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { resultFolder, workspaceFolder } from '@thaw/common/cluster/names.ts';
+import { labels, resultFolder, workspaceFolder } from '@thaw/common/cluster/names.ts';
 import { claimOf } from '@thaw/common/cluster/result-place.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
@@ -98,7 +98,8 @@ async function succeeded(
   const { name, kubectl } = named;
   const out = placeOfResult(applied);
   const { command } = world;
-  const next = `${command} results ${name}${kubectl.flags} && ${command} ${askCommand(`out/${name}`, applied.spec.task)}`;
+  const served = applied.metadata.labels?.[labels.runOf] ?? name;
+  const next = `${command} results ${served}${kubectl.flags} && ${command} ${askCommand(`out/${served}`, applied.spec.task)}`;
   try {
     const report = JSON.parse(await readFinalFile(world, named, applied, 'report')) as Report;
     return { kind: 'succeeded', out, report, predictCommand: next };

@@ -2,7 +2,7 @@
 // does not end the job.
 
 import path from 'node:path';
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import { type FineTuneJob, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
 import { fileSources } from '@thaw/common/cluster/job-sources.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
@@ -17,6 +17,7 @@ import { type Named, nameInFile } from './cluster-job.ts';
 import { endingOnCluster, leftEnding } from './ending-on-cluster.ts';
 import { followOnCluster } from './follow-on-cluster.ts';
 import type { ClusterPlace } from './kubectl.ts';
+import { runNow } from './repeated-runs.ts';
 
 /** `view`: opens the view. */
 export async function trainOnCluster(
@@ -31,8 +32,11 @@ export async function trainOnCluster(
     const named = nameInFile(world, parsed, options);
     // This call refuses sources that no workspace can have.
     fileSources(parsed);
-    const applied = await Promise.race([applyJob(named, parsed, options), refusedBySignal(named, stopping)]);
-    return await followed(world, named, { applied, parsed, view: view(), stopping });
+    const begun = applyJob(named, parsed, options).then((found) =>
+      isRepeating(found) ? runNow(named, found) : { named, found },
+    );
+    const run = await Promise.race([begun, refusedBySignal(named, stopping)]);
+    return await followed(world, run.named, { applied: run.found, parsed, view: view(), stopping });
   } catch (thrown) {
     const { code, message } = typedError(world, thrown);
     return code === 'Cancelled'

@@ -109,7 +109,7 @@ async function fetch(world: World, job: string, options: ResultsOptions): Promis
   const found = number === '' && isJob ? await readJob(named).catch(() => null) : null;
   const best = found || number !== '' ? null : await bestTrial(world, named);
   if (best !== null) return fetch(world, best, options);
-  if (found?.status && endOfJob(found) === null) {
+  if (found?.status && endOfJob(found) === null && found.status.repeat?.served === undefined) {
     const how = `\`thaw status ${named.name} --kube${named.kubectl.flags}\` says how far it is`;
     throw new ThawError('SourceNotFound', `${named.name} has no result yet; ${how}`);
   }

@@ -2,6 +2,7 @@
 // cluster where the result is and which image the operator uses, and changes nothing.
 
 import path from 'node:path';
+import { isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
 import { defaultClaim, resultFolder } from '@thaw/common/cluster/names.ts';
 import { claimOf } from '@thaw/common/cluster/result-place.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -29,7 +30,8 @@ export async function serveOnCluster(world: World, asked: string, options: Serve
   const named = await nameOnCluster(world, mark?.name ?? asked, options);
   const { name, kubectl } = named;
   const job = await readJob(named).catch(() => null);
-  if (job?.status && endOfJob(job)?.type !== 'Complete') {
+  const isFollowed = job !== null && isRepeating(job);
+  if (job?.status && (isFollowed ? job.status.repeat?.served === undefined : endOfJob(job)?.type !== 'Complete')) {
     const how = `\`${world.command} status ${name} --kube${kubectl.flags}\` says how it stands`;
     throw new ThawError('SourceNotFound', `${name} has no result on the cluster; ${how}`);
   }
@@ -39,7 +41,7 @@ export async function serveOnCluster(world: World, asked: string, options: Serve
     throw new ThawError('SourceNotFound', `found no PersistentVolumeClaim ${claim} there, so no job has left a model`);
   const { trainerImage, imagePullSecrets, architecture, podUsers: users } = await readSettings(kubectl, options.image);
   const objects = servingObjects({
-    ...{ name, namespace, claim, users, imagePullSecrets, architecture },
+    ...{ name, namespace, claim, users, imagePullSecrets, architecture, isFollowed },
     folder: resultFolder(namespace, name),
     image: options.image ?? trainerImage,
     options: options.arguments,

@@ -1,5 +1,6 @@
 // The objects by which a cluster serves a finished model of its workspace: a Deployment and a Service. Pure.
 
+import path from 'node:path';
 import { labels } from '@thaw/common/cluster/names.ts';
 import {
   besideWorkspace,
@@ -18,6 +19,8 @@ export interface ServedModel {
   /** The claim that holds the workspace, and the result's folder in it. */
   readonly claim: string;
   readonly folder: string;
+  /** Whether the folder is the link of a job that repeats, so that the pod has to see the runs beside it. */
+  readonly isFollowed?: boolean;
   /** An image with TensorFlow: that of trainers. */
   readonly image: string;
   readonly imagePullSecrets: readonly string[];
@@ -67,8 +70,12 @@ export function servingObjects(model: ServedModel): readonly object[] {
   ];
 }
 
-function podSpec({ name, claim, folder, image, imagePullSecrets, architecture, users, options }: ServedModel): object {
+function podSpec(model: ServedModel): object {
+  const { name, claim, folder, isFollowed, image, imagePullSecrets, architecture, users, options } = model;
   const place = `${modelFolder}/${name}`;
+  const mounted = isFollowed
+    ? { mountPath: modelFolder, subPath: path.posix.dirname(folder) }
+    : { mountPath: place, subPath: folder };
   const probe = { httpGet: { path: '/healthz', port: 'http' }, periodSeconds: 5 };
   return {
     ...restrictedPod(users),
@@ -89,7 +96,7 @@ function podSpec({ name, claim, folder, image, imagePullSecrets, architecture, u
         // A model whose process was lost comes back by itself; only one that does not is started anew.
         livenessProbe: { ...probe, periodSeconds: 10, failureThreshold: 12 },
         volumeMounts: [
-          { name: 'workspace', mountPath: place, subPath: folder, readOnly: true },
+          { name: 'workspace', ...mounted, readOnly: true },
           { name: 'tmp', mountPath: '/tmp' },
           { name: 'cache', mountPath: '/cache' },
         ],

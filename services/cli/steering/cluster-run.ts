@@ -1,12 +1,13 @@
 // A run on a cluster: a job, or a sweep, whose trials are jobs. What is wanted is written into its object, which the
 // operator carries out. The object knows less than a coordinator, and is there when every pod is gone.
 
-import { conditionOf } from '@thaw/common/cluster/fine-tune-job.ts';
+import { conditionOf, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/common/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type ClusterObject, endOfJob, isSweep, type Named, refuseMissing } from '../cluster/cluster-job.ts';
 import { jobFacts, pageOfJob, sweepFacts } from '../cluster/job-facts.ts';
 import { printPodLogs } from '../cluster/logs-on-cluster.ts';
+import { lastRunOf } from '../cluster/repeated-runs.ts';
 import { untilObject } from '../cluster/watch-object.ts';
 import { factText, statusLines } from '../view/status-lines.ts';
 import type { World } from '../world.ts';
@@ -59,7 +60,9 @@ export function clusterRun(world: World, named: Named, found: ClusterObject | nu
       const object = await known();
       // The coordinator of a suspended job is gone, and its page with it.
       if (isSweep(object) || object.spec.suspend || endOfJob(object) !== null) return statusOf(object);
-      const { url, command } = pageOfJob(kubectl, object);
+      const training = isRepeating(object) ? (await lastRunOf(named, object))?.found : object;
+      if (!training || endOfJob(training) !== null) return statusOf(object);
+      const { url, command } = pageOfJob(kubectl, training);
       return statusOf(object, [`${url} while this runs:`, command]);
     },
     async watch(show) {
@@ -72,7 +75,10 @@ export function clusterRun(world: World, named: Named, found: ClusterObject | nu
       const last = await unlessStopped(world, () => untilObject(named, object, isOver), kubectl.close);
       return last && statusOf(last);
     },
-    logs: (wanted, print) => printPodLogs(world, { named, found }, wanted, print),
+    async logs(wanted, print) {
+      const run = found && !isSweep(found) && isRepeating(found) ? await lastRunOf(named, found) : null;
+      await printPodLogs(world, run ?? { named, found }, wanted, print);
+    },
     async scale(to) {
       const object = await unfinished();
       if (isSweep(object)) throw sweepHasNoTrainers(name);

@@ -2,7 +2,7 @@
 // status that the operator writes.
 
 import type { JobFile } from '../job/schema/job.ts';
-import { annotations, kueueLabels } from './names.ts';
+import { annotations, kueueLabels, labels } from './names.ts';
 
 export interface FineTuneJob {
   readonly apiVersion: string;
@@ -58,6 +58,11 @@ export function priorityClassOf({ metadata }: FineTuneJob): string | null {
   return metadata.labels?.[kueueLabels.priorityClass] || null;
 }
 
+/** Whether the job trains nothing itself, but has runs, which are jobs too. */
+export function isRepeating({ metadata, spec }: Pick<FineTuneJob, 'metadata' | 'spec'>): boolean {
+  return spec.repeat !== undefined && metadata.labels?.[labels.runOf] === undefined;
+}
+
 const pausePattern = /^\{"stage":\d{1,9},"epochs":\d{1,10},"comparedBy":"\w+"\}$/;
 
 /** Where a trial of a sweep pauses, as its coordinator takes it; null for a job that goes on to its end. */
@@ -100,6 +105,30 @@ export interface FineTuneJobStatus {
     readonly uri: string;
     readonly metrics: Readonly<Record<string, string>>;
   };
+  /** What has become of the model of a run, once that is Complete. */
+  readonly serving?: ServingStatus;
+  readonly repeat?: RepeatStatus;
+}
+
+export interface ServingStatus {
+  /** Name of the run that is served after this one. */
+  readonly served: string;
+  /** Whether that is this run, and why, for people. */
+  readonly message: string;
+}
+
+/** The runs of a job that repeats. They go by their names. */
+export interface RepeatStatus {
+  /** The newest run, and whether it is under way. */
+  readonly lastRun?: string;
+  readonly isUnderWay: boolean;
+  readonly lastRunTime?: string;
+  /** How the newest run that is over has ended, for people. */
+  readonly lastEnd?: string;
+  readonly nextRunTime?: string;
+  readonly served?: string;
+  /** The value of the annotation thaw.dev/run-now that a run has answered. */
+  readonly asked?: string;
 }
 
 /** The best validation figures of a trial; absent where it has none. */

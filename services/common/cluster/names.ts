@@ -27,6 +27,8 @@ export const labels = {
   workspace: 'thaw.dev/workspace',
   /** Name of the FineTuneSweep, on the jobs that are its trials. */
   sweep: 'thaw.dev/sweep',
+  /** Name of the FineTuneJob that repeats, on the jobs that are its runs. */
+  runOf: 'thaw.dev/run-of',
 } as const;
 
 /** Labels of Kueue, which a FineTuneJob has like every kind of job that Kueue knows. */
@@ -50,6 +52,10 @@ export const annotations = {
   key: 'thaw.dev/key',
   /** Set on a coordinator's Deployment: the fingerprint of the key of the operator that last took the job over. */
   takenBy: 'thaw.dev/taken-by',
+  /** Set on a job that repeats: each new value begins a run, unless one is under way. */
+  runNow: 'thaw.dev/run-now',
+  /** Set on a run: the generation of its job whose wishes it has. */
+  generation: 'thaw.dev/generation',
 } as const;
 
 /** Finds the pods of a job's trainers, as `kubectl get pods --selector` takes it. */
@@ -83,6 +89,9 @@ export const ports = {
   brokerHealth: 8222,
   metrics: 9464,
 } as const;
+
+/** Length of the longest name of a job. RFC 1035 limits the names of its Services and Pods, which begin with it. */
+export const nameLengthMax = 40;
 
 /** Digits of the uid that tell the objects of one job from those of an earlier one of its name. */
 const uidDigits = 5;

@@ -101,3 +101,18 @@ test('a hundred thousand samples of one class take a few seconds at most', () =>
   setsOf(samples, fractions);
   assert.ok(process.cpuUsage(before).user < 8e6, 'microseconds of a processor, which may have others to serve');
 });
+
+test('in a stable division a sample keeps its set whatever comes or goes, and groups stay whole', () => {
+  const stable = { ...fractions, isStable: true } as const;
+  const all = Array.from({ length: 3000 }, (_, i) => ({
+    ...{ id: `${i}`, file: '', label: `${i % 7}` },
+    ...(i % 3 === 0 && { group: `${i % 200}` }),
+  }));
+  const sets = setsOf(all, stable);
+  for (const [id, set] of setsOf(all.slice(500, 1700), stable)) assert.equal(set, sets.get(id));
+  assert.equal(sets.get('3'), sets.get('603'));
+  for (const set of ['validation', 'test']) {
+    const count = [...sets.values()].filter((one) => one === set).length;
+    assert.ok(count > 240 && count < 360, `${set}: ${count}`);
+  }
+});

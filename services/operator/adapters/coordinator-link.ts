@@ -84,7 +84,7 @@ export function linkCoordinator({ address, certificates, token, changed }: LinkO
 
 function wordsOf(status: JobStatus__Output): CoordinatorWords {
   const { state, reason, message, trainersReady, trainersWanted, trainersAsked, trainersMax } = status;
-  const { advice, weightsDigest, progress, trainerNeeds, standing } = status;
+  const { advice, weightsDigest, progress, trainerNeeds, standing, serving } = status;
   return {
     state,
     reason,
@@ -98,6 +98,7 @@ function wordsOf(status: JobStatus__Output): CoordinatorWords {
     weightsDigest,
     trainerNeeds,
     standing,
+    serving,
     progress: progress && {
       phase: progress.phase,
       phaseRatio: progress.phaseTotal > 0 ? progress.phaseDone / progress.phaseTotal : 0,

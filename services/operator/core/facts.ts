@@ -2,6 +2,7 @@
 
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { PodRole } from '@thaw/common/cluster/names.ts';
+import type { RunServing__Output } from '@thaw/proto/gen/thaw/v1/RunServing.ts';
 import type { ScaleAdvice__Output } from '@thaw/proto/gen/thaw/v1/ScaleAdvice.ts';
 import type { TrainerNeeds__Output } from '@thaw/proto/gen/thaw/v1/TrainerNeeds.ts';
 import type { TrialStanding__Output } from '@thaw/proto/gen/thaw/v1/TrialStanding.ts';
@@ -90,6 +91,8 @@ export interface CoordinatorWords {
   readonly trainerNeeds: TrainerNeeds__Output | null;
   /** What a trial has come to where it pauses; null elsewhere. */
   readonly standing: TrialStanding__Output | null;
+  /** What has become of the model of a run of a job that repeats; null elsewhere. */
+  readonly serving: RunServing__Output | null;
 }
 
 export interface ProgressWords {

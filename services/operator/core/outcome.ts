@@ -23,7 +23,8 @@ export function outcomeOf(facts: Facts): Outcome | null {
   return recorded(facts) ?? said(facts) ?? refused(facts) ?? trainersLost(facts) ?? late(facts) ?? cancelled(facts);
 }
 
-function recorded({ job }: Facts): Outcome | null {
+/** The end that the job's status holds. */
+export function recorded({ job }: Pick<Facts, 'job'>): Outcome | null {
   const isEnd = (condition: Condition): condition is Condition & Outcome =>
     (condition.type === 'Complete' || condition.type === 'Failed') && condition.status === 'True';
   const end = job.status?.conditions.find(isEnd);

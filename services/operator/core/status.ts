@@ -8,6 +8,7 @@ import type {
 } from '@thaw/common/cluster/fine-tune-job.ts';
 import { trainerSelector } from '@thaw/common/cluster/names.ts';
 import { resultUri } from '@thaw/common/cluster/result-place.ts';
+import { servingText } from '@thaw/common/repeat/serving.ts';
 import { adviceText } from '@thaw/common/results/advice-text.ts';
 import { activeTime } from './active-time.ts';
 import { conditionsOf } from './conditions.ts';
@@ -28,6 +29,7 @@ export function statusOf(facts: Facts, outcome: Outcome | null): FineTuneJobStat
     ? { ...progressOf(said.progress, outcome), ...(advice !== null && { advice }) }
     : before?.progress && keptProgress(before.progress, outcome);
   const result = resultOf(facts, outcome);
+  const serving = servingOf(facts);
   const state = stateOf(facts, outcome);
   const paused = pausedOf(facts);
   const reason = outcome ? outcome.reason : troubleOf(conditions);
@@ -44,6 +46,7 @@ export function statusOf(facts: Facts, outcome: Outcome | null): FineTuneJobStat
     ...(progress && { progress }),
     ...(paused && { paused }),
     ...(result && { result }),
+    ...(serving && { serving }),
   };
 }
 
@@ -135,4 +138,10 @@ function resultOf({ job, coordinator }: Facts, outcome: Outcome | null): FineTun
   const tested = Object.entries(progress?.metrics ?? {}).filter(([name]) => name.startsWith('test'));
   const metrics = Object.fromEntries(tested.map(([name, value]) => [name, value.toFixed(digits)]));
   return { weightsDigest, uri: resultUri(job), metrics };
+}
+
+function servingOf({ job, coordinator }: Facts): FineTuneJobStatus['serving'] {
+  const { serving } = coordinator.said ?? {};
+  if (!serving) return job.status?.serving;
+  return { served: serving.isServed ? job.metadata.name : serving.before, message: servingText(serving) };
 }

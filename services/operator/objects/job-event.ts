@@ -11,7 +11,7 @@ const usual = ['Over', 'NotAsked', 'NotTraining', 'AsWanted', 'AllWell', 'Evalua
 const expected = [
   ...['Starting', 'Preparing', 'Gathering', 'Training', 'Exporting', 'Trained', 'Testing', 'Chosen'],
   ...['Suspending', 'Suspended', 'Paused', 'Cancelling', 'EarlierJobEnding', 'WaitingForQuota'],
-  ...['TrainersStarting', 'TrainersLeaving', 'Cancelled', 'NewCredentials'],
+  ...['TrainersStarting', 'TrainersLeaving', 'Cancelled', 'NewCredentials', 'Scheduled'],
 ];
 
 /** A job or a sweep that something has happened to. */

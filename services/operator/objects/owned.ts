@@ -2,7 +2,7 @@
 // which they are deleted.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
-import { labels, managerName, type PodRole, roleName } from '@thaw/common/cluster/names.ts';
+import { kueueLabels, labels, managerName, type PodRole, roleName } from '@thaw/common/cluster/names.ts';
 import type { ObjectMeta, OwnerReference } from './kubernetes.ts';
 
 export function labelsOf({ metadata }: FineTuneJob, role: PodRole): Readonly<Record<string, string>> {
@@ -36,4 +36,10 @@ export function ownerOf({
 }: Pick<FineTuneJob, 'apiVersion' | 'kind' | 'metadata'>): OwnerReference {
   const { name, uid } = metadata;
   return { apiVersion, kind, name, uid, controller: true, blockOwnerDeletion: true };
+}
+
+/** The labels that a job takes from the object that makes it. Others may mean that somebody else manages it. */
+export function queueLabelsOf({ metadata }: Pick<FineTuneJob, 'metadata'>): Readonly<Record<string, string>> {
+  const queueing: readonly string[] = [kueueLabels.queue, kueueLabels.priorityClass];
+  return Object.fromEntries(Object.entries(metadata.labels ?? {}).filter(([label]) => queueing.includes(label)));
 }

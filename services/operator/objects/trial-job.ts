@@ -2,13 +2,13 @@
 // waits in the sweep's queue.
 
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
-import { annotations, kueueLabels, labels } from '@thaw/common/cluster/names.ts';
+import { annotations, labels } from '@thaw/common/cluster/names.ts';
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
 import { jobToBegin } from '@thaw/common/sweep/features-for-all.ts';
 import type { ParsedSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { settingsText } from '@thaw/common/sweep/settings-text.ts';
 import type { KubernetesObject } from './kubernetes.ts';
-import { ownerOf } from './owned.ts';
+import { ownerOf, queueLabelsOf } from './owned.ts';
 
 export interface TrialJobOptions {
   readonly parsed: ParsedSweep;
@@ -22,18 +22,13 @@ export function trialJob(sweep: FineTuneSweep, { parsed, trial, pause }: TrialJo
   const { apiVersion, kind, metadata, spec } = jobToBegin(parsed, trial) as KubernetesObject & {
     readonly spec: object;
   };
-  // Other labels may mean that somebody else manages the object, and would remove the trials.
-  const queue = [kueueLabels.queue, kueueLabels.priorityClass].flatMap((label) => {
-    const value = sweep.metadata.labels?.[label];
-    return value === undefined ? [] : [[label, value] as const];
-  });
   const job: KubernetesObject & { readonly spec: object } = {
     apiVersion,
     kind,
     metadata: {
       name: metadata.name,
       namespace: sweep.metadata.namespace,
-      labels: { ...Object.fromEntries(queue), [labels.sweep]: sweep.metadata.name },
+      labels: { ...queueLabelsOf(sweep), [labels.sweep]: sweep.metadata.name },
       annotations: {
         [annotations.settings]: settingsText(trial.settings),
         ...(pause !== null && { [annotations.pause]: pause }),

@@ -1,7 +1,7 @@
 // The loop around the core: it keeps copies of the cluster's objects, looks at a job whenever any of its objects
 // changes and every few seconds, and makes the writes that follow. Nothing is remembered that could not be read again.
 
-import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import { type FineTuneJob, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { labels, managerName, type PodRole } from '@thaw/common/cluster/names.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -25,6 +25,7 @@ import { carryOut } from './carry-out.ts';
 import { coordinatorLinks } from './coordinator-links.ts';
 import { ownJobs } from './own-jobs.ts';
 import { refusedJobs } from './refused-jobs.ts';
+import { repeatJob } from './repeats.ts';
 import { type Refusal, statusWriter } from './status-writer.ts';
 import { type HeldJob, type HeldSweep, runSweeps } from './sweeps.ts';
 import { takeovers } from './takeovers.ts';
@@ -79,6 +80,8 @@ export function runOperator(options: OperatorOptions): Operator {
     (job) => {
       queue.add(keyOf(job));
       sweeps.jobChanged(job);
+      const repeating = job.metadata.labels?.[labels.runOf];
+      if (repeating) queue.add(`${job.metadata.namespace}/${repeating}`);
     },
     false,
   );
@@ -123,6 +126,10 @@ export function runOperator(options: OperatorOptions): Operator {
     if (taken.isLost(job)) return links.drop(key);
     if (refusals.isWaiting(job)) return;
     try {
+      if (isRepeating(job)) {
+        await statuses.write(job, await repeatJob(job, { api, jobs, now: clock.wall() }));
+        return refusals.forget(job.metadata.uid);
+      }
       const facts = await factsOf(job);
       const decision = reconcile(facts);
       await carryOut(facts, decision, { ...options, deployments, links, taken, workloads });

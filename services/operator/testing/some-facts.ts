@@ -72,6 +72,7 @@ const words: CoordinatorWords = {
   weightsDigest: '',
   trainerNeeds: null,
   standing: null,
+  serving: null,
   progress: {
     phase: 'compute',
     phaseRatio: 0,

@@ -1,6 +1,7 @@
 // The custom resource definition of a FineTuneJob, made from the job schema: the same YAML is a job file on a laptop
 // and an object on a cluster. Kubernetes itself fills in the same defaults and refuses what the schema refuses.
 
+import { nameLengthMax } from '../../cluster/names.ts';
 import { invariant } from '../../errors/thaw-error.ts';
 import { podFields } from '../schema/cluster.ts';
 import { jobKind } from '../schema/job.ts';
@@ -8,9 +9,6 @@ import { jobJsonSchema } from './json-schema.ts';
 import { definitionYaml } from './resource-definition.ts';
 import { statusSchema } from './status-schema.ts';
 import { type CelRule, exactlyOne, type RulesAt, structural } from './structural-schema.ts';
-
-/** Length of the longest name of a job. RFC 1035 limits the names of its Services and Pods, which begin with it. */
-const nameLengthMax = 40;
 
 const printedColumns = [
   { name: 'State', type: 'string', jsonPath: '.status.state' },
@@ -26,6 +24,8 @@ const printedColumns = [
     jsonPath: '.status.reason',
     description: 'What is in the way; conditions say more.',
   },
+  { name: 'Served', type: 'string', jsonPath: '.status.repeat.served', priority: 1 },
+  { name: 'Next', type: 'string', jsonPath: '.status.repeat.nextRunTime', priority: 1 },
   { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
 ] as const;
 
@@ -60,6 +60,10 @@ const rules: RulesAt = {
     unchangedOptional('trainers.cache'),
     unchangedOptional('retention'),
     unchangedOptional('workspace'),
+    {
+      rule: 'has(self.repeat) == has(oldSelf.repeat)',
+      message: 'repeat cannot be changed to or from none; create another job',
+    },
     ...Object.keys(podFields).flatMap((field) =>
       field === 'template' ? [] : [unchangedOptional(`trainers.${field}`), unchangedOfCoordinator(field)],
     ),

@@ -1,7 +1,14 @@
 // The schema of a FineTuneJob's status, for `kubectl explain ftj.status`. The types see to it that no field is left
 // out. Bounds are wide and nothing is required: a status that an API server refuses would tell nobody anything.
 
-import type { Condition, FineTuneJobStatus, JobProgressStatus, PausedStatus } from '../../cluster/fine-tune-job.ts';
+import type {
+  Condition,
+  FineTuneJobStatus,
+  JobProgressStatus,
+  PausedStatus,
+  RepeatStatus,
+  ServingStatus,
+} from '../../cluster/fine-tune-job.ts';
 import { count, type FieldsOf, list, number, object, text, texts, time } from './status-fields.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 
@@ -53,6 +60,21 @@ export const resultFields: FieldsOf<NonNullable<FineTuneJobStatus['result']>> = 
   metrics: texts('Figures of the test by their names.'),
 };
 
+const serving: FieldsOf<ServingStatus> = {
+  served: text('Name of the run that is served after this one.'),
+  message: text('Whether that is this run, and why.'),
+};
+
+const repeat: FieldsOf<RepeatStatus> = {
+  lastRun: text('Name of the newest run, which is a FineTuneJob.'),
+  isUnderWay: { type: 'boolean', description: 'Whether that run is not over yet.' },
+  lastRunTime: time('When it was begun'),
+  lastEnd: text('How the newest run that is over has ended.'),
+  nextRunTime: time('When the schedule has the next run'),
+  served: text('Name of the run whose model is served.'),
+  asked: text('The value of the annotation thaw.dev/run-now that a run has answered.'),
+};
+
 const status: FieldsOf<FineTuneJobStatus> = {
   conditions: conditionsSchema,
   observedGeneration: count('metadata.generation of the job that the status is about.'),
@@ -65,7 +87,9 @@ const status: FieldsOf<FineTuneJobStatus> = {
   trainers: object('Pods and members.', trainers),
   progress: object('How far it is.', progress),
   paused: object('What a trial of a sweep has come to where it pauses.', paused),
-  result: object('What it has brought; only of a job that is Complete.', resultFields),
+  result: object('What it has brought; only of a job that is Complete, or that of the served run.', resultFields),
+  serving: object('What has become of the model of a run of a job that repeats.', serving),
+  repeat: object('The runs of a job that repeats.', repeat),
 };
 
 export const statusSchema: StructuralSchema = {

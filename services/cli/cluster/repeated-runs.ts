@@ -1,0 +1,41 @@
+// Finds and begins the runs of a job that repeats on a cluster.
+
+import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import { annotations } from '@thaw/common/cluster/names.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { ulid } from 'ulid';
+import { endOfJob, type Named, readJob, refuseMissing } from './cluster-job.ts';
+import { untilObject } from './watch-object.ts';
+
+export interface RepeatedRun {
+  readonly named: Named;
+  /** The run's object; null where it has been deleted. */
+  readonly found: FineTuneJob | null;
+}
+
+/** The newest run; null before the first one. */
+export async function lastRunOf(named: Named, { status }: FineTuneJob): Promise<RepeatedRun | null> {
+  const name = status?.repeat?.lastRun;
+  return name === undefined ? null : { named: { ...named, name }, found: await readJob({ ...named, name }) };
+}
+
+/** The run that is under way, which is begun if there is none. Throws JobInvalid where none can begin. */
+export async function runNow(named: Named, job: FineTuneJob): Promise<{ named: Named; found: FineTuneJob }> {
+  const { kubectl, name, resource } = named;
+  const { isUnderWay = false, lastRun: before } = job.status?.repeat ?? {};
+  if (!isUnderWay && before !== undefined && !job.spec.suspend) {
+    await kubectl.run(['annotate', resource, name, `${annotations.runNow}=${ulid()}`, '--overwrite']);
+  }
+  const hasRun = ({ status }: FineTuneJob): boolean => isUnderWay || status?.repeat?.lastRun !== before;
+  const now = await untilObject(named, job, (one) => hasRun(one) || hindranceOf(one) !== null);
+  const run = hasRun(now) ? await lastRunOf(named, now) : null;
+  if (!run) throw new ThawError('JobInvalid', `${name} begins no run: ${hindranceOf(now)}`);
+  return { named: run.named, found: run.found ?? (await refuseMissing(run.named)) };
+}
+
+/** Why no run begins, in words; null where nothing is known to be in the way. */
+function hindranceOf(job: FineTuneJob): string | null {
+  const { reason, message = '', observedGeneration } = endOfJob(job) ?? conditionOf(job, 'Running') ?? {};
+  const isKnown = observedGeneration === job.metadata.generation;
+  return isKnown && reason !== 'Scheduled' ? message : null;
+}

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { judgeRun } from './serving.ts';
+
+const plan = { serve: 'ifBetter', metric: 'loss', served: { run: 'a-1' } } as const;
+const figures = (accuracy: number, loss: number, more = {}) => ({ accuracy, ...more, loss, count: 100 });
+
+for (const [what, own, served, isServed, words] of [
+  ['is right more often', figures(0.9, 0.5), figures(0.8, 0.4), true, 'accuracy 90.0 % against 80.0 %'],
+  ['is right less often', figures(0.7, 0.3), figures(0.8, 0.4), false, 'accuracy 70.0 % against 80.0 %'],
+  ['is as often right, and surer', figures(1, 0.1), figures(1, 0.2), true, '%, loss 0.1000 against 0.2000'],
+  ['is the same', figures(0.8, 0.4), figures(0.8, 0.4), false, 'no better than a-1'],
+  ['is less far off', { mae: 1, loss: 2, count: 9 }, { mae: 2, loss: 1, count: 9 }, true, 'mean error'],
+  ['has no figure', figures(Number.NaN, Number.NaN), figures(0.1, 9), false, 'no better'],
+] as const) {
+  it(`${isServed ? 'serves' : 'does not serve'} a model that ${what}`, () => {
+    const judged = judgeRun(plan, own, served);
+    assert.equal(judged.isServed, isServed);
+    assert.ok(judged.reason.includes(words), judged.reason);
+  });
+}
+
+it('goes by the metric of the job', () => {
+  const [own, served] = [figures(0.9, 1, { macroF1: 0.5 }), figures(0.8, 1, { macroF1: 0.7 })];
+  assert.equal(judgeRun({ ...plan, metric: 'macroF1' }, own, served).isServed, false);
+});
+
+it('serves a worse model, and one that was not compared, only where the job says always', () => {
+  for (const served of [figures(1, 0), undefined]) {
+    const judged = (serve) => judgeRun({ ...plan, serve }, figures(0.5, 1), served).isServed;
+    assert.deepEqual([judged('ifBetter'), judged('always')], [false, true]);
+  }
+});

@@ -1,0 +1,174 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { conditionOf, type FineTuneJob, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
+import { repeatedRun } from '../../objects/repeated-run.ts';
+import { aJob, someFacts } from '../../testing/some-facts.ts';
+import { reconcile } from '../reconcile.ts';
+import { reconcileRepeat } from './reconcile-repeat.ts';
+
+/** A job that repeats at two o'clock in Berlin, with an API server that does what is decided. */
+class Nights {
+  job = aJob({ repeat: { schedule: '0 2 * * *', timeZone: 'Europe/Berlin', serve: 'ifBetter', keep: 2 } });
+  runs: FineTuneJob[] = [];
+
+  /** Looks at the job at a time of January 2026, in UTC. */
+  look(time: string) {
+    const now = Date.parse(`2026-01-${time}Z`);
+    const decision = reconcileRepeat({ job: this.job, runs: this.runs, now });
+    this.job = { ...this.job, status: decision.status };
+    this.runs = this.runs.filter((run) => !decision.remove.includes(run));
+    if (decision.begin) {
+      const run = repeatedRun(this.job, decision.begin);
+      this.runs.push({ ...run, metadata: { ...run.metadata, creationTimestamp: new Date(now).toISOString() } });
+    }
+    return decision;
+  }
+
+  /** Gives the newest run the status that follows from what its coordinator says. */
+  say(says: object): void {
+    const job = this.runs.pop();
+    this.runs.push({ ...job, status: reconcile(someFacts({ job, says })).status });
+  }
+
+  succeed(isServed: boolean): void {
+    const serving = { isServed, reason: 'so it is', before: this.job.status.repeat.served ?? '' };
+    this.say({ state: 'Succeeded', weightsDigest: `of ${this.runs.at(-1).metadata.name}`, serving });
+  }
+
+  change(spec: object, metadata: object = {}): void {
+    const generation = this.job.metadata.generation + 1;
+    this.job = {
+      ...this.job,
+      spec: { ...this.job.spec, ...spec },
+      metadata: { ...this.job.metadata, generation, ...metadata },
+    };
+  }
+}
+
+function afterFirstNight(): Nights {
+  const nights = new Nights();
+  nights.look('01T12:00:00');
+  nights.succeed(true);
+  nights.look('01T13:00:00');
+  return nights;
+}
+
+it('begins the first run at once, as a job that trains and shares its features', () => {
+  const nights = new Nights();
+  assert.equal(nights.look('01T12:00:00').begin, 'digits-260101-120000');
+  assert.equal(nights.look('01T12:00:02').begin, null);
+  assert.deepEqual([nights.job, ...nights.runs].map(isRepeating), [true, false]);
+  assert.equal(nights.runs[0].spec.trainers.cache.shared, 'file:features');
+  nights.say({ state: 'Training' });
+  const { state, trainers } = nights.look('01T12:01:00').status;
+  assert.deepEqual([state, trainers.readyOfWanted], ['Training', '2/2']);
+});
+
+it('waits for the time of its schedule in its time zone, and says when that is and what is served', () => {
+  const nights = afterFirstNight();
+  const { begin, status } = nights.look('02T00:59:59');
+  assert.deepEqual([begin, status.state, status.result.weightsDigest], [null, 'Scheduled', 'of digits-260101-120000']);
+  const expected = 'the next run begins at 2026-01-02T01:00:00Z; digits-260101-120000 is served: so it is';
+  assert.equal(conditionOf({ status }, 'Running').message, expected);
+  assert.equal(nights.look('02T01:00:01').begin, 'digits-260102-010001');
+});
+
+it('has one run at a time, and one for all the times that it has missed', () => {
+  const nights = afterFirstNight();
+  nights.look('02T01:00:00');
+  assert.equal(nights.look('05T09:00:00').begin, null);
+  nights.succeed(false);
+  assert.equal(nights.look('05T10:00:00').begin, 'digits-260105-100000');
+  nights.succeed(false);
+  assert.equal(nights.look('05T11:00:00').begin, null);
+});
+
+it('keeps the newest runs and the served one', () => {
+  const nights = afterFirstNight();
+  for (const day of ['02', '03', '04']) {
+    nights.look(`${day}T01:00:00`);
+    nights.succeed(false);
+    nights.look(`${day}T02:00:00`);
+  }
+  const names = nights.runs.map(({ metadata }) => metadata.name);
+  assert.deepEqual(names, ['digits-260101-120000', 'digits-260103-010000', 'digits-260104-010000']);
+  assert.equal(nights.job.status.repeat.served, names[0]);
+});
+
+it('forgets nothing when its runs are deleted, and takes no older run for the newest', () => {
+  const nights = afterFirstNight();
+  nights.look('02T01:00:00');
+  nights.succeed(true);
+  const { status } = nights.look('02T02:00:00');
+  nights.runs.pop();
+  assert.deepEqual(nights.look('02T03:00:00'), { begin: null, change: null, remove: [], status });
+});
+
+it('goes on after a run that has failed, and says so until another one has succeeded', () => {
+  const nights = afterFirstNight();
+  const degraded = (time: string): string => conditionOf(nights.look(time), 'Degraded').reason;
+  nights.look('02T01:00:00');
+  nights.say({ state: 'Failed', reason: 'NonFinite', message: 'the loss is NaN' });
+  assert.deepEqual(
+    [degraded('02T02:00:00'), degraded('03T01:00:00'), degraded('03T01:00:02')],
+    Array(3).fill('NonFinite'),
+  );
+  assert.equal(nights.job.status.repeat.served, 'digits-260101-120000');
+  nights.succeed(false);
+  assert.equal(degraded('03T02:00:00'), 'AllWell');
+});
+
+it('begins one run for each time that it is asked to', () => {
+  const nights = afterFirstNight();
+  nights.change({}, { annotations: { 'thaw.dev/run-now': 'a' } });
+  assert.equal(nights.look('01T14:00:00').begin, 'digits-260101-140000');
+  nights.succeed(false);
+  assert.equal(nights.look('01T15:00:00').begin, null);
+});
+
+it('passes a change on to the run under way, and leaves it alone otherwise', () => {
+  const nights = new Nights();
+  nights.look('01T12:00:00');
+  assert.equal(nights.look('01T12:00:02').change, null);
+  nights.change({ suspend: true, trainers: { ...nights.job.spec.trainers, replicas: 5 } });
+  const { spec } = nights.look('01T12:00:04').change.body;
+  assert.deepEqual([spec.suspend, spec.trainers.replicas], [true, 5]);
+});
+
+it('begins nothing while it is suspended', () => {
+  const nights = afterFirstNight();
+  nights.change({ suspend: true });
+  const { begin, status } = nights.look('03T12:00:00');
+  assert.deepEqual(
+    [begin, conditionOf({ status }, 'Suspended').status, status.repeat.nextRunTime],
+    [null, 'True', undefined],
+  );
+});
+
+it('ends for good when it is cancelled, after its run', () => {
+  const nights = new Nights();
+  nights.look('01T12:00:00');
+  nights.change({}, { annotations: { 'thaw.dev/cancelled': 'enough' } });
+  const { change, status } = nights.look('01T12:00:02');
+  assert.equal(change.body.metadata.annotations['thaw.dev/cancelled'], 'enough');
+  assert.equal(conditionOf({ status }, 'Failed'), undefined);
+  nights.say({ state: 'Cancelled', message: 'enough' });
+  assert.equal(nights.look('01T12:01:00').status.state, 'Cancelled');
+  nights.change({}, { annotations: {} });
+  const later = nights.look('03T12:00:00');
+  assert.deepEqual([later.begin, later.status.state], [null, 'Cancelled']);
+});
+
+for (const [what, repeat, metadata, message] of [
+  ['a schedule without times', { schedule: '0 2 31 2 *' }, {}, /^spec\.repeat\.schedule: found "0 2 31 2 \*"/],
+  ['an unknown time zone', { timeZone: 'Berlin' }, {}, /^spec\.repeat\.timeZone: found "Berlin"/],
+  ['a name without room for a time', {}, { name: 'a'.repeat(27) }, /found 27 characters; expected at most 26/],
+] as const) {
+  it(`says why ${what} has no runs`, () => {
+    const nights = new Nights();
+    nights.change({ repeat: { ...nights.job.spec.repeat, ...repeat } }, metadata);
+    const { begin, status } = nights.look('01T12:00:00');
+    assert.deepEqual([begin, status.reason], [null, 'JobInvalid']);
+    assert.match(conditionOf({ status }, 'Running').message, message);
+  });
+}

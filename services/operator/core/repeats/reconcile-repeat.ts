@@ -1,0 +1,59 @@
+// Decides what has to be done for a job that repeats, like reconcile.ts for one that trains. One run is under way at a
+// time, and however many times of the schedule have passed meanwhile, one run follows for all of them. Which model is
+// served is decided by each run itself.
+
+import type { FineTuneJob, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
+import { annotations } from '@thaw/common/cluster/names.ts';
+import { runName, runsToRemove } from '@thaw/common/repeat/run-names.ts';
+import { recorded } from '../outcome.ts';
+import { cancelReason, nextRunTime, type RepeatFacts, runUnderWay } from './repeat-facts.ts';
+import { repeatStatus } from './repeat-status.ts';
+
+export interface RepeatDecision {
+  /** Name of the run that begins now; null where none does. */
+  readonly begin: string | null;
+  /** The merge patch that brings the user's wishes to the run under way; null where it has them. */
+  readonly change: { readonly run: string; readonly body: object } | null;
+  /** Runs whose objects are deleted. Their folders are removed by later runs. */
+  readonly remove: readonly FineTuneJob[];
+  /** The status once all of this is done. */
+  readonly status: FineTuneJobStatus;
+}
+
+export function reconcileRepeat(facts: RepeatFacts): RepeatDecision {
+  const { job, runs, now } = facts;
+  const underWay = runUnderWay(facts);
+  const begin = !underWay && isDue(facts) ? runName(job.metadata.name, now) : null;
+  const status = repeatStatus(facts, begin);
+  const names = runs.map(({ metadata }) => metadata.name);
+  const old = runsToRemove(names, job.spec.repeat?.keep ?? names.length, status.repeat?.served ?? null);
+  return {
+    begin,
+    change: underWay ? changeOf(facts, underWay) : null,
+    remove: runs.filter((run) => old.includes(run.metadata.name) && recorded({ job: run }) !== null),
+    status,
+  };
+}
+
+function isDue(facts: RepeatFacts): boolean {
+  const { metadata, status } = facts.job;
+  const next = nextRunTime(facts);
+  const asked = metadata.annotations?.[annotations.runNow];
+  return next !== null && (next <= facts.now || (asked !== undefined && asked !== status?.repeat?.asked));
+}
+
+/** Wishes are passed on only when the job has changed, so that a run may scale itself, or be scaled by its own name. */
+function changeOf(facts: RepeatFacts, { metadata }: FineTuneJob): RepeatDecision['change'] {
+  const { name: run, annotations: held = {} } = metadata;
+  const why = cancelReason(facts);
+  if (why !== undefined) {
+    const body = { metadata: { annotations: { [annotations.cancelled]: why } } };
+    return held[annotations.cancelled] === undefined ? { run, body } : null;
+  }
+  const generation = String(facts.job.metadata.generation);
+  if (held[annotations.generation] === generation) return null;
+  const { suspend, activeDeadlineSeconds = null, trainers } = facts.job.spec;
+  const { replicas, min, max = null, autoscale = null } = trainers;
+  const spec = { suspend, activeDeadlineSeconds, trainers: { replicas, min, max, autoscale } };
+  return { run, body: { metadata: { annotations: { [annotations.generation]: generation } }, spec } };
+}

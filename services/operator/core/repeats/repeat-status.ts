@@ -1,0 +1,132 @@
+// The status of a job that repeats: that of its run while one is under way, and otherwise when the next one begins. It
+// outlives the runs, so that it keeps what they have come to.
+
+import {
+  type ConditionType,
+  conditionOf,
+  type FineTuneJob,
+  type FineTuneJobStatus,
+  type RepeatStatus,
+} from '@thaw/common/cluster/fine-tune-job.ts';
+import { annotations, trainerSelector } from '@thaw/common/cluster/names.ts';
+import { dated, type Stated } from '../conditions.ts';
+import { recorded } from '../outcome.ts';
+import { cancelReason, lastRunTime, nextRunTime, type RepeatFacts, refusalOf, runUnderWay } from './repeat-facts.ts';
+
+type Shown = Pick<FineTuneJobStatus, 'state' | 'reason' | 'progress'> & {
+  readonly trainers?: FineTuneJobStatus['trainers'];
+  readonly stated: Partial<Record<ConditionType, Stated>>;
+};
+
+/** `begun`: name of the run that begins now; null where none does. */
+export function repeatStatus(facts: RepeatFacts, begun: string | null): FineTuneJobStatus {
+  const { job, runs, now } = facts;
+  const repeat = runsStatus(facts, begun);
+  const run = runUnderWay(facts);
+  const { stated, trainers, ...shown } = run?.status ? ofRun(run, run.status) : between(facts, repeat);
+  const served = runs.find(({ metadata }) => metadata.name === repeat.served)?.status?.result;
+  const result = served ?? (repeat.served === job.status?.repeat?.served ? job.status?.result : undefined);
+  return {
+    conditions: dated(job, { ...stated, Degraded: degraded(facts) }, now),
+    observedGeneration: job.metadata.generation,
+    ...shown,
+    ...(stated.Failed && { completionTime: job.status?.completionTime ?? timeText(now) }),
+    trainers: trainers ?? { replicas: 0, ready: 0, readyOfWanted: '0/0', selector: trainerSelector(job.metadata.uid) },
+    ...(result && { result }),
+    repeat,
+  };
+}
+
+function runsStatus(facts: RepeatFacts, begun: string | null): RepeatStatus {
+  const { job, now } = facts;
+  const { nextRunTime: _next, ...before } = job.status?.repeat ?? {};
+  const isUnderWay = begun !== null || runUnderWay(facts) !== undefined;
+  const begunAt = begun === null ? lastRunTime(facts) : now;
+  const newest = begun ?? newestName(facts);
+  const ended = newestEnded(facts);
+  const end = ended && (ended.status?.serving?.message ?? `failed: ${recorded({ job: ended })?.message}`);
+  const served = ended?.status?.serving?.served;
+  const asked = isUnderWay ? job.metadata.annotations?.[annotations.runNow] : undefined;
+  const next = begun === null ? nextRunTime(facts) : null;
+  return {
+    ...before,
+    isUnderWay,
+    ...(newest !== undefined && { lastRun: newest }),
+    ...(begunAt !== null && { lastRunTime: timeText(begunAt) }),
+    ...(ended && { lastEnd: `${ended.metadata.name} ${ended.status?.serving ? 'is' : 'has'} ${end}` }),
+    ...(next !== null && { nextRunTime: timeText(next) }),
+    ...(served !== undefined && { served }),
+    ...(asked !== undefined && { asked }),
+  };
+}
+
+function newestName({ job, runs }: RepeatFacts): string | undefined {
+  return [job.status?.repeat?.lastRun, runs.at(-1)?.metadata.name]
+    .filter((name) => name !== undefined)
+    .sort()
+    .at(-1);
+}
+
+/** The newest run if it is over. An older one says nothing new, also where newer ones have been deleted. */
+function newestEnded(facts: RepeatFacts): FineTuneJob | undefined {
+  return facts.runs.find((job) => job.metadata.name === newestName(facts) && recorded({ job }) !== null);
+}
+
+function ofRun(run: FineTuneJob, { state, reason, progress, trainers }: FineTuneJobStatus): Shown {
+  const stated = (['Running', 'Suspended', 'Resizing'] as const).flatMap((type) => {
+    const { status, reason: why, message } = conditionOf(run, type) ?? {};
+    return status && why ? [[type, { status, reason: why, message: `${run.metadata.name}: ${message}` }] as const] : [];
+  });
+  return {
+    state,
+    ...(reason && { reason }),
+    ...(progress && { progress }),
+    trainers,
+    stated: Object.fromEntries(stated),
+  };
+}
+
+function between(facts: RepeatFacts, { isUnderWay, lastRun, lastEnd, nextRunTime: next }: RepeatStatus): Shown {
+  const Suspended = no('NotAsked', 'spec.suspend is false');
+  if (isUnderWay) return { state: 'Pending', stated: { Running: no('Starting', `${lastRun} begins`), Suspended } };
+  const why = recorded(facts)?.message ?? cancelReason(facts);
+  if (why !== undefined) {
+    const Failed: Stated = { status: 'True', reason: 'Cancelled', message: why || 'cancelled by its user' };
+    const over = 'the job is over';
+    return { state: 'Cancelled', stated: { Running: no('Cancelled', over), Suspended: no('Over', over), Failed } };
+  }
+  if (facts.job.spec.suspend) {
+    const held: Stated = { status: 'True', reason: 'Suspended', message: 'no run is under way, and none begins' };
+    return { state: 'Suspended', stated: { Running: no('Suspended', 'spec.suspend is true'), Suspended: held } };
+  }
+  const refusal = refusalOf(facts);
+  if (refusal) {
+    return {
+      state: 'Pending',
+      reason: refusal.reason,
+      stated: { Running: no(refusal.reason, refusal.message), Suspended },
+    };
+  }
+  const message = [next ? `the next run begins at ${next}` : 'the schedule has no more times', lastEnd].filter(Boolean);
+  return { state: 'Scheduled', stated: { Running: no('Scheduled', message.join('; ')), Suspended } };
+}
+
+/** A run that has failed is told until a later one has ended otherwise. */
+function degraded(facts: RepeatFacts): Stated {
+  const run = newestEnded(facts);
+  const end = run && recorded({ job: run });
+  if (run && end?.type === 'Failed' && end.reason !== 'Cancelled') {
+    return { status: 'True', reason: end.reason, message: `${run.metadata.name} has failed: ${end.message}` };
+  }
+  const before = conditionOf(facts.job, 'Degraded');
+  if (end || !before) return no('AllWell', 'the last run has not failed');
+  return { status: before.status, reason: before.reason, message: before.message };
+}
+
+function no(reason: string, message: string): Stated {
+  return { status: 'False', reason, message };
+}
+
+function timeText(milliseconds: number): string {
+  return new Date(milliseconds).toISOString().replace(/\.\d+Z$/, 'Z');
+}

@@ -1,0 +1,35 @@
+// Carries out what is decided for a job that repeats: creates, changes and deletes the jobs that are its runs.
+
+import type { FineTuneJob, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
+import { jobKind } from '@thaw/common/job/schema/job.ts';
+import type { KubernetesApi } from '../adapters/kubernetes-api.ts';
+import type { Mirror } from '../adapters/mirror.ts';
+import { pathOf } from '../adapters/resource-paths.ts';
+import { reconcileRepeat } from '../core/repeats/reconcile-repeat.ts';
+import { repeatedRun } from '../objects/repeated-run.ts';
+import type { HeldJob } from './sweeps.ts';
+
+export interface RepeatOptions {
+  readonly api: KubernetesApi;
+  readonly jobs: Pick<Mirror<HeldJob>, 'objects' | 'put'>;
+  /** Milliseconds since 1970. */
+  readonly now: number;
+}
+
+/** Returns the status that holds then. Throws ApiRefusal. */
+export async function repeatJob(job: FineTuneJob, { api, jobs, now }: RepeatOptions): Promise<FineTuneJobStatus> {
+  const { namespace, uid } = job.metadata;
+  const runs = [...jobs.objects.values()]
+    .filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid))
+    .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+  const { begin, change, remove, status } = reconcileRepeat({ job, runs, now });
+  const place = (name: string): string => pathOf(jobKind, namespace, name);
+  if (begin !== null) {
+    await api.create(repeatedRun(job, begin));
+    // The next look has to see the run, whatever the watch does, or it would begin another one.
+    jobs.put(await api.get<HeldJob>(place(begin)));
+  }
+  if (change) jobs.put(await api.patch<HeldJob>(place(change.run), change.body));
+  for (const { metadata } of remove) await api.remove(place(metadata.name), metadata);
+  return status;
+}
