@@ -23,3 +23,8 @@ export async function nextRunFolder(world: World, link: string, now: number): Pr
   while (existsSync(runName(link, at))) at += 1000;
   return runName(link, at);
 }
+
+export async function newestRunFolder(link: string): Promise<string> {
+  const newest = (await runsOf(link)).sort().at(-1);
+  return newest === undefined ? link : path.join(path.dirname(link), newest);
+}

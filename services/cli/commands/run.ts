@@ -19,7 +19,7 @@ import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { jobFileFor, namesTrainers, parsedJob } from './job-to-run.ts';
 import { checkedEnding } from './model-check.ts';
-import { nextRunFolder } from './next-run.ts';
+import { newestRunFolder, nextRunFolder } from './next-run.ts';
 import { addFieldOptions, fieldsOf, listenAddress, wholeNumber } from './options.ts';
 import { outputFolder, shownPath, typedPath } from './places.ts';
 import { requireCuda } from './prepare-file.ts';
@@ -154,19 +154,21 @@ async function trainHere(world: World, jobFile: string | null, options: RunOptio
  * fails.
  */
 async function runDetached(world: World, file: string | undefined, options: RunOptions): Promise<number> {
-  const out = (await isForSweep(world, file, options))
-    ? await sweepFolder(world, file, options)
-    : outputFolder(world, await parsedJob(world, file ?? null, options), options.resume ?? options.out);
+  const parsed = (await isForSweep(world, file, options)) ? null : await parsedJob(world, file ?? null, options);
+  const out = parsed
+    ? outputFolder(world, parsed, options.resume ?? options.out)
+    : await sweepFolder(world, file, options);
   const log = `${out}.log`;
   const started = await startDetached(world, log);
   if (!started.isUnderWay) {
     writeText(world.stderr, started.said);
     return started.status;
   }
-  const shown = typedPath(world, out);
+  const run = parsed?.job.spec.repeat && options.resume === undefined ? await newestRunFolder(out) : out;
+  const shown = typedPath(world, run);
   const { command } = world;
   const lines = [
-    `${shownPath(world, out)} is under way, without this terminal`,
+    `${shownPath(world, run)} is under way, without this terminal`,
     `status  ${command} status ${shown} --watch`,
     `stop    ${command} cancel ${shown}`,
     `log     ${shownPath(world, log)}`,

@@ -58,7 +58,11 @@ export function requireSamples(samples: SampleList, { sets, split, dividedBy }: 
   }
   const wanted = split.kind === 'hash' ? `${split[empty]} of ${amount(samples)}` : split[empty];
   const found = `the ${empty} set is empty (${wanted})`;
-  throw new ThawError('DataInvalid', `spec.data.split.${empty}: ${found}; every set needs samples`);
+  const isStable = split.kind === 'hash' && split.isStable;
+  const remedy = isStable
+    ? ': in a job that repeats their hashes decide, so give it more, or name the sets in a list'
+    : '';
+  throw new ThawError('DataInvalid', `spec.data.split.${empty}: ${found}; every set needs samples${remedy}`);
 }
 
 /** The number of samples, with that of their groups, which counts because groups are never divided. */
