@@ -42,7 +42,7 @@ async function night(count: number, epochs: number, ...more: string[]) {
 }
 
 async function asked(): Promise<number> {
-  const [{ url }] = eventsOf(server.stdout());
+  const url = eventsOf(server.stdout())[0]?.url;
   const body = await readFile(at('discs', '0001.png'));
   const response = await fetch(`${url}predict`, { method: 'POST', body, headers: { 'content-type': 'image/png' } });
   const text = await response.text();
@@ -76,7 +76,7 @@ it('serves the first model', async () => {
 });
 
 it('tests it again beside a better one, which answers from then on without a request being lost', async () => {
-  const samples = rows.map((row) => ({ id: row.split(',')[0], label: '' }));
+  const samples = rows.map((row) => ({ id: row.split(',')[0] as string, label: '' }));
   const sets = splitSamples(samples, { train: 0.8, validation: 0.1, test: 0.1, isStable: true });
   await listed('test.csv', rows.filter((_, i) => sets[i] === 'test')); // biome-ignore format: one line
   const alone = JSON.parse((await runThaw(['evaluate', 'out/discs', 'test.csv', '--json'], place)).stdout);
@@ -84,11 +84,13 @@ it('tests it again beside a better one, which answers from then on without a req
   const asking = until(server, async () => answers.add(await asked()).size > 1);
   const { run, report } = await night(300, 12, '--trainers', '2');
   second = run;
-  const { isServed, before: former } = report.serving;
-  assert.deepEqual([isServed, former.run, former.test.count], [true, first, alone.count]);
+  const { isServed, before: former } = report.serving ?? {};
+  const { mae = Number.NaN, count } = former?.test ?? {};
+  assert.deepEqual([isServed, former?.run, count], [true, first, alone.count]);
   assert.equal(report.test.count, alone.count);
-  assert.ok(Math.abs(former.test.mae / alone.mae - 1) < 1e-4, `${former.test.mae} in the run, ${alone.mae} alone`);
-  assert.ok(report.featureCache.computed < 300, `features of ${report.featureCache.computed} samples were computed`);
+  assert.ok(Math.abs(mae / alone.mae - 1) < 1e-4, `${mae} in the run, ${alone.mae} alone`);
+  const { computed = Number.NaN } = report.featureCache ?? {};
+  assert.ok(computed < 300, `features of ${computed} samples were computed`);
   assert.equal(await served(), run);
   await asking;
   assert.match(server.stderr(), new RegExp(`${run} answers from now on`));
@@ -98,7 +100,7 @@ it('tests it again beside a better one, which answers from then on without a req
 it('trains nothing where nothing is new, and keeps the served run however old it is', async () => {
   const { run, report, stdout } = await night(300, 12);
   assert.equal(report.stepsReused, report.steps);
-  assert.equal(report.serving.before.test.mae, report.test.mae);
+  assert.equal(report.serving?.before?.test?.loss, report.test.loss);
   assert.match(stdout, /^not served +no better than discs-\S+ on the same test set/m);
   assert.deepEqual([await served(), await readdir(at('out'))], [second, ['discs', second, run]]);
 });
@@ -106,7 +108,10 @@ it('trains nothing where nothing is new, and keeps the served run however old it
 it('keeps a model that cannot be compared, unless the job says always', async () => {
   const other = ['--set', 'model.head=[{globalMaxPooling: {}}]'];
   const { report } = await night(300, 1, ...other);
-  assert.match(report.serving.reason, /cannot be compared, because its model\.head\.0\.kind is "globalAveragePooling"/);
+  assert.match(
+    report.serving?.reason ?? '',
+    /cannot be compared, because its model\.head\.0\.kind is "globalAveragePooling"/,
+  );
   assert.equal(await served(), second);
   const { run } = await night(300, 1, ...other, '--set', 'repeat.serve=always');
   assert.deepEqual([await served(), await readdir(at('out'))], [run, ['discs', run]]);

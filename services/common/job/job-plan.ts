@@ -5,7 +5,6 @@ import type { ClassSizes } from '../data/class-counts.ts';
 import type { PerSet, SplitName } from '../data/manifest.ts';
 import type { Pace } from '../modalities/modality.ts';
 import type { OutputScale } from '../objectives/objective.ts';
-import type { RepeatPlan } from '../repeat/serving.ts';
 import type { TaskName } from '../task-names.ts';
 import type { AdvanceRule } from './resolved-job.ts';
 
@@ -112,6 +111,23 @@ export interface PausePoint {
    * are; absent for a run that ends there.
    */
   readonly comparedBy?: string;
+}
+
+/** What a run of a job that repeats knows before it begins. */
+export interface RepeatPlan {
+  readonly serve: 'ifBetter' | 'always';
+  /** The metric that the job is judged by. Where it is the loss, the main metric of the task decides first. */
+  readonly metric: string;
+  /** The run that was served when this one began; absent for the first one. */
+  readonly served?: ServedRun;
+}
+
+export interface ServedRun {
+  readonly run: string;
+  /** Why its model cannot be tested in this run, in words; absent where it is. */
+  readonly unlike?: string;
+  /** From which probability on its labels count; absent for tasks without thresholds. */
+  readonly thresholds?: readonly number[];
 }
 
 export interface RetentionPlan {

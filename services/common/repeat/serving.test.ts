@@ -27,7 +27,7 @@ it('goes by the metric of the job', () => {
 
 it('serves a worse model, and one that was not compared, only where the job says always', () => {
   for (const served of [figures(1, 0), undefined]) {
-    const judged = (serve) => judgeRun({ ...plan, serve }, figures(0.5, 1), served).isServed;
+    const judged = (serve: 'ifBetter' | 'always') => judgeRun({ ...plan, serve }, figures(0.5, 1), served).isServed;
     assert.deepEqual([judged('ifBetter'), judged('always')], [false, true]);
   }
 });

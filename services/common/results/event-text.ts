@@ -58,11 +58,8 @@ export function eventText(event: JobEvent, run: SeenRun): EventText {
     case 'oldTaskMeasured':
       return oneLine(`old task before training: ${oldTaskText(event.oldTask)}`);
     case 'stageStarted': {
-      const { epochsMax, stepsMax } = event;
-      return oneLine(
-        `${stageText(event, run)}: at most ${plural(epochsMax, 'epoch')}, ${plural(stepsMax, 'step')}`,
-        'bold',
-      );
+      const most = `${plural(event.epochsMax, 'epoch')}, ${plural(event.stepsMax, 'step')}`;
+      return oneLine(`${stageText(event, run)}: at most ${most}`, 'bold');
     }
     case 'stageReused':
       return reusedText(event, run);

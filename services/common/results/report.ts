@@ -6,7 +6,6 @@ import type { SplitName } from '../data/manifest.ts';
 import type { ColumnNames, Loss } from '../job/resolved-job.ts';
 import type { TestViews } from '../modalities/test-views.ts';
 import type { Confusion } from '../objectives/one-class/confused-pairs.ts';
-import type { Serving } from '../repeat/serving.ts';
 import type { TaskName } from '../task-names.ts';
 import type {
   BadSamples,
@@ -273,4 +272,14 @@ export interface NearDuplicate {
   readonly other: { readonly set: SplitName; readonly id: string };
   /** How alike the two samples are: 1 for a copy. */
   readonly likeness: number;
+}
+
+/** What has become of the model of a run of a job that repeats. */
+export interface Serving {
+  /** Whether this run's model is served from now on. */
+  readonly isServed: boolean;
+  /** Why, in a sentence with the figures. */
+  readonly reason: string;
+  /** The run that was served before, and the figures of its model on this run's test set, if it could be tested. */
+  readonly before?: { readonly run: string; readonly test?: Metrics };
 }

@@ -23,8 +23,8 @@ function tested(play: Play, right: number): Play {
 it('takes its own weights back after the served ones, though they are those of the last epoch', () => {
   const play = atTest();
   assert.equal(play.work('evaluate').restoreDigest, 'sha256:served');
-  assert.equal(tested(play, 7).work('evaluate').restoreDigest, play.state.held.digest);
-  assert.deepEqual([play.state.servedTest.accuracy, play.state.test], [0.7, null]);
+  assert.equal(tested(play, 7).work('evaluate').restoreDigest, play.state.held?.digest);
+  assert.deepEqual([play.state.servedTest?.accuracy, play.state.test], [0.7, null]);
 });
 
 for (const [right, isServed] of [
@@ -33,6 +33,6 @@ for (const [right, isServed] of [
 ] as const) {
   it(`with ${right} of 10 right against 7 is ${isServed ? '' : 'not '}served`, () => {
     const play = tested(tested(atTest(), 7), right);
-    assert.deepEqual([play.kind(), servingOf(play.state).isServed], ['finish', isServed]);
+    assert.deepEqual([play.kind(), servingOf(play.state)?.isServed], ['finish', isServed]);
   });
 }

@@ -3,8 +3,9 @@
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
-import { judgeRun, type Serving } from '@thaw/common/repeat/serving.ts';
+import { judgeRun } from '@thaw/common/repeat/serving.ts';
 import { metricsIn } from '@thaw/common/results/metric-text.ts';
+import type { Serving } from '@thaw/common/results/report.ts';
 import type { JobState, StageRecord, StoredState } from './state.ts';
 
 export function lastStanding(stages: readonly StageRecord[]): StageRecord | undefined {

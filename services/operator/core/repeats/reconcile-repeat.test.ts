@@ -19,20 +19,21 @@ class Nights {
     this.runs = this.runs.filter((run) => !decision.remove.includes(run));
     if (decision.begin) {
       const run = repeatedRun(this.job, decision.begin);
-      this.runs.push({ ...run, metadata: { ...run.metadata, creationTimestamp: new Date(now).toISOString() } });
+      const metadata = { ...this.job.metadata, ...run.metadata, creationTimestamp: new Date(now).toISOString() };
+      this.runs.push({ ...run, metadata });
     }
     return decision;
   }
 
   /** Gives the newest run the status that follows from what its coordinator says. */
   say(says: object): void {
-    const job = this.runs.pop();
+    const job = this.runs.pop() as FineTuneJob;
     this.runs.push({ ...job, status: reconcile(someFacts({ job, says })).status });
   }
 
   succeed(isServed: boolean): void {
-    const serving = { isServed, reason: 'so it is', before: this.job.status.repeat.served ?? '' };
-    this.say({ state: 'Succeeded', weightsDigest: `of ${this.runs.at(-1).metadata.name}`, serving });
+    const serving = { isServed, reason: 'so it is', before: this.job.status?.repeat?.served ?? '' };
+    this.say({ state: 'Succeeded', weightsDigest: `of ${this.runs.at(-1)?.metadata.name}`, serving });
   }
 
   change(spec: object, metadata: object = {}): void {
@@ -58,7 +59,7 @@ it('begins the first run at once, as a job that trains and shares its features',
   assert.equal(nights.look('01T12:00:00').begin, 'digits-260101-120000');
   assert.equal(nights.look('01T12:00:02').begin, null);
   assert.deepEqual([nights.job, ...nights.runs].map(isRepeating), [true, false]);
-  assert.equal(nights.runs[0].spec.trainers.cache.shared, 'file:features');
+  assert.equal(nights.runs[0]?.spec.trainers.cache?.shared, 'file:features');
   nights.say({ state: 'Training' });
   const { state, trainers } = nights.look('01T12:01:00').status;
   assert.deepEqual([state, trainers.readyOfWanted], ['Training', '2/2']);
@@ -67,9 +68,9 @@ it('begins the first run at once, as a job that trains and shares its features',
 it('waits for the time of its schedule in its time zone, and says when that is and what is served', () => {
   const nights = afterFirstNight();
   const { begin, status } = nights.look('02T00:59:59');
-  assert.deepEqual([begin, status.state, status.result.weightsDigest], [null, 'Scheduled', 'of digits-260101-120000']);
+  assert.deepEqual([begin, status.state, status.result?.weightsDigest], [null, 'Scheduled', 'of digits-260101-120000']);
   const expected = 'the next run begins at 2026-01-02T01:00:00Z; digits-260101-120000 is served: so it is';
-  assert.equal(conditionOf({ status }, 'Running').message, expected);
+  assert.equal(conditionOf({ status }, 'Running')?.message, expected);
   assert.equal(nights.look('02T01:00:01').begin, 'digits-260102-010001');
 });
 
@@ -92,7 +93,7 @@ it('keeps the newest runs and the served one', () => {
   }
   const names = nights.runs.map(({ metadata }) => metadata.name);
   assert.deepEqual(names, ['digits-260101-120000', 'digits-260103-010000', 'digits-260104-010000']);
-  assert.equal(nights.job.status.repeat.served, names[0]);
+  assert.equal(nights.job.status?.repeat?.served, names[0]);
 });
 
 it('forgets nothing when its runs are deleted, and takes no older run for the newest', () => {
@@ -106,14 +107,14 @@ it('forgets nothing when its runs are deleted, and takes no older run for the ne
 
 it('goes on after a run that has failed, and says so until another one has succeeded', () => {
   const nights = afterFirstNight();
-  const degraded = (time: string): string => conditionOf(nights.look(time), 'Degraded').reason;
+  const degraded = (time: string) => conditionOf(nights.look(time), 'Degraded')?.reason;
   nights.look('02T01:00:00');
   nights.say({ state: 'Failed', reason: 'NonFinite', message: 'the loss is NaN' });
   assert.deepEqual(
     [degraded('02T02:00:00'), degraded('03T01:00:00'), degraded('03T01:00:02')],
     Array(3).fill('NonFinite'),
   );
-  assert.equal(nights.job.status.repeat.served, 'digits-260101-120000');
+  assert.equal(nights.job.status?.repeat?.served, 'digits-260101-120000');
   nights.succeed(false);
   assert.equal(degraded('03T02:00:00'), 'AllWell');
 });
@@ -131,7 +132,7 @@ it('passes a change on to the run under way, and leaves it alone otherwise', () 
   nights.look('01T12:00:00');
   assert.equal(nights.look('01T12:00:02').change, null);
   nights.change({ suspend: true, trainers: { ...nights.job.spec.trainers, replicas: 5 } });
-  const { spec } = nights.look('01T12:00:04').change.body;
+  const { spec } = nights.look('01T12:00:04').change?.body as FineTuneJob;
   assert.deepEqual([spec.suspend, spec.trainers.replicas], [true, 5]);
 });
 
@@ -140,7 +141,7 @@ it('begins nothing while it is suspended', () => {
   nights.change({ suspend: true });
   const { begin, status } = nights.look('03T12:00:00');
   assert.deepEqual(
-    [begin, conditionOf({ status }, 'Suspended').status, status.repeat.nextRunTime],
+    [begin, conditionOf({ status }, 'Suspended')?.status, status.repeat?.nextRunTime],
     [null, 'True', undefined],
   );
 });
@@ -150,7 +151,7 @@ it('ends for good when it is cancelled, after its run', () => {
   nights.look('01T12:00:00');
   nights.change({}, { annotations: { 'thaw.dev/cancelled': 'enough' } });
   const { change, status } = nights.look('01T12:00:02');
-  assert.equal(change.body.metadata.annotations['thaw.dev/cancelled'], 'enough');
+  assert.deepEqual(change?.body, { metadata: { annotations: { 'thaw.dev/cancelled': 'enough' } } });
   assert.equal(conditionOf({ status }, 'Failed'), undefined);
   nights.say({ state: 'Cancelled', message: 'enough' });
   assert.equal(nights.look('01T12:01:00').status.state, 'Cancelled');
@@ -169,6 +170,6 @@ for (const [what, repeat, metadata, message] of [
     nights.change({ repeat: { ...nights.job.spec.repeat, ...repeat } }, metadata);
     const { begin, status } = nights.look('01T12:00:00');
     assert.deepEqual([begin, status.reason], [null, 'JobInvalid']);
-    assert.match(conditionOf({ status }, 'Running').message, message);
+    assert.match(conditionOf({ status }, 'Running')?.message ?? '', message);
   });
 }

@@ -27,7 +27,7 @@ export function cancelReason({ job }: RepeatFacts): string | undefined {
 /** When the newest run was begun, also if it has been deleted since; null before the first one. */
 export function lastRunTime({ job, runs }: RepeatFacts): number | null {
   const times = [job.status?.repeat?.lastRunTime, runs.at(-1)?.metadata.creationTimestamp];
-  const known = times.flatMap((time) => (time === undefined ? [] : [Date.parse(time)]));
+  const known = times.flatMap((time) => (time === undefined ? [] : [new Date(time).getTime()]));
   return known.length === 0 ? null : Math.max(...known);
 }
 
