@@ -132,7 +132,7 @@ it('passes a change on to the run under way, and leaves it alone otherwise', () 
   nights.look('01T12:00:00');
   assert.equal(nights.look('01T12:00:02').change, null);
   nights.change({ suspend: true, trainers: { ...nights.job.spec.trainers, replicas: 5 } });
-  const { spec } = nights.look('01T12:00:04').change?.body as FineTuneJob;
+  const { spec } = (nights.look('01T12:00:04').change?.body ?? {}) as FineTuneJob;
   assert.deepEqual([spec.suspend, spec.trainers.replicas], [true, 5]);
 });
 
