@@ -10,7 +10,7 @@ import { smallVideo } from '../support/fixtures/small-video.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../support/fixtures/tiny-model.ts';
-import { ownCache } from '../support/own-cache.ts';
+import { forgetWriters, ownCache } from '../support/own-cache.ts';
 import { runThaw } from '../support/thaw-process.ts';
 import { trainedTwice } from '../support/trained-twice.ts';
 
@@ -116,6 +116,7 @@ it('stores a coarse grid in 16 bits that every head reads, with the same bits fr
   assert.deepEqual([first.featureCache?.computed, otherHead.featureCache?.computed], [2 * videos - 2, 0]);
 
   const fine = await run('fine', attentive, 'model.features={precision: float32}');
+  await forgetWriters(path.join(folder, 'fine', 'features'));
   const fromFine = await run('fine', attentive, coarse);
   assert.notEqual(fine.weightsDigest, first.weightsDigest);
   assert.equal(fromFine.weightsDigest, first.weightsDigest);

@@ -14,7 +14,7 @@ import { bytesOfFile, indexPack } from '@thaw/trainer/cache/disk/pack-file.ts';
 import { pathWithBroker } from '../support/broker-on-path.ts';
 import { type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine, skipWithoutNatsServer } from '../support/needed-parts.ts';
-import { ownCache } from '../support/own-cache.ts';
+import { forgetWriters, ownCache } from '../support/own-cache.ts';
 import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
 
 interface Budgets {
@@ -81,6 +81,7 @@ describe('the same bits whatever the feature cache holds', { skip: await skipWit
   });
 
   it('warm: what lies on disk is proved or left alone, with both times', async () => {
+    await forgetWriters(features());
     assert.match(
       await run('warm', plenty),
       /features at .* are (read from disk|computed): reading takes [\d.]+ ms a sample/,

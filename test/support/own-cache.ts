@@ -3,7 +3,7 @@
 // its folder. Look-alikes are searched once for all tests: that takes as long as their small jobs do.
 
 import { existsSync } from 'node:fs';
-import { mkdir, symlink } from 'node:fs/promises';
+import { mkdir, readdir, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { splitCheckFolder } from '@thaw/datasets/near-duplicates/kept-check.ts';
 import { cacheDirectory } from '../../services/setup/locations.mjs';
@@ -19,4 +19,10 @@ export async function ownCache(folder: string): Promise<string> {
     if (existsSync(path.join(shared, part))) await symlink(path.join(shared, part), path.join(folder, part));
   }
   return folder;
+}
+
+/** Makes the features in a cache look like those of another machine, however long they took on this one. */
+export async function forgetWriters(folder: string): Promise<void> {
+  const notes = (await readdir(folder, { recursive: true })).filter((name) => name.endsWith('.pack.writer'));
+  for (const name of notes) await rm(path.join(folder, name));
 }

@@ -15,7 +15,7 @@ import { addComputed } from './feature-counts.ts';
 import type { FeatureSourceOptions, Way } from './feature-options.ts';
 import { followingMax, type InputBlock, inputLevelName } from './input-level.ts';
 import { type Entry, type Level, type Row, refKey, type SampleRef } from './level.ts';
-import { addTiming, costsOf } from './level-costs.ts';
+import { addTiming, costsOf, rowSeconds, type Timing } from './level-costs.ts';
 import { fitOf } from './store-fit.ts';
 import { floatBytesOf, type StoredNumbers } from './stored-numbers.ts';
 
@@ -112,8 +112,7 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
         await turn();
         keep(runBlock(way, wanted, input));
       }
-      const timing = way.from ? costs?.fromHeld : costs?.fromInput;
-      if (timing) addTiming(timing, (performance.now() - started) / 1000, wanted.length);
+      noteTime(way, { seconds: (performance.now() - started) / 1000, rows: wanted.length }, options);
       await store.shared?.keepPace();
       await options.checkpoint();
     }
@@ -191,6 +190,15 @@ type Compute = (
   keep: (entries: readonly Entry[]) => void,
   upcoming?: readonly SampleRef[],
 ) => Promise<void>;
+
+/** Counts the time of a block, and tells the disk what a row takes from its sample, over whatever level it came. */
+function noteTime({ from }: Way, block: Timing, { level, counts, store }: FeatureSourceOptions): void {
+  if (!level) return;
+  const { fromInput, fromHeld } = costsOf(counts.costs, level);
+  addTiming(from ? fromHeld : fromInput, block.seconds, block.rows);
+  const before = from ? rowSeconds(costsOf(counts.costs, from).fromInput) : 0;
+  store.disk?.timed?.(level, rowSeconds(fromInput) || before + rowSeconds(fromHeld));
+}
 
 /** Computes rows into the store. Spare samples go into a block that is read from the samples. */
 async function computeToStore(

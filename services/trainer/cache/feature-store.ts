@@ -7,7 +7,7 @@ import type { MemoryRows } from './memory-rows.ts';
 
 /** Rows of features in one folder. Work that the folder does not allow any more is left undone, without an error. */
 export interface DiskRows {
-  /** Whether the folder has a row that may be used: one of this process, or of another one whose rows were proved. */
+  /** Whether the folder has a row that may be used: one that this program wrote on this machine, or a proved one. */
   has(level: Level, ref: SampleRef): boolean;
   /**
    * Whether the folder has a row of another process that may not be used yet: none of the level was compared with one
@@ -25,6 +25,8 @@ export interface DiskRows {
   allot(demands: readonly Demand[]): void;
   roomFor(level: Level): number;
   retain(levels: readonly Level[]): void;
+  /** Says how long a row that this process has appended took from its sample; absent where nobody asks. */
+  timed?(level: Level, rowSeconds: number): void;
   prove(level: Level): void;
   /** Ends reading and writing of the level. */
   leave(level: Level): void;

@@ -1,10 +1,10 @@
 // What rows of a level cost this process and what they spared it, kept from the first directive to the last: a level is
-// measured in one of them and served in many. The figure is an estimate for metrics and the report; nothing decides by
-// it.
+// measured in one of them and served in many. The figure is an estimate for metrics and the report; no result
+// depends on it.
 
 import type { Level } from './level.ts';
 
-interface Timing {
+export interface Timing {
   seconds: number;
   rows: number;
 }
@@ -44,6 +44,11 @@ export function addTiming(timing: Timing, seconds: number, rows: number): void {
   timing.rows += rows;
 }
 
+/** Seconds for one row; 0 where none was timed. */
+export function rowSeconds({ seconds, rows }: Timing): number {
+  return rows > 0 ? seconds / rows : 0;
+}
+
 /**
  * Estimates the savings: samples served x (seconds of computing one - seconds of reading one), summed over levels. A
  * level of which this process never computed a row by itself, as another one's pass stored it on its way, counts its
@@ -54,8 +59,7 @@ export function savingsOf(costs: CostsByLevel): Savings {
   let seconds = 0;
   for (const { fromInput, fromHeld, readSeconds, served, filled } of costs.values()) {
     const spared = Math.max(0, served - filled);
-    const timing = fromInput.rows > 0 ? fromInput : fromHeld;
-    const each = timing.rows > 0 ? timing.seconds / timing.rows : 0;
+    const each = rowSeconds(fromInput.rows > 0 ? fromInput : fromHeld);
     samples += spared;
     seconds += Math.max(0, spared * each - readSeconds);
   }

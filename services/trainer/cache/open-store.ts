@@ -25,6 +25,8 @@ export interface StoreOptions {
   readonly diskBytes?: number | undefined;
   /** Bytes of the job's disk budget that other things than features take. */
   readonly otherBytes?: number;
+  /** A digest of program, machine and decoder; absent where what an earlier process has stored is always proved. */
+  readonly writer?: string | undefined;
   readonly counts: FeatureCounts;
   readonly log: Pick<Logger, 'warn' | 'info'>;
   /** Access to the bucket where trainers share features; absent in a process without a coordinator. */
@@ -35,7 +37,7 @@ const diskBytesDefault = 10 * 2 ** 30;
 const freeShareDefault = 0.25;
 
 export function openFeatureStore(options: StoreOptions): FeatureStore {
-  const { context, cacheDirectory, otherBytes = 0, counts, log } = options;
+  const { context, cacheDirectory, otherBytes = 0, writer, counts, log } = options;
   const { job, manifest } = context;
   const { memoryBytes = options.memoryBytes } = job.trainers.cache ?? {};
   const root = path.join(cacheDirectory, featureFolder);
@@ -45,7 +47,8 @@ export function openFeatureStore(options: StoreOptions): FeatureStore {
   const budgetBytes = Math.max(0, diskBudget(options) - otherBytes);
   const isOneDisk = shared !== null && deviceOf(context.sharedFolder) === deviceOf(cacheDirectory);
   // Two copies on one disk would serve nobody, so none is written; what the cache has is read all the same.
-  const disk = budgetBytes > 0 ? diskRows({ ...opening, root, budgetBytes: isOneDisk ? 0 : budgetBytes }) : null;
+  const disk =
+    budgetBytes > 0 ? diskRows({ ...opening, root, writer, budgetBytes: isOneDisk ? 0 : budgetBytes }) : null;
   return featureStore(memoryRows(memoryBytes), disk, shared, disk && rowClaims({ ...opening, root }));
 }
 

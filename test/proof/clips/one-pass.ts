@@ -35,6 +35,7 @@ await timed('the same with the usual features', []);
 const second = await timed('second question', directions);
 process.stdout.write(`its stages take 1/${(first.stages / second.stages).toFixed(0)} of those of the first\n`);
 assert.equal(second.computed, 0);
+assert.ok(first.stages >= 50 * second.stages);
 
 /** Runs the job, and says the processor time of all its processes before, during and after its stages and test. */
 async function timed(what: string, more: readonly string[]): Promise<{ stages: number; computed: number }> {

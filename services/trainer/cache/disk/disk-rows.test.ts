@@ -18,12 +18,12 @@ const rowOf = ({ index }: SampleRef): Uint8Array => new Uint8Array(rowBytes).fil
 const entries = (...indices: number[]): Entry[] => refs(...indices).map((ref) => [ref, rowOf(ref)]);
 
 /** Opens the rows in the way of another process. */
-function opened(root: string, { budgetBytes = 1e6, content = 'content' } = {}) {
+function opened(root: string, { budgetBytes = 1e6, content = 'content', writer = '' } = {}) {
   const warnings: string[] = [];
   const log = { warn: (_: object, text: string) => warnings.push(text), info: () => {} } as unknown as Logger;
   const counts = noFeatureCounts();
   const keyOf = ({ index }: SampleRef): string => Buffer.from(`${content} ${index}`.padEnd(16)).toString('hex');
-  const rows = diskRows({ root, budgetBytes, keyOf, counts, log, now: () => new Date(5000) });
+  const rows = diskRows({ root, budgetBytes, keyOf, writer, counts, log, now: () => new Date(5000) });
   rows.retain([level]);
   return { rows, counts, warnings };
 }
@@ -210,4 +210,21 @@ test('a folder that cannot be made ends writing with one warning', async (contex
   assert.equal(rows.has(level, { set: 'train', index: 0, view: 0 }), false);
   assert.equal(warnings.length, 1);
   assert.match(warnings[0] as string, /the job goes on without/);
+});
+
+test('costly rows need no proof for the program that wrote them on this machine, and all others do', async (context) => {
+  const root = await temporaryFolder(context);
+  const written = [['this', 2], ['other', 2], ['this', 0.001], ['', 2]] as const; // biome-ignore format: one line
+  for (const [index, [writer, rowSeconds]] of written.entries()) {
+    const { rows } = opened(root, { writer });
+    rows.allot([{ level, refs: refs(index) }]);
+    rows.append(level, entries(index));
+    rows.timed?.(level, rowSeconds);
+  }
+  const believed = ({ rows }: ReturnType<typeof opened>) => refs(0, 1, 2, 3).map((ref) => rows.has(level, ref));
+  const again = opened(root, { writer: 'this' });
+  await again.rows.lookAgain(level);
+  assert.deepEqual(believed(again), [true, false, false, false]);
+  assert.deepEqual(again.counts.costs.get(level.key)?.fromInput, { seconds: 2, rows: 1 });
+  assert.deepEqual(believed(opened(root)), Array(4).fill(false));
 });

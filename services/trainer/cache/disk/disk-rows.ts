@@ -12,6 +12,7 @@ import { isRunning } from '@thaw/common/system/running-process.ts';
 import type { FeatureCounts } from '../feature-counts.ts';
 import type { DiskRows } from '../feature-store.ts';
 import type { Demand, Entry, Level, SampleRef } from '../level.ts';
+import { addTiming, costsOf } from '../level-costs.ts';
 import type { SampleKeyOf } from '../sample-key.ts';
 import {
   bytesOfFile,
@@ -26,6 +27,7 @@ import {
   writeWhole,
 } from './pack-file.ts';
 import { levelDirectory, markUsed, packsOf, removeLevel, storedLevels } from './pack-folder.ts';
+import { noteWriter, rowSecondsOf } from './pack-writer.ts';
 
 export interface DiskRowsOptions {
   /** The cache directory's feature folder. */
@@ -33,12 +35,15 @@ export interface DiskRowsOptions {
   /** Most bytes that all levels in the folder take together. */
   readonly budgetBytes: number;
   readonly keyOf: SampleKeyOf;
+  /** A digest of all that decides bits beside a level's key; absent where rows of other processes are always proved. */
+  readonly writer?: string | undefined;
   readonly counts: FeatureCounts;
   readonly log: Pick<Logger, 'warn' | 'info'>;
   readonly now: () => Date;
 }
 
 interface OpenPack {
+  readonly name: string;
   readonly file: number;
   /** Byte at which the first block begins that was not read yet. */
   end: number;
@@ -55,6 +60,8 @@ interface OpenLevel {
   readonly packs: Map<string, OpenPack>;
   readonly places: Map<string, PackPlace & { readonly file: number }>;
   own: OpenPack | null;
+  /** Files of the packs that have a note of this process's writer. */
+  readonly noted: Set<number>;
   shareBytes: number;
   /** Whether rows of other processes were compared with rows of this one, and were equal. */
   isProven: boolean;
@@ -91,6 +98,7 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
   const readPacks = (opened: OpenLevel): void => {
     orGiveUp(() => {
       for (const file of packsOf(levelDirectory(root, opened.level))) readPack(opened, file, damaged);
+      readNotes(opened, options);
     }, undefined);
   };
   const openLevel = (level: Level): OpenLevel => {
@@ -101,6 +109,7 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
       packs: new Map(),
       places: new Map(),
       own: null,
+      noted: new Set(),
       shareBytes: 0,
       isProven: false,
       isLeft: false,
@@ -114,7 +123,8 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
     const opened = open.get(level.key);
     const place = sample === null ? undefined : opened?.places.get(sample);
     if (sample === null || !opened || !place) return null;
-    return { sample, place, isBelieved: opened.isProven || place.file === opened.own?.file };
+    const isOwn = place.file === opened.own?.file || opened.noted.has(place.file);
+    return { sample, place, isBelieved: opened.isProven || isOwn };
   };
   const lackingOf = (opened: OpenLevel, refs: readonly SampleRef[]): number => {
     const samples = new Set(refs.map(keyOf).filter((sample) => sample !== null));
@@ -180,6 +190,7 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
         if (opened.places.size > 0) orGiveUp(() => markUsed(root, level, options.now()), undefined);
       }
     },
+    timed: (level, rowSeconds) => noteOwnPack(openLevel(level), rowSeconds, options),
     prove(level) {
       openLevel(level).isProven = true;
     },
@@ -204,7 +215,7 @@ function spaceFor(rows: number, { rowBytes }: Level): number {
 /** Reads the indices that a pack has got since it was last read. */
 function readPack(opened: OpenLevel, name: string, damaged: (file: string, what: string) => void): void {
   const { level, packs, places } = opened;
-  const pack = packs.get(name) ?? { file: openSync(name, 'r'), end: 0, isDamaged: false };
+  const pack = packs.get(name) ?? { name, file: openSync(name, 'r'), end: 0, isDamaged: false };
   packs.set(name, pack);
   if (pack === opened.own) return;
   const kind = { levelKey: level.key, rowBytes: level.rowBytes };
@@ -216,6 +227,20 @@ function readPack(opened: OpenLevel, name: string, damaged: (file: string, what:
   if (found.damage === null || pack.isDamaged || (found.unfinished && isBeingWritten(name))) return;
   pack.isDamaged = true;
   damaged(name, found.damage);
+}
+
+function noteOwnPack({ own, noted }: OpenLevel, rowSeconds: number, { writer }: DiskRowsOptions): void {
+  if (own && writer && !noted.has(own.file) && noteWriter(own.name, writer, rowSeconds)) noted.add(own.file);
+}
+
+/** Finds the packs that need no proof. Their notes say what their rows save, which a proof would have measured. */
+function readNotes({ level, packs, noted }: OpenLevel, { writer, counts }: DiskRowsOptions): void {
+  for (const { name, file } of packs.values()) {
+    const rowSeconds = writer && !noted.has(file) ? rowSecondsOf(name, writer) : null;
+    if (rowSeconds === null) continue;
+    noted.add(file);
+    addTiming(costsOf(counts.costs, level).fromInput, rowSeconds, 1);
+  }
 }
 
 /**
@@ -275,7 +300,7 @@ function newPack(opened: OpenLevel, { root, now }: DiskRowsOptions): OpenPack {
   );
   const file = openSync(name, 'wx+');
   writeWhole(file, packHeader({ levelKey: opened.level.key, rowBytes: opened.level.rowBytes }), 0);
-  const pack = { file, end: packHeaderBytes, isDamaged: false };
+  const pack = { name, file, end: packHeaderBytes, isDamaged: false };
   opened.packs.set(name, pack);
   return pack;
 }
