@@ -66,6 +66,11 @@ export const refusedJobs: readonly RefusedJob[] = [
     says: /spec\.train\.schedule\.stages\[0\]: Invalid value: .*exactly one of epochs, steps/,
   },
   {
+    what: 'a mistyped selection',
+    change: { 'spec.train.schedule': { stages: [{ name: 'head', trainable: ['lst(1)'], epochs: 1 }] } },
+    says: /trainable\[0\]: Invalid value: "lst\(1\)"/,
+  },
+  {
     what: 'a source without a scheme',
     change: { 'spec.data.source': 'lesions' },
     says: /spec\.data\.source: Invalid value: "lesions"/,

@@ -54,7 +54,8 @@ test('kubectl scale and kubectl get find their fields', () => {
       labelSelectorPath: '.status.trainers.selector',
     },
   });
-  const columns = version?.additionalPrinterColumns.map(({ name }) => name.toUpperCase());
+  const narrow = version?.additionalPrinterColumns.filter((column) => !('priority' in column));
+  const columns = narrow?.map(({ name }) => name.toUpperCase());
   assert.deepEqual(columns, ['STATE', 'PROGRESS', 'STAGE', 'LOSS', 'TRAINERS', 'NOW', 'ETA', 'REASON', 'AGE']);
   const { replicas } = schema.properties?.spec?.properties?.trainers?.properties ?? {};
   assert.equal(replicas?.default, 1, 'GET /scale fails where replicas may be missing');

@@ -4,8 +4,17 @@ import { z } from 'zod';
 import { metricNames } from '../../results/metric-text.ts';
 import { count, notNegative, positive } from './fields.ts';
 
+const pattern = z.string().min(1).max(1024);
+const listOf = (item: z.ZodString) => z.array(item).min(1).max(256);
+
 /** Patterns that select layers to train. */
-export const selection = z.array(z.string().min(1).max(1024)).min(1).max(256);
+export const selection = listOf(pattern);
+
+/** A mistyped function is refused without the network, so that an API server finds it too. No layer has such a path. */
+const knownPattern = pattern.regex(
+  /^((last|block|ranked)\(.*|[^(]*[/*?].*|[^(]*)$/,
+  'expected a glob over paths of layers, last(n), block(NAME), ranked(n) or adapters',
+);
 
 export const stageSchema = z
   .strictObject({
@@ -13,7 +22,7 @@ export const stageSchema = z
       .string()
       .regex(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/, 'expected lower-case letters, digits and dashes, at most 63')
       .describe('Unique among the stages.'),
-    trainable: selection
+    trainable: listOf(knownPattern)
       .optional()
       .describe(
         'What trains: globs over whole layer paths (head/**, backbone/block5_*), last(n), the last n backbone blocks, ' +
