@@ -32,3 +32,11 @@ it('how jobs stand is told also when their processes are gone', async () => {
     `thaw_operator_job_info{${own},state="Failed",reason="NonFinite"} 1`,
   ]);
 });
+
+it('a job that repeats is counted between its runs alone', async () => {
+  const { status } = reconcile(someFacts({}));
+  const jobs = new Map([true, false].map((is) => [`${is}`, aJob({}, { ...status, repeat: { isUnderWay: is } })]));
+  const registry = new Registry();
+  operatorMetrics(registry, { jobs: () => jobs, sweeps: () => new Map(), requests: () => 0 });
+  assert.match(await registry.getSingleMetricAsString('thaw_operator_jobs'), /^thaw_operator_jobs\S+ 1$/m);
+});

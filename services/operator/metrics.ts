@@ -21,14 +21,16 @@ const stoppedStates = ['Queued', 'Suspended', 'Suspending', 'Paused'];
 const absentStates = ['Unreachable', 'Pending', 'Preparing'];
 const ofJob = ['finetunejob', 'finetunejob_namespace'] as const;
 
-export function operatorMetrics(registry: Registry, { jobs, sweeps, requests }: OperatorFigures): void {
+export function operatorMetrics(registry: Registry, { jobs: all, sweeps, requests }: OperatorFigures): void {
+  // A job that repeats shows the state of its run under way, which is counted itself.
+  const jobs = (): FineTuneJob[] => [...all().values()].filter(({ status }) => !status?.repeat?.isUnderWay);
   readLabelledGauge(registry, {
     name: 'thaw_operator_jobs',
     help: 'FineTuneJobs by the state that kubectl get shows.',
     labelNames: ['state'],
     read() {
       const counts = new Map<string, number>();
-      for (const job of jobs().values()) counts.set(stateOf(job), (counts.get(stateOf(job)) ?? 0) + 1);
+      for (const job of jobs()) counts.set(stateOf(job), (counts.get(stateOf(job)) ?? 0) + 1);
       return [...counts].map(([state, count]) => [{ state }, count]);
     },
   });
@@ -65,7 +67,7 @@ export function operatorMetrics(registry: Registry, { jobs, sweeps, requests }: 
   function ofEach<Labels extends Readonly<Record<string, string>>>(
     read: (job: FineTuneJob) => readonly (readonly [Labels, number])[],
   ) {
-    return [...jobs().values()].flatMap((job) => {
+    return jobs().flatMap((job) => {
       const { name, namespace } = job.metadata;
       const own = { finetunejob: name, finetunejob_namespace: namespace };
       return read(job).map(([labels, value]) => [{ ...own, ...labels }, value] as const);

@@ -85,7 +85,7 @@ it('tests it again beside a better one, which answers from then on without a req
   const { run, report } = await night(300, 12, '--trainers', '2');
   second = run;
   const { isServed, before: former } = report.serving ?? {};
-  const { mae = Number.NaN, count } = former?.test ?? {};
+  const [mae, count] = [former?.test?.mae ?? Number.NaN, former?.test?.count];
   assert.deepEqual([isServed, former?.run, count], [true, first, alone.count]);
   assert.equal(report.test.count, alone.count);
   assert.ok(Math.abs(mae / alone.mae - 1) < 1e-4, `${mae} in the run, ${alone.mae} alone`);
