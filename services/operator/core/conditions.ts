@@ -14,6 +14,7 @@ import type { Outcome } from './outcome.ts';
 import { storingSecondsMax } from './overdue.ts';
 import { isHeld } from './pausing.ts';
 import { hasNoPods, isStopped, notAdmitted, trainersAdmitted, trainersNeeded } from './queue.ts';
+import { whyNoMoreRoom } from './queue-room.ts';
 import { waitsForEarlier } from './wanted-pods.ts';
 
 export type Stated = Pick<Condition, 'status' | 'reason' | 'message'>;
@@ -130,7 +131,7 @@ function resizing(facts: Facts, outcome: Outcome | null): Stated {
   const counted = `${ready} of ${wanted} trainers are ready`;
   const { replicas } = facts.job.spec.trainers;
   if (ready === wanted && trainersAdmitted(facts) < replicas) {
-    const message = `${counted}, as many as Kueue has let in; to queue for ${replicas}, suspend the job and resume it`;
+    const message = `${counted}, as many as Kueue has let in; ${whyNoMoreRoom(facts)}`;
     return { status: 'True', reason: 'WaitingForQuota', message };
   }
   if (ready === wanted) return no('AsWanted', counted);

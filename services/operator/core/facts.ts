@@ -114,9 +114,17 @@ export interface QueueFacts {
   readonly name: string | null;
   /** What Kueue has decided for the job; null until it has a Workload. */
   readonly workload: WorkloadFacts | null;
+  /** The Workloads by which the job asks for more trainers, oldest first. */
+  readonly additions: readonly AdditionFacts[];
+}
+
+export interface AdditionFacts extends Omit<WorkloadFacts, 'isAsAsked' | 'canGrow'> {
+  /** True when its room is on other nodes than those that the job's trainers are sent to. */
+  readonly isElsewhere: boolean;
 }
 
 export interface WorkloadFacts {
+  readonly name: string;
   /** `reserved`: there is room, but other checks are open. `evicted`: the room has to be given back. */
   readonly state: 'waiting' | 'reserved' | 'admitted' | 'evicted' | 'finished';
   /** False when a person keeps the job from being admitted. */
@@ -124,6 +132,8 @@ export interface WorkloadFacts {
   /** True when the Workload has the queue, the priority and the trainers that the job asks for at this moment. */
   readonly isAsAsked: boolean;
   readonly hasStarted: boolean;
+  /** False when an admission check has tied the trainers to this Workload, so that others cannot add to its room. */
+  readonly canGrow: boolean;
   /** Number of trainers that there is room for. */
   readonly trainers: number;
   /** Why the job may have no pods, in Kueue's words. */

@@ -9,8 +9,17 @@ import { type Decision, reconcile } from './reconcile.ts';
 const problem = { reason: 'WaitingForQuota', message: 'waits in the queue team: insufficient unused quota for cpu' };
 
 function inQueue(workload: Partial<WorkloadFacts> | null, name: string | null = 'team'): QueueFacts {
-  const made = { state: 'waiting', isActive: true, isAsAsked: true, hasStarted: false, trainers: 2, problem } as const;
-  return { name, workload: workload && { ...made, ...workload } };
+  const made = {
+    name: 'digits',
+    canGrow: true,
+    state: 'waiting',
+    isActive: true,
+    isAsAsked: true,
+    hasStarted: false,
+    trainers: 2,
+    problem,
+  } as const;
+  return { name, workload: workload && { ...made, ...workload }, additions: [] };
 }
 
 const noPods: SomeFacts = { pods: [], says: null, replicas: { broker: 0, coordinator: 0, trainer: 0 } };
@@ -50,9 +59,9 @@ describe('a job that waits in a queue', () => {
     assert.deepEqual([again.ask, again.replicas.trainer], [{ kind: 'resume' }, 2]);
   });
 
-  it('has as many trainers as there is room for, and says how to get more', () => {
+  it('has as many trainers as there is room for, and says how to get more where it cannot grow', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4 } });
-    const { replicas, ask, status } = decided(inQueue(admitted), { job });
+    const { replicas, ask, status } = decided(inQueue({ ...admitted, canGrow: false }), { job });
     assert.deepEqual([replicas.trainer, ask], [2, null]);
     assert.match(conditionText(status, 'Resizing'), /^True WaitingForQuota: 2 of 2 .* queue for 4, suspend the job/);
   });

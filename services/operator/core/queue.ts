@@ -4,11 +4,18 @@
 import type { Facts, Problem } from './facts.ts';
 import type { Outcome } from './outcome.ts';
 import { isHeld } from './pausing.ts';
+import { type RoomStep, roomOf, roomStep } from './queue-room.ts';
 
 /** What is done to the Workload: make it, change it, say that the job trains, requeue it, remove it, or finish it. */
-export type QueueStep = 'ask' | 'renew' | 'start' | 'giveBack' | 'withdraw' | 'finish';
+export type WorkloadStep = 'ask' | 'renew' | 'start' | 'giveBack' | 'withdraw' | 'finish';
+
+export type QueueStep = WorkloadStep | RoomStep;
 
 export function queueStep(facts: Facts, outcome: Outcome | null): QueueStep | null {
+  return roomStep(facts, outcome !== null, trainersNeeded(facts)) ?? workloadStep(facts, outcome);
+}
+
+function workloadStep(facts: Facts, outcome: Outcome | null): WorkloadStep | null {
   const { queue, coordinator } = facts;
   if (queue === null) return null;
   const { name, workload } = queue;
@@ -38,9 +45,10 @@ export function notAdmitted({ queue }: Facts): Problem | null {
 }
 
 /** Number of trainers that the object asks for, or fewer if Kueue has less room. */
-export function trainersAdmitted({ job, queue }: Facts): number {
+export function trainersAdmitted(facts: Facts): number {
+  const { job, queue } = facts;
   const isQueued = queue !== null && queue.name !== null && queue.workload?.state === 'admitted';
-  return Math.min(job.spec.trainers.replicas, isQueued ? queue.workload.trainers : Number.POSITIVE_INFINITY);
+  return Math.min(job.spec.trainers.replicas, isQueued ? roomOf(facts) : Number.POSITIVE_INFINITY);
 }
 
 export function hasNoPods({ pods, deployments }: Facts): boolean {

@@ -21,7 +21,7 @@ export interface Decision {
   readonly replicas: Readonly<Record<PodRole, number>>;
   /** What the coordinator is asked to do. */
   readonly ask: Ask | null;
-  /** What is done to the job's Workload in Kueue. */
+  /** What is done to the job's Workloads in Kueue. */
   readonly queueStep: QueueStep | null;
   /** New value for `trainers.replicas` of the object; null leaves it as it is. */
   readonly rescale: number | null;
@@ -66,7 +66,9 @@ function advisedReplicas(facts: Facts): number | null {
   const { said, isReachable } = facts.coordinator;
   const { autoscale, replicas } = facts.job.spec.trainers;
   if (autoscale === undefined || isStopped(facts) || !isReachable || !said?.advice) return null;
-  const advised = Math.min(said.advice.trainers, facts.queue?.workload?.trainers ?? Number.POSITIVE_INFINITY);
+  const workload = facts.queue?.workload;
+  const advised =
+    workload?.canGrow === false ? Math.min(said.advice.trainers, workload.trainers) : said.advice.trainers;
   return said.trainersAsked === trainersAdmitted(facts) && advised !== replicas ? advised : null;
 }
 

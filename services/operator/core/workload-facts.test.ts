@@ -4,7 +4,16 @@ import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { kueueLabels } from '@thaw/common/cluster/names.ts';
 import type { ObjectCondition } from '../objects/kubernetes.ts';
 import type { Settings } from '../objects/settings.ts';
-import { finished, givenBack, type Workload, workloadOf } from '../objects/workload.ts';
+import {
+  additionTo,
+  finished,
+  givenBack,
+  type PodSetUpdate,
+  shrunk,
+  trainersOf,
+  type Workload,
+  workloadOf,
+} from '../objects/workload.ts';
 import { aJob, startedAt } from '../testing/some-facts.ts';
 import { queueFacts } from './workload-facts.ts';
 
@@ -29,6 +38,14 @@ const isNot = (type: string, message: string): ObjectCondition => ({
 const reserved = is('QuotaReserved');
 const full =
   "couldn't assign flavors to pod set trainer: insufficient unused quota for cpu in flavor default, 1 more needed";
+
+/** Admits the Workload. `podSetUpdates` are those of an admission check. */
+function placed(workload: Workload, flavor: string, podSetUpdates: readonly PodSetUpdate[] = []): Workload {
+  const podSetAssignments = [{ name: 'trainer', count: trainersOf(workload), flavors: { cpu: flavor } }];
+  const admissionChecks = [{ name: 'nodes', state: 'Ready', podSetUpdates }];
+  const conditions = [reserved, is('Admitted')];
+  return { ...workload, status: { conditions, admission: { podSetAssignments }, admissionChecks } };
+}
 
 describe('what Kueue says of a job', () => {
   const cases: readonly [what: string, workload: Workload, state: string, said: string][] = [
@@ -110,9 +127,51 @@ describe('a Workload', () => {
     assert.equal(queueFacts(queued(), { ...aWorkload(), status: status ?? {} })?.workload?.state, 'waiting');
   });
 
+  it('keeps room for fewer trainers until it goes back into the queue', () => {
+    const smaller = shrunk(placed(aWorkload(), 'spot'), 1);
+    const trainers = (workload: Workload) => queueFacts(queued(), workload)?.workload?.trainers;
+    assert.deepEqual(smaller.status?.reclaimablePods, [{ name: 'trainer', count: 1 }]);
+    assert.deepEqual([trainers(smaller), trainers(givenBack(smaller, now))], [1, 2]);
+  });
+
   it('says how its job ended', () => {
     const over = finished(aWorkload([reserved]), now, { isComplete: true, message: 'trained' });
     assert.equal(queueFacts(queued(), over)?.workload?.state, 'finished');
     assert.equal(over.status?.conditions?.find(({ type }) => type === 'Finished')?.reason, 'Succeeded');
+  });
+});
+
+describe('an addition', () => {
+  const urgent = queued({ [kueueLabels.queue]: 'team', [kueueLabels.priorityClass]: 'urgent' });
+  const first = placed(workloadOf(urgent, settings, 7), 'spot');
+  const addition = additionTo(first, { name: 'more-1', trainers: 3, nodeLabels: { pool: 'spot' } });
+  const booked = [{ name: 'trainer', annotations: { booking: 'one' } }];
+
+  it('asks for trainers alone, with the queue, the priority and the nodes of the first Workload', () => {
+    const { podSets, ...terms } = addition.spec;
+    const { podSets: _all, ...firstTerms } = first.spec;
+    const asked = podSets.map(({ name, count, template }) => [name, count, template.spec.nodeSelector?.pool]);
+    assert.deepEqual([asked, terms], [[['trainer', 3, 'spot']], firstTerms]);
+    assert.deepEqual(addition.metadata, { ...first.metadata, name: 'more-1' });
+  });
+
+  const cases: readonly [what: string, addition: Workload, isElsewhere: boolean][] = [
+    ['is nowhere while it waits', addition, false],
+    ['can be used in the same flavor', placed(addition, 'spot'), false],
+    ['can be used after a check that changes no pod', placed(addition, 'spot', [{ name: 'trainer' }]), false],
+    ['cannot be used in another flavor', placed(addition, 'reserved'), true],
+    ['cannot be used on nodes that a check has booked for it', placed(addition, 'spot', booked), true],
+  ];
+  for (const [what, one, isElsewhere] of cases) {
+    it(what, () => assert.equal(queueFacts(urgent, first, [one])?.additions[0]?.isElsewhere, isElsewhere));
+  }
+
+  it('is of no use to trainers that a check has placed', () => {
+    const canGrow = (workload: Workload) => queueFacts(urgent, workload)?.workload?.canGrow;
+    assert.deepEqual([canGrow(first), canGrow(placed(first, 'spot', booked))], [true, false]);
+  });
+
+  it('is still seen when the job has left its queue', () => {
+    assert.equal(queueFacts(aJob(), undefined, [addition])?.additions.length, 1);
   });
 });

@@ -1,31 +1,64 @@
-// Reads from a job's Workload whether Kueue has let it in, and if not, why not, in Kueue's words.
+// Reads from a job's Workloads whether Kueue has let it in, and if not, why not, in Kueue's words.
 
 import { type FineTuneJob, priorityClassOf, queueOf } from '@thaw/common/cluster/fine-tune-job.ts';
-import type { Workload } from '../objects/workload.ts';
-import type { Problem, QueueFacts, WorkloadFacts } from './facts.ts';
+import { flavorsOf } from '../objects/placement.ts';
+import { isOfTrainers, trainersOf, type Workload } from '../objects/workload.ts';
+import type { AdditionFacts, Problem, QueueFacts, WorkloadFacts } from './facts.ts';
 
-/** What Kueue has decided for the job; null where it has no say. */
-export function queueFacts(job: FineTuneJob, workload: Workload | undefined): QueueFacts | null {
+/** What Kueue has decided for the job; null where it has no say. `additions` come oldest first. */
+export function queueFacts(
+  job: FineTuneJob,
+  workload: Workload | undefined,
+  additions: readonly Workload[] = [],
+): QueueFacts | null {
   const name = queueOf(job);
-  if (name === null && !workload) return null;
-  return { name, workload: workload ? workloadFacts(job, workload) : null };
+  if (name === null && !workload && additions.length === 0) return null;
+  return {
+    name,
+    workload: workload ? workloadFacts(job, workload) : null,
+    additions: additions.map((addition) => ({
+      ...commonFacts(addition),
+      isElsewhere: isElsewhere(addition, workload),
+    })),
+  };
 }
 
 function workloadFacts(job: FineTuneJob, workload: Workload): WorkloadFacts {
-  const { spec, status = {} } = workload;
-  const asked = spec.podSets.find(({ name }) => name === 'trainer')?.count ?? 0;
-  const given = status.admission?.podSetAssignments.find(({ name }) => name === 'trainer')?.count;
+  const { spec } = workload;
   return {
-    state: stateOf(workload),
-    isActive: spec.active !== false,
+    ...commonFacts(workload),
     isAsAsked:
       spec.queueName === queueOf(job) &&
       (spec.priorityClassRef?.name ?? null) === priorityClassOf(job) &&
-      asked === job.spec.trainers.replicas,
+      trainersOf(workload) === job.spec.trainers.replicas,
+    canGrow: !isPlacedByCheck(workload),
+  };
+}
+
+function commonFacts(workload: Workload): Omit<AdditionFacts, 'isElsewhere'> {
+  const { metadata, spec, status = {} } = workload;
+  const given = status.admission?.podSetAssignments.find(isOfTrainers)?.count;
+  const kept = trainersOf(workload) - (status.reclaimablePods?.find(isOfTrainers)?.count ?? 0);
+  return {
+    name: metadata.name,
+    state: stateOf(workload),
+    isActive: spec.active !== false,
     hasStarted: isTrue(workload, 'PodsReady'),
-    trainers: given ?? asked,
+    trainers: Math.min(given ?? kept, kept),
     problem: problemOf(workload),
   };
+}
+
+/** All trainers of a job have one template, so they can only use room of the flavors that the first ones were given. */
+function isElsewhere(addition: Workload, first: Workload | undefined): boolean {
+  if (!addition.status?.admission || !first?.status?.admission) return false;
+  const flavors = (workload: Workload): string => flavorsOf(workload, 'trainer').toSorted().join();
+  return flavors(addition) !== flavors(first) || isPlacedByCheck(addition);
+}
+
+function isPlacedByCheck({ status }: Workload): boolean {
+  const updates = status?.admissionChecks?.flatMap(({ podSetUpdates = [] }) => podSetUpdates) ?? [];
+  return updates.some((update) => isOfTrainers(update) && Object.keys(update).length > 1);
 }
 
 function stateOf(workload: Workload): WorkloadFacts['state'] {

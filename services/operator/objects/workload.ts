@@ -1,5 +1,5 @@
 // The Workload by which Kueue knows a job: the pods that it will have, in the queue that it names, and the conditions
-// that Kueue expects from the controller of a job.
+// that Kueue expects from the controller of a job. Further Workloads, its additions, ask for more trainers.
 
 import { type FineTuneJob, priorityClassOf, queueOf } from '@thaw/common/cluster/fine-tune-job.ts';
 import { baseName, kueueLabels, labels, managerName, type PodRole } from '@thaw/common/cluster/names.ts';
@@ -24,6 +24,8 @@ export interface Workload extends KubernetesObject {
     readonly conditions?: readonly ObjectCondition[];
     readonly admission?: { readonly podSetAssignments: readonly PodSetAssignment[] };
     readonly admissionChecks?: readonly AdmissionCheck[];
+    /** Pods whose room is not needed any more. The numbers cannot fall while the Workload has room. */
+    readonly reclaimablePods?: readonly { readonly name: string; readonly count: number }[];
   };
 }
 
@@ -96,6 +98,49 @@ function podSetsOf(job: FineTuneJob, settings: Settings): readonly PodSet[] {
     });
 }
 
+export interface Addition {
+  readonly name: string;
+  readonly trainers: number;
+  /** Labels of the nodes on which the job's trainers have room, by which Kueue chooses the same flavors again. */
+  readonly nodeLabels: Readonly<Record<string, string>>;
+}
+
+/** Makes a Workload for more trainers. It has the priority of the job's first one, so that it cannot preempt that. */
+export function additionTo(first: Workload, { name, trainers, nodeLabels }: Addition): Workload {
+  const { namespace, labels: held = {}, ownerReferences = [] } = first.metadata;
+  const { queueName = '', priorityClassRef, priority } = first.spec;
+  const podSets = first.spec.podSets.filter(isOfTrainers).map(({ name: role, template }) => {
+    const spec = { ...template.spec, nodeSelector: { ...template.spec.nodeSelector, ...nodeLabels } };
+    return { name: role, count: trainers, template: { ...template, spec } };
+  });
+  return {
+    apiVersion: kueueVersion,
+    kind: 'Workload',
+    metadata: { name, namespace, labels: held, ownerReferences },
+    spec: {
+      queueName,
+      podSets,
+      ...(priorityClassRef && { priorityClassRef }),
+      ...(priority !== undefined && { priority }),
+    },
+  };
+}
+
+export function isOfTrainers({ name }: { readonly name: string }): boolean {
+  return name === 'trainer';
+}
+
+/** Number of trainers that the Workload asks for. */
+export function trainersOf({ spec }: Workload): number {
+  return spec.podSets.find(isOfTrainers)?.count ?? 0;
+}
+
+/** Gives back the room of all trainers but the given number. */
+export function shrunk(workload: Workload, trainers: number): Workload {
+  const reclaimablePods = [{ name: 'trainer', count: trainersOf(workload) - trainers }];
+  return { ...workload, status: { ...workload.status, reclaimablePods } };
+}
+
 /** Reports that the job trains. Kueue may evict jobs that do not begin in time. */
 export function started(workload: Workload, now: Date): Workload {
   return stated(workload, now, [condition('PodsReady', true, 'Started', 'the job trains')]);
@@ -112,7 +157,7 @@ const requeued = ['Preempted', 'NodeFailures'];
 export function givenBack(workload: Workload, now: Date): Workload {
   const evicted = workload.status?.conditions?.find(({ type }) => type === 'Evicted');
   const { reason = 'Pending', message = '' } = evicted ?? {};
-  const { admission: _given, ...status } = workload.status ?? {};
+  const { admission: _given, reclaimablePods: _spare, ...status } = workload.status ?? {};
   return stated({ ...workload, status }, now, [
     condition('Requeued', requeued.includes(reason), reason, message),
     condition('QuotaReserved', false, 'Pending', message),

@@ -2,19 +2,20 @@
 // watched.
 
 import { conditionOf, type FineTuneJob, priorityClassOf, queueOf } from '@thaw/common/cluster/fine-tune-job.ts';
-import { baseName, type PodRole } from '@thaw/common/cluster/names.ts';
+import { baseName, labels, type PodRole } from '@thaw/common/cluster/names.ts';
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
 import type { Mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import type { QueueFacts } from '../core/facts.ts';
-import type { QueueStep } from '../core/queue.ts';
+import type { QueueStep, WorkloadStep } from '../core/queue.ts';
+import type { RoomStep } from '../core/queue-room.ts';
 import { queueFacts } from '../core/workload-facts.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
 import { flavorsOf, placedTemplate, type ResourceFlavor } from '../objects/placement.ts';
 import type { Settings } from '../objects/settings.ts';
-import { finished, givenBack, started, type Workload, workloadOf } from '../objects/workload.ts';
+import { additionTo, finished, givenBack, shrunk, started, type Workload, workloadOf } from '../objects/workload.ts';
 
 export interface Workloads {
   /** What Kueue has decided for the job; null where it has no say. Throws ApiRefusal. */
@@ -51,42 +52,10 @@ export function kueueWorkloads({ api, settings, onlyNamespace, clock, watch }: W
     else absentUntil = clock.monotonic() + absentMilliseconds;
     return mirror;
   };
-  const workloadFor = ({ metadata }: FineTuneJob): Workload | undefined => {
-    const found = mirror?.objects.get(`${metadata.namespace}/${baseName(metadata)}`);
-    return found?.metadata.deletionTimestamp ? undefined : found;
-  };
   const make = async (job: FineTuneJob): Promise<Workload> => {
     const name = priorityClassOf(job);
     const found = name === null ? null : await api.get<{ value: number }>(pathOf('WorkloadPriorityClass', null, name));
     return workloadOf(job, await settings(), found?.value ?? null);
-  };
-
-  const carryOut = async (job: FineTuneJob, step: QueueStep): Promise<void> => {
-    if (step === 'ask') return void (await api.create(await make(job)));
-    const workload = workloadFor(job);
-    if (!workload) return;
-    const { namespace, name } = workload.metadata;
-    const path = pathOf('Workload', namespace, name);
-    const tell = async (told: Workload): Promise<void> =>
-      mirror?.put(await api.replace<Workload>(`${path}/status`, told));
-    const now = new Date(clock.wall());
-    switch (step) {
-      case 'renew':
-        return mirror?.put(await api.patch<Workload>(path, { spec: (await make(job)).spec }));
-      case 'start':
-        return tell(started(workload, now));
-      case 'giveBack':
-        return tell(givenBack(workload, now));
-      case 'finish': {
-        const isComplete = conditionOf(job, 'Complete')?.status === 'True';
-        const message = conditionOf(job, isComplete ? 'Complete' : 'Failed')?.message ?? 'the job is over';
-        return tell(finished(workload, now, { isComplete, message }));
-      }
-      case 'withdraw':
-        return api.remove(path, workload.metadata);
-      default:
-        return assertNever(step, 'step of a queue');
-    }
   };
 
   return {
@@ -94,15 +63,112 @@ export function kueueWorkloads({ api, settings, onlyNamespace, clock, watch }: W
       if (queueOf(job) === null && !mirror) return null;
       const found = await find();
       await found?.filled;
-      return found && queueFacts(job, workloadFor(job));
+      return found && queueFacts(job, workloadFor(found, job), additionsFor(found, job));
     },
-    carryOut,
+    async carryOut(job, step) {
+      if (!mirror) return;
+      const context = { api, mirror, job, now: new Date(clock.wall()) };
+      return typeof step === 'string' ? changeWorkload(context, step, make) : changeRoom(context, step);
+    },
     async template(job, role, held) {
-      const workload = workloadFor(job);
+      const workload = mirror && workloadFor(mirror, job);
       if (!workload?.status?.admission || queueOf(job) === null) return null;
-      const names = flavorsOf(workload, role);
-      const flavors = names.map((name) => api.get<ResourceFlavor>(pathOf('ResourceFlavor', null, name)));
-      return placedTemplate(workload, { role, flavors: await Promise.all(flavors), held });
+      return placedTemplate(workload, { role, flavors: await readFlavors(api, workload, role), held });
     },
   };
+}
+
+interface StepContext {
+  readonly api: KubernetesApi;
+  readonly mirror: Mirror<Workload>;
+  readonly job: FineTuneJob;
+  readonly now: Date;
+}
+
+async function changeWorkload(
+  context: StepContext,
+  step: WorkloadStep,
+  make: (job: FineTuneJob) => Promise<Workload>,
+): Promise<void> {
+  const { api, mirror, job, now } = context;
+  if (step === 'ask') return void (await api.create(await make(job)));
+  const workload = workloadFor(mirror, job);
+  if (!workload) return;
+  switch (step) {
+    case 'renew':
+      return mirror.put(await api.patch<Workload>(pathTo(workload), { spec: (await make(job)).spec }));
+    case 'finish': {
+      const isComplete = conditionOf(job, 'Complete')?.status === 'True';
+      const message = conditionOf(job, isComplete ? 'Complete' : 'Failed')?.message ?? 'the job is over';
+      return tell(context, finished(workload, now, { isComplete, message }));
+    }
+    default:
+      return changeRoom(context, { kind: step, name: workload.metadata.name });
+  }
+}
+
+async function changeRoom(context: StepContext, step: RoomStep): Promise<void> {
+  if (step.kind === 'add') return add(context, step.trainers);
+  const { api, mirror, job, now } = context;
+  const workload = mirror.objects.get(`${job.metadata.namespace}/${step.name}`);
+  if (!workload) return;
+  switch (step.kind) {
+    case 'start':
+      return tell(context, started(workload, now));
+    case 'shrink':
+      return tell(context, shrunk(workload, step.trainers));
+    case 'giveBack':
+      return tell(context, givenBack(workload, now));
+    case 'decline':
+      return mirror.put(await api.patch<Workload>(pathTo(workload), { spec: { active: false } }));
+    case 'withdraw':
+      return api.remove(pathTo(workload), workload.metadata);
+    default:
+      return assertNever(step, 'step of a queue');
+  }
+}
+
+/** Additions are numbered, so that a step that is repeated before the watch has reported it makes no second one. */
+async function add({ api, mirror, job }: StepContext, trainers: number): Promise<void> {
+  const first = workloadFor(mirror, job);
+  if (!first) return;
+  const name = `${additionPrefix(job)}${Math.max(0, ...additionsFor(mirror, job).map(numberOf)) + 1}`;
+  const flavors = await readFlavors(api, first, 'trainer');
+  const nodeLabels = Object.fromEntries(flavors.flatMap(({ spec }) => Object.entries(spec?.nodeLabels ?? {})));
+  await api.create(additionTo(first, { name, trainers, nodeLabels }));
+}
+
+async function tell({ api, mirror }: StepContext, told: Workload): Promise<void> {
+  mirror.put(await api.replace<Workload>(`${pathTo(told)}/status`, told));
+}
+
+function readFlavors(api: KubernetesApi, workload: Workload, role: PodRole): Promise<ResourceFlavor[]> {
+  const names = flavorsOf(workload, role);
+  return Promise.all(names.map((name) => api.get<ResourceFlavor>(pathOf('ResourceFlavor', null, name))));
+}
+
+function workloadFor(mirror: Mirror<Workload>, { metadata }: FineTuneJob): Workload | undefined {
+  const found = mirror.objects.get(`${metadata.namespace}/${baseName(metadata)}`);
+  return found?.metadata.deletionTimestamp ? undefined : found;
+}
+
+/** The additions of a job, oldest first. */
+function additionsFor(mirror: Mirror<Workload>, job: FineTuneJob): readonly Workload[] {
+  const { namespace, uid } = job.metadata;
+  return [...mirror.objects.values()]
+    .filter(({ metadata }) => metadata.namespace === namespace && metadata.labels?.[labels.uid] === uid)
+    .filter(({ metadata }) => metadata.name.startsWith(additionPrefix(job)) && !metadata.deletionTimestamp)
+    .sort((one, other) => numberOf(one) - numberOf(other));
+}
+
+function additionPrefix({ metadata }: FineTuneJob): string {
+  return `${baseName(metadata)}-more-`;
+}
+
+function numberOf({ metadata }: Workload): number {
+  return Number(metadata.name.split('-').at(-1));
+}
+
+function pathTo({ metadata }: Workload): string {
+  return pathOf('Workload', metadata.namespace, metadata.name);
 }
