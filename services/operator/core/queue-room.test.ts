@@ -125,6 +125,11 @@ describe('a job that asks for more trainers', () => {
     });
   }
 
+  it('is suspended to give back room that its minimum needs', () => {
+    const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4, min: 3 } });
+    assert.deepEqual(decided({ replicas: 4, working: 4, more: [evicted], facts: { job } }).ask, { kind: 'suspend' });
+  });
+
   it('scales itself beyond its room only where that can grow', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, autoscale: {} } });
     const says = { advice: { trainers: 4 } as CoordinatorWords['advice'] };

@@ -38,8 +38,14 @@ export function isStopped(facts: Facts): boolean {
 }
 
 /** Why Kueue lets the job have no pods; null where it does, or has no say. */
-export function notAdmitted({ queue }: Facts): Problem | null {
-  if (queue === null || queue.name === null || queue.workload?.state === 'admitted') return null;
+export function notAdmitted(facts: Facts): Problem | null {
+  const { job, queue } = facts;
+  if (queue === null || queue.name === null) return null;
+  if (queue.workload?.state === 'admitted') {
+    // A job cannot be scaled below its minimum, so it has to stop to give such room back.
+    const evicted = queue.additions.find(({ state }) => state === 'evicted');
+    return evicted && roomOf(facts) < job.spec.trainers.min ? evicted.problem : null;
+  }
   const message = `the job waits in the queue ${queue.name}`;
   return queue.workload?.problem ?? { reason: 'WaitingForQuota', message };
 }
