@@ -10,7 +10,6 @@ import {
   givenBack,
   type PodSetUpdate,
   shrunk,
-  trainersOf,
   type Workload,
   workloadOf,
 } from '../objects/workload.ts';
@@ -41,7 +40,7 @@ const full =
 
 /** Admits the Workload. `podSetUpdates` are those of an admission check. */
 function placed(workload: Workload, flavor: string, podSetUpdates: readonly PodSetUpdate[] = []): Workload {
-  const podSetAssignments = [{ name: 'trainer', count: trainersOf(workload), flavors: { cpu: flavor } }];
+  const podSetAssignments = [{ name: 'trainer', flavors: { cpu: flavor } }];
   const admissionChecks = [{ name: 'nodes', state: 'Ready', podSetUpdates }];
   const conditions = [reserved, is('Admitted')];
   return { ...workload, status: { conditions, admission: { podSetAssignments }, admissionChecks } };

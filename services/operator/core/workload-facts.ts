@@ -1,8 +1,7 @@
 // Reads from a job's Workloads whether Kueue has let it in, and if not, why not, in Kueue's words.
 
 import { type FineTuneJob, priorityClassOf, queueOf } from '@thaw/common/cluster/fine-tune-job.ts';
-import { flavorsOf } from '../objects/placement.ts';
-import { isOfTrainers, trainersOf, type Workload } from '../objects/workload.ts';
+import type { Workload } from '../objects/workload.ts';
 import type { AdditionFacts, Problem, QueueFacts, WorkloadFacts } from './facts.ts';
 
 /** What Kueue has decided for the job; null where it has no say. `additions` come oldest first. */
@@ -52,13 +51,23 @@ function commonFacts(workload: Workload): Omit<AdditionFacts, 'isElsewhere'> {
 /** All trainers of a job have one template, so they can only use room of the flavors that the first ones were given. */
 function isElsewhere(addition: Workload, first: Workload | undefined): boolean {
   if (!addition.status?.admission || !first?.status?.admission) return false;
-  const flavors = (workload: Workload): string => flavorsOf(workload, 'trainer').toSorted().join();
-  return flavors(addition) !== flavors(first) || isPlacedByCheck(addition);
+  const [added = {}, held = {}] = [addition, first].map(
+    ({ status }) => status?.admission?.podSetAssignments.find(isOfTrainers)?.flavors,
+  );
+  return Object.entries(added).some(([resource, flavor]) => held[resource] !== flavor) || isPlacedByCheck(addition);
 }
 
 function isPlacedByCheck({ status }: Workload): boolean {
   const updates = status?.admissionChecks?.flatMap(({ podSetUpdates = [] }) => podSetUpdates) ?? [];
   return updates.some((update) => isOfTrainers(update) && Object.keys(update).length > 1);
+}
+
+function trainersOf({ spec }: Workload): number {
+  return spec.podSets.find(isOfTrainers)?.count ?? 0;
+}
+
+function isOfTrainers({ name }: { readonly name: string }): boolean {
+  return name === 'trainer';
 }
 
 function stateOf(workload: Workload): WorkloadFacts['state'] {

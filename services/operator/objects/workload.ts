@@ -109,7 +109,7 @@ export interface Addition {
 export function additionTo(first: Workload, { name, trainers, nodeLabels }: Addition): Workload {
   const { namespace, labels: held = {}, ownerReferences = [] } = first.metadata;
   const { queueName = '', priorityClassRef, priority } = first.spec;
-  const podSets = first.spec.podSets.filter(isOfTrainers).map(({ name: role, template }) => {
+  const podSets = trainerSets(first).map(({ name: role, template }) => {
     const spec = { ...template.spec, nodeSelector: { ...template.spec.nodeSelector, ...nodeLabels } };
     return { name: role, count: trainers, template: { ...template, spec } };
   });
@@ -126,18 +126,13 @@ export function additionTo(first: Workload, { name, trainers, nodeLabels }: Addi
   };
 }
 
-export function isOfTrainers({ name }: { readonly name: string }): boolean {
-  return name === 'trainer';
-}
-
-/** Number of trainers that the Workload asks for. */
-export function trainersOf({ spec }: Workload): number {
-  return spec.podSets.find(isOfTrainers)?.count ?? 0;
+function trainerSets({ spec }: Workload): readonly PodSet[] {
+  return spec.podSets.filter(({ name }) => name === 'trainer');
 }
 
 /** Gives back the room of all trainers but the given number. */
 export function shrunk(workload: Workload, trainers: number): Workload {
-  const reclaimablePods = [{ name: 'trainer', count: trainersOf(workload) - trainers }];
+  const reclaimablePods = trainerSets(workload).map(({ name, count }) => ({ name, count: count - trainers }));
   return { ...workload, status: { ...workload.status, reclaimablePods } };
 }
 
