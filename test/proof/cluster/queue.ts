@@ -1,7 +1,8 @@
-// Two jobs of two teams in a queue of Kueue's that has room for one: the second waits and says so, trains when somebody stops the
-// first, and the first goes on from what it had stored. Both end with the same weights, and nothing is taken any more. By hand, on
-// the node of test/cluster/node with the images of test/cluster/load and the operator: `test/cluster/kueue`, then
-// `node --import tsx test/proof/cluster/queue.ts`.
+// Jobs in a queue of Kueue's. First one job is scaled: it trains on while it waits for more room, and gives back what it does
+// not need. Then two jobs of two teams share room for one: the second waits and says so, trains when somebody stops the first,
+// and the first goes on from what it had stored. Both end with the same weights, and nothing is taken any more. By hand, on the
+// node of test/cluster/node with the images of test/cluster/load and the operator: `test/cluster/kueue`, then
+// `node --import tsx test/proof/cluster/queue.ts`. Two arguments name namespaces that are there already, and stay.
 
 import assert from 'node:assert/strict';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
@@ -13,38 +14,44 @@ import { brokenRules } from '../../cluster/status-rules.ts';
 import { requireNothingLeft } from './losses.ts';
 
 const queue = 'proof';
-const teams = ['queue-first', 'queue-second'] as const;
+const spare = 'proof-spare';
+const given = process.argv.slice(2);
+const teams = [given[0] ?? 'queue-first', given[1] ?? 'queue-second'] as const;
 const apiVersion = 'kueue.x-k8s.io/v1beta2';
 const [soonSeconds, trainingSeconds, endSeconds] = [60, 600, 1800];
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
-/** A job of the tests asks for 350m: two trainers, a coordinator and a broker. */
-const quota = { cpu: '500m', memory: '16Gi', 'ephemeral-storage': '16Gi' };
-const resources = Object.entries(quota).map(([name, nominalQuota]) => ({ name, nominalQuota }));
-const clusterObjects = [
-  {
-    kind: 'ResourceFlavor',
-    metadata: { name: queue },
-    spec: { nodeLabels: { 'kubernetes.io/os': 'linux' } },
-  },
-  {
-    kind: 'ClusterQueue',
-    metadata: { name: queue },
-    spec: {
-      namespaceSelector: {},
-      resourceGroups: [{ coveredResources: Object.keys(quota), flavors: [{ name: queue, resources }] }],
-    },
-  },
-];
+/** Sets the processors of the queue. A job of the tests asks for 150m, and 100m for each trainer. */
+async function setQuota(cpu: string, spareLabels?: Readonly<Record<string, string>>): Promise<void> {
+  const flavors = [
+    { name: queue, cpu, nodeLabels: { 'kubernetes.io/os': 'linux' } },
+    // A second flavor, which always has room.
+    ...(spareLabels ? [{ name: spare, cpu: '8', nodeLabels: spareLabels }] : []),
+  ];
+  for (const { name, nodeLabels } of flavors) {
+    await apply({ apiVersion, kind: 'ResourceFlavor', metadata: { name }, spec: { nodeLabels } }, 'default');
+  }
+  const quotas = flavors.map(({ name, cpu }) => {
+    const quota = { cpu, memory: '16Gi', 'ephemeral-storage': '16Gi' };
+    return { name, resources: Object.entries(quota).map(([name, nominalQuota]) => ({ name, nominalQuota })) };
+  });
+  const resourceGroups = [{ coveredResources: ['cpu', 'memory', 'ephemeral-storage'], flavors: quotas }];
+  // The most eager policy shows that a job does not preempt itself.
+  const spec = {
+    namespaceSelector: {},
+    resourceGroups,
+    preemption: { withinClusterQueue: 'LowerOrNewerEqualPriority' },
+  };
+  await apply({ apiVersion, kind: 'ClusterQueue', metadata: { name: queue }, spec }, 'default');
+}
 
-async function begin(namespace: string): Promise<FineTuneJob> {
-  await kubectl('create', 'namespace', namespace);
+async function begin(namespace: string, name = 'digits', changes = {}): Promise<FineTuneJob> {
   const local = { kind: 'LocalQueue', metadata: { name: queue }, spec: { clusterQueue: queue } };
   await apply({ apiVersion, ...local }, namespace);
   // Its trainers are slow, so that the first job still trains when it is stopped.
-  const job = await smallJob('digits', {}, { limits: { cpu: '250m' } });
+  const job = await smallJob(name, changes, { limits: { cpu: '250m' } });
   await apply({ ...job, metadata: { ...job.metadata, labels: { [kueueLabels.queue]: queue } } }, namespace);
-  return readJob(namespace, 'digits');
+  return readJob(namespace, name);
 }
 
 /** Reads a field of the job's Workload. */
@@ -52,9 +59,18 @@ async function workload({ metadata }: FineTuneJob, path: string): Promise<string
   return kubectl('get', 'workload', baseName(metadata), '-n', metadata.namespace, '-o', `jsonpath=${path}`);
 }
 
-function setActive({ metadata }: FineTuneJob, active: boolean): Promise<string> {
+function setActive({ metadata }: FineTuneJob, active: boolean, suffix = ''): Promise<string> {
   const patch = JSON.stringify({ spec: { active } });
-  return kubectl('patch', 'workload', baseName(metadata), '-n', metadata.namespace, '--type=merge', '-p', patch);
+  return kubectl(
+    'patch',
+    'workload',
+    baseName(metadata) + suffix,
+    '-n',
+    metadata.namespace,
+    '--type=merge',
+    '-p',
+    patch,
+  );
 }
 
 function untilState({ metadata }: FineTuneJob, state: string, seconds: number): Promise<FineTuneJob> {
@@ -79,20 +95,100 @@ async function complete(job: FineTuneJob): Promise<string> {
   return status?.result?.weightsDigest ?? '';
 }
 
-async function clean(): Promise<void> {
-  await kubectl('delete', 'namespace', ...teams, '--ignore-not-found');
-  await kubectl('delete', 'clusterqueue,resourceflavor', queue, '--ignore-not-found');
+/** Waits until this much of the queue's processors is taken, in all flavors together. */
+async function untilTaken(cpu: string): Promise<void> {
+  const path = 'jsonpath={.status.flavorsReservation[*].resources[?(@.name=="cpu")].total}';
+  await until(`${cpu} taken of the queue`, trainingSeconds, async () => {
+    const taken = (await kubectl('get', 'clusterqueue', queue, '-o', path)).split(' ').filter((one) => one !== '0');
+    return (taken.join() || '0') === cpu ? true : undefined;
+  });
 }
 
-await clean();
-for (const object of clusterObjects) await apply({ apiVersion, ...object }, 'default');
-const changes = teams.map((team) => watchJobs(team));
-try {
+/** Waits until the job trains, and its condition Resizing says this. */
+async function untilResizing({ metadata }: FineTuneJob, expected: RegExp): Promise<FineTuneJob> {
+  const began = performance.now();
+  return until(`Resizing ${expected}`, trainingSeconds, async () => {
+    const found = await readJob(metadata.namespace, metadata.name);
+    const { reason, message } = conditionOf(found, 'Resizing') ?? {};
+    if (conditionOf(found, 'Running')?.status !== 'True' || !expected.test(`${reason}: ${message}`)) return undefined;
+    say(`after ${Math.round((performance.now() - began) / 1000)} s: ${reason}: ${message}`);
+    return found;
+  });
+}
+
+async function scaleOneJob(): Promise<void> {
+  const [namespace, name] = [teams[0], 'growing'];
+  const scale = (replicas: number) => kubectl('scale', `ftj/${name}`, '-n', namespace, `--replicas=${replicas}`);
+  const names = (kind: string) => kubectl('get', kind, '-n', namespace, '-l', `${labels.job}=${name}`, '-o', 'name');
+  const { train } = (await smallJob(name)).spec;
+  const schedule = { stages: [{ name: 'head', trainable: ['head/**'], epochs: 2000 }] };
+  await setQuota('350m');
+  const job = await begin(namespace, name, { train: { ...(train as object), schedule } });
+  await untilResizing(job, /^AsWanted: 2 of 2/);
+  const pods = (await names('pods')).trim().split('\n');
+
+  say('it asks for a third trainer, for which only other nodes have room');
+  await setQuota('350m', { 'kubernetes.io/os': 'windows' });
+  await scale(3);
+  const waiting = await untilResizing(job, /^WaitingForQuota: 2 of 2 .* 1 more: .*insufficient unused quota/);
+  await until('training that goes on', trainingSeconds, async () => {
+    const { status } = await readJob(namespace, name);
+    return (status?.progress?.step ?? 0) > (waiting.status?.progress?.step ?? 0) ? true : undefined;
+  });
+  await setQuota('450m');
+  await untilResizing(job, /^AsWanted: 3 of 3/);
+  await untilTaken('450m');
+  await kubectl('wait', `workload/${baseName(job.metadata)}-more-1`, '-n', namespace, '--for=condition=PodsReady');
+  const grown = await names('pods');
+  for (const pod of pods) assert.ok(grown.includes(pod), `${pod} was replaced`);
+
+  say('the added room is taken back');
+  await setActive(job, false, '-more-1');
+  await untilResizing(job, /^WaitingForQuota: 2 of 2 .* was stopped/);
+  await untilTaken('350m');
+
+  say('it is scaled below what was admitted first, and up again');
+  await scale(1);
+  await untilTaken('250m');
+  assert.doesNotMatch(await names('workloads'), /-more-/);
+  await scale(2);
+  await untilResizing(job, /^AsWanted: 2 of 2/);
+  await untilTaken('350m');
+
+  say('it is given room in a flavor that its trainers cannot use');
+  await setQuota('350m', {});
+  await scale(3);
+  await untilResizing(job, /^WaitingForQuota: 2 of 2 .* other nodes/);
+  await untilTaken('350m');
+  const states = changes[0]?.seen.map(({ status }) => status?.state ?? '') ?? [];
+  const sinceStart = states.slice(states.indexOf('Training'));
+  assert.deepEqual(
+    sinceStart.filter((state) => /Queued|Suspend/.test(state)),
+    [],
+  );
+
+  say('it is evicted, and comes back with one Workload for all trainers');
+  await setQuota('450m');
+  await setActive(job, false);
+  await untilTaken('0');
+  await requireNoPods(job);
+  await until('a Workload for three trainers', soonSeconds, async () => {
+    return (await workload(job, '{.spec.podSets[?(@.name=="trainer")].count}')) === '3' ? true : undefined;
+  });
+  await setActive(job, true);
+  await untilTaken('450m');
+  assert.doesNotMatch(await names('workloads'), /-more-/);
+  await kubectl('delete', 'ftj', name, '-n', namespace);
+  await untilTaken('0');
+}
+
+async function shareRoom(): Promise<void> {
+  await setQuota('500m');
   const first = await begin(teams[0]);
   await untilState(first, 'Training', trainingSeconds);
   const selectors = 'jsonpath={.items[*].spec.nodeSelector}';
   assert.match(
-    await kubectl('get', 'pods', '-n', teams[0], '-o', selectors),
+    await kubectl('get', 'pods', '-n', teams[0], '-l', `${labels.uid}=${first.metadata.uid}`, '-o', selectors),
     /^(\{"kubernetes.io\/arch":"amd64","kubernetes.io\/os":"linux"\} ?){4}$/,
   );
   const second = await begin(teams[1]);
@@ -114,6 +210,21 @@ try {
   say(`both are complete: ${digests.join(', ')}`);
   assert.equal(digests[0], digests[1]);
   if (process.env.EXPECTED_DIGEST) assert.equal(digests[0], process.env.EXPECTED_DIGEST);
+}
+
+async function clean(): Promise<void> {
+  if (given.length === 0) await kubectl('delete', 'namespace', ...teams, '--ignore-not-found');
+  for (const team of given)
+    await kubectl('delete', 'ftj/digits', 'ftj/growing', `localqueue/${queue}`, '-n', team, '--ignore-not-found');
+  await kubectl('delete', 'clusterqueue,resourceflavor', queue, spare, '--ignore-not-found');
+}
+
+await clean();
+if (given.length === 0) for (const team of teams) await kubectl('create', 'namespace', team);
+const changes = teams.map((team) => watchJobs(team));
+try {
+  await scaleOneJob();
+  await shareRoom();
   for (const { seen } of changes) assert.deepEqual(brokenRules(seen), []);
   const used = 'jsonpath={.status.flavorsUsage[*].resources[*].total}';
   await until('a queue in which nothing is taken', soonSeconds, async () => {
