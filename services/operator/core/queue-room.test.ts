@@ -56,8 +56,12 @@ describe('the room of a job', () => {
     ['is asked to grow further behind the older request', { replicas: 5, more: [waiting] }, add(1)],
     ['loses its newest request first', { replicas: 4, more: [waiting, waiting] }, to('withdraw', 'more-2')],
     ['loses a request that is too large', { replicas: 3, more: [{ state: 'reserved' }] }, to('withdraw')],
-    ['is not in use before its trainers work', { replicas: 4, more: [{ hasStarted: false }] }, null],
-    ['is in use when they do', { replicas: 4, working: 4, more: [{ hasStarted: false }] }, to('start')],
+    ['is not in use before its pods run', { replicas: 4, more: [{ hasStarted: false }] }, null],
+    [
+      'is in use when they do',
+      { replicas: 4, working: 4, more: [{ hasStarted: false }], says: { trainersReady: 2 } },
+      to('start'),
+    ],
     [
       'is in use when there is no work for more',
       { replicas: 4, more: [{ hasStarted: false }], says: { trainersMax: 2 } },

@@ -10,7 +10,7 @@ export type RoomStep =
   | { readonly kind: 'add'; readonly trainers: number }
   /** Lets a Workload keep room for this many trainers only. */
   | { readonly kind: 'shrink'; readonly name: string; readonly trainers: number }
-  /** Says that the trainers of an addition work, requeues it, removes it, or deactivates it. */
+  /** Says that the trainers of an addition run, requeues it, removes it, or deactivates it. */
   | { readonly kind: 'start' | 'giveBack' | 'withdraw' | 'decline'; readonly name: string };
 
 /** The next step towards room for as many trainers as the job asks for. `needed`: how many should work now. */
@@ -22,9 +22,10 @@ export function roomStep(facts: Facts, isOver: boolean, needed: number): RoomSte
     const spare = additions.find(({ state }) => name === null || inUse === 0 || !mayHavePods(state));
     return spare ? { kind: 'withdraw', name: spare.name } : null;
   }
-  const isAtWork = (facts.coordinator.said?.trainersReady ?? 0) >= needed;
+  // A new trainer may wait long for its features, and Kueue may admit nobody else until it hears of the start.
+  const areRunning = podsOf(facts, 'trainer').filter(({ isRunning }) => isRunning).length >= needed;
   for (const addition of additions) {
-    const kind = answerTo(addition, { isEmpty: inUse <= roomOf(facts), isAtWork });
+    const kind = answerTo(addition, { isEmpty: inUse <= roomOf(facts), areRunning });
     if (kind) return { kind, name: addition.name };
   }
   return workload.canGrow ? resizing(facts, workload, inUse) : null;
@@ -48,13 +49,13 @@ export function whyNoMoreRoom({ job, queue }: Facts): string {
 }
 
 /** What Kueue expects for an addition. `isEmpty`: all pods fit into the room that may be used. */
-function answerTo(addition: AdditionFacts, { isEmpty, isAtWork }: { isEmpty: boolean; isAtWork: boolean }) {
+function answerTo(addition: AdditionFacts, { isEmpty, areRunning }: { isEmpty: boolean; areRunning: boolean }) {
   const { state, isActive, isElsewhere, hasStarted } = addition;
   if (state === 'finished') return 'withdraw';
   if (state === 'evicted') return isEmpty ? 'giveBack' : null;
   // A removed addition would be made again at once, and be given the same room.
   if (isElsewhere) return isActive ? 'decline' : null;
-  return state === 'admitted' && !hasStarted && isAtWork ? 'start' : null;
+  return state === 'admitted' && !hasStarted && areRunning ? 'start' : null;
 }
 
 /** The newest request or room goes first, so that older requests keep their place in the queue. */
