@@ -45,11 +45,11 @@ async function setQuota(cpu: string, spareLabels?: Readonly<Record<string, strin
   await apply({ apiVersion, kind: 'ClusterQueue', metadata: { name: queue }, spec }, 'default');
 }
 
-async function begin(namespace: string, name = 'digits', changes = {}): Promise<FineTuneJob> {
+async function begin(namespace: string, name = 'digits', changes?: Record<string, unknown>): Promise<FineTuneJob> {
   const local = { kind: 'LocalQueue', metadata: { name: queue }, spec: { clusterQueue: queue } };
   await apply({ apiVersion, ...local }, namespace);
-  // Its trainers are slow, so that the first job still trains when it is stopped.
-  const job = await smallJob(name, changes, { limits: { cpu: '250m' } });
+  // The trainers of the short job are slow, so that it still trains when it is stopped.
+  const job = await smallJob(name, changes, changes ? {} : { limits: { cpu: '250m' } });
   await apply({ ...job, metadata: { ...job.metadata, labels: { [kueueLabels.queue]: queue } } }, namespace);
   return readJob(namespace, name);
 }
@@ -120,6 +120,10 @@ async function scaleOneJob(): Promise<void> {
   const [namespace, name] = [teams[0], 'growing'];
   const scale = (replicas: number) => kubectl('scale', `ftj/${name}`, '-n', namespace, `--replicas=${replicas}`);
   const names = (kind: string) => kubectl('get', kind, '-n', namespace, '-l', `${labels.job}=${name}`, '-o', 'name');
+  const untilAddition = (condition: string) => {
+    const addition = `workload/${baseName(job.metadata)}-more-1`;
+    return kubectl('wait', addition, '-n', namespace, `--for=condition=${condition}`, `--timeout=${trainingSeconds}s`);
+  };
   const { train } = (await smallJob(name)).spec;
   const schedule = { stages: [{ name: 'head', trainable: ['head/**'], epochs: 2000 }] };
   await setQuota('350m');
@@ -138,13 +142,14 @@ async function scaleOneJob(): Promise<void> {
   await setQuota('450m');
   await untilResizing(job, /^AsWanted: 3 of 3/);
   await untilTaken('450m');
-  await kubectl('wait', `workload/${baseName(job.metadata)}-more-1`, '-n', namespace, '--for=condition=PodsReady');
+  await untilAddition('PodsReady');
   const grown = await names('pods');
   for (const pod of pods) assert.ok(grown.includes(pod), `${pod} was replaced`);
 
   say('the added room is taken back');
   await setActive(job, false, '-more-1');
   await untilResizing(job, /^WaitingForQuota: 2 of 2 .* was stopped/);
+  await untilAddition('QuotaReserved=false');
   await untilTaken('350m');
 
   say('it is scaled below what was admitted first, and up again');
@@ -170,7 +175,7 @@ async function scaleOneJob(): Promise<void> {
   say('it is evicted, and comes back with one Workload for all trainers');
   await setQuota('450m');
   await setActive(job, false);
-  await untilTaken('0');
+  await untilState(job, 'Queued', trainingSeconds);
   await requireNoPods(job);
   await until('a Workload for three trainers', soonSeconds, async () => {
     return (await workload(job, '{.spec.podSets[?(@.name=="trainer")].count}')) === '3' ? true : undefined;
