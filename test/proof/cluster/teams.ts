@@ -1,6 +1,6 @@
-// A team's cluster, on the node of test/cluster/node: an operator for a list of namespaces, a namespace that denies all
-// connections, a job that comes before its data, a team with its own operator, and what a sweep's trials report. By hand,
-// in some minutes: `node --import tsx test/proof/cluster/teams.ts`.
+// A team's cluster, on the node of test/cluster/node: an operator for a list of namespaces that reads no Secrets, a
+// namespace that denies all connections, a job that comes before its data and outlives an operator, a team with its own
+// operator, and what a sweep's trials report. By hand, in some minutes: `node --import tsx test/proof/cluster/teams.ts`.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -53,6 +53,22 @@ async function rights(): Promise<void> {
     assert.equal(await listOf(account, namespace), await listOf(nobody, namespace), `rights in ${namespace}`);
   }
   assert.match(await listOf(account, walled), /deployments\.apps/);
+  const may = (...what: readonly string[]): Promise<boolean> =>
+    kubectl('auth', 'can-i', ...what, account).then(
+      () => true,
+      (error: { stdout?: string }) => {
+        assert.match(error.stdout ?? '', /^no/);
+        return false;
+      },
+    );
+  for (const namespace of [walled, team, 'thaw-system']) {
+    // The answer to a patch has the whole object.
+    for (const verb of ['get', 'list', 'watch', 'patch', 'update']) {
+      assert.equal(await may(verb, 'secrets', '-n', namespace), false, `${verb} secrets in ${namespace}`);
+    }
+    assert.equal(await may('get', 'secrets/thaw-operator-key', '-n', namespace), namespace === 'thaw-system');
+  }
+  console.log('the operator may read no Secret but its key');
   console.log(`in ${stranger} and kube-system the operator may do what an account without any role may`);
 }
 
@@ -61,10 +77,15 @@ async function hardened(manifest: string): Promise<void> {
   await apply({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'deny' }, spec }, walled);
   await apply(manifest, walled);
   await untilReason(walled, 'NotUploaded');
+  const pods = () => kubectl('get', 'pods', '-n', walled, '-o', 'name');
+  const before = await pods();
+  await kubectl('delete', 'pods', '-n', 'thaw-system', '-l', 'app.kubernetes.io/name=thaw-operator');
   await delay(30_000);
   assert.match(await restartsIn(walled), /^0 0$/, 'no pod was started again while the job waited');
   await thaw('upload', 'job.yaml', '-n', walled);
   await untilReason(walled, 'BrokerUnreachable');
+  assert.equal(await pods(), before);
+  console.log('a restarted operator has heard that from the coordinator, whose pod is the same');
   await apply(await readFile(path.join(deploy, 'egress.yaml'), 'utf8'), walled);
   const { status } = await untilCondition(await readJob(walled, 'tiny'), 'Complete', 600);
   await thaw('run', 'job.yaml', '--out', 'out');

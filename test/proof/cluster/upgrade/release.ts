@@ -1,0 +1,68 @@
+// An earlier commit of this repository as its users had it: its own command line, images and manifests. Its checkout
+// stays in the temporary folder with what it has trained, because setting it up takes minutes.
+
+import { execFile } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { promisify } from 'node:util';
+import { stringify } from 'yaml';
+import { repositoryRoot } from '../../../../services/setup/locations.mjs';
+import { clusterEnvironment } from '../../../cluster/kubectl.ts';
+import { writeTinyJob } from '../../../support/fixtures/tiny-job.ts';
+
+export interface Release {
+  /** Has the tiny model, its pictures and `job.yaml`. */
+  readonly folder: string;
+  readonly hasSweeps: boolean;
+  /** Runs the release's command line in `folder`. */
+  thaw(...args: readonly string[]): Promise<string>;
+  /** Loads its images under the tag of the commit, and installs its operator. */
+  install(): Promise<void>;
+  /** The digest of the weights that the release gives for a job on this machine, where nothing disturbs it. */
+  digestOf(spec: unknown): Promise<string>;
+}
+
+const run = promisify(execFile);
+
+export async function releaseOf(commit: string): Promise<Release> {
+  const checkout = path.join(tmpdir(), `thaw-release-${commit}`);
+  if (!existsSync(path.join(checkout, 'thaw'))) {
+    await mkdir(checkout, { recursive: true });
+    await run('sh', ['-c', 'git archive "$0" | tar -x -C "$1"', commit, checkout], { cwd: repositoryRoot });
+  }
+  const folder = path.join(checkout, 'out', 'upgrade');
+  await writeTinyJob(folder);
+  const thaw: Release['thaw'] = async (...args) =>
+    (await run(path.join(checkout, 'thaw'), args, { cwd: folder, env: clusterEnvironment })).stdout;
+  return {
+    folder,
+    hasSweeps: existsSync(path.join(checkout, 'deploy', 'k8s', 'cluster', 'finetunesweeps.crd.yaml')),
+    thaw,
+    async install() {
+      await run(path.join(repositoryRoot, 'test', 'cluster', 'load'), [checkout, commit]);
+      const overlays = path.join(checkout, 'deploy', 'k8s', 'overlays');
+      const text = await readFile(path.join(overlays, 'dev', 'kustomization.yaml'), 'utf8');
+      await mkdir(path.join(overlays, commit), { recursive: true });
+      await writeFile(path.join(overlays, commit, 'kustomization.yaml'), text.replace(/\bdev\b/g, commit));
+      await thaw('k8s', 'install', '--overlay', path.join(overlays, commit));
+    },
+    async digestOf(spec) {
+      const text = stringify({
+        apiVersion: 'thaw.dev/v1alpha1',
+        kind: 'FineTuneJob',
+        metadata: { name: 'alone' },
+        spec,
+      });
+      const name = createHash('sha256').update(text).digest('hex').slice(0, 12);
+      const report = path.join(folder, name, 'report.json');
+      if (!existsSync(report)) {
+        await writeFile(path.join(folder, `${name}.yaml`), text);
+        await thaw('run', `${name}.yaml`, '--out', name, '--fresh', '--overwrite');
+      }
+      return (JSON.parse(await readFile(report, 'utf8')) as { readonly weightsDigest: string }).weightsDigest;
+    },
+  };
+}
