@@ -127,14 +127,15 @@ async function main(): Promise<void> {
   const launched = environment.launched || environment.isReplaced;
   const link = await startComms({ ...environment, launched, certificates, incarnation });
   process.stdout.write(`${JSON.stringify({ ready: true, ...link.metrics })}\n`);
-  leaveWhenAsked(link, environment);
+  const wasAsked = leaveWhenAsked(link, environment);
   process.off('SIGTERM', leaveEarly);
   try {
     const outcome = await runTrainer(link, { ...environment, incarnation, log });
     log.info({ outcome }, 'finished');
     if (outcome === 'Released') yieldProcessor();
     await link.close();
-    if (environment.isReplaced) await toBeTakenAway(outcome === 'Released');
+    // A pod that has had its signal is being taken away already, and gets no other before it is killed.
+    if (environment.isReplaced && !wasAsked()) await toBeTakenAway(outcome === 'Released');
     process.exit(exitStatus.finished);
   } catch (thrown) {
     const error = toThawError(thrown);
@@ -168,8 +169,9 @@ function momentOfFailure({ data }: ThawError): { stage?: number; step?: number; 
  * Makes SIGTERM and SIGINT requests to leave: the coordinator is asked, and has this trainer finish as soon as the
  * others train without it, or what it holds is stored. The trainer leaves by itself before it takes part, without a
  * coordinator, and when it is not let go in time; when its launcher is gone, at once. A second signal ends it at once.
+ * Returns a function that says whether a signal has come.
  */
-function leaveWhenAsked(link: CommsLink, { launched, graceSeconds }: Environment): void {
+function leaveWhenAsked(link: CommsLink, { launched, graceSeconds }: Environment): () => boolean {
   let isLeaving = false;
   const leave = async (reason: string): Promise<void> => {
     if (isLeaving) return;
@@ -198,6 +200,7 @@ function leaveWhenAsked(link: CommsLink, { launched, graceSeconds }: Environment
     });
     process.stdin.resume();
   }
+  return () => signals > 0;
 }
 
 main().catch((thrown: unknown) => {
