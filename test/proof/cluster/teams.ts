@@ -77,16 +77,18 @@ async function hardened(manifest: string): Promise<void> {
   await apply({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'deny' }, spec }, walled);
   await apply(manifest, walled);
   await untilReason(walled, 'NotUploaded');
-  const pods = () => kubectl('get', 'pods', '-n', walled, '-o', 'name');
-  const before = await pods();
-  await kubectl('delete', 'pods', '-n', 'thaw-system', '-l', 'app.kubernetes.io/name=thaw-operator');
   await delay(30_000);
   assert.match(await restartsIn(walled), /^0 0$/, 'no pod was started again while the job waited');
   await thaw('upload', 'job.yaml', '-n', walled);
   await untilReason(walled, 'BrokerUnreachable');
-  assert.equal(await pods(), before);
-  console.log('a restarted operator has heard that from the coordinator, whose pod is the same');
+  const pods = (...flags: readonly string[]) => kubectl('get', 'pods', '-n', walled, '-o', 'name', ...flags);
+  const before = await pods();
+  await kubectl('delete', 'pods', '-n', 'thaw-system', '-l', 'app.kubernetes.io/name=thaw-operator');
   await apply(await readFile(path.join(deploy, 'egress.yaml'), 'utf8'), walled);
+  // Trainers are started only when the operator has heard from the coordinator.
+  await until('a trainer', 240, async () => (await pods('-l', 'thaw.dev/role=trainer')) || undefined);
+  assert.equal(await pods('-l', 'thaw.dev/role!=trainer'), before);
+  console.log('a restarted operator has reached the coordinator, whose pod is the same');
   const { status } = await untilCondition(await readJob(walled, 'tiny'), 'Complete', 600);
   await thaw('run', 'job.yaml', '--out', 'out');
   const report = JSON.parse(await readFile(path.join(folder, 'out', 'report.json'), 'utf8'));
