@@ -28,8 +28,8 @@ export interface Mirror<T> {
 }
 
 /** Seconds after which the server ends a watch, and another one begins. */
-const watchSeconds = 300;
-/** Longest silence of a live connection: the server sends something every minute. */
+const watchSeconds = 120;
+/** Longest silence of a live connection. A server may send nothing for a kind that never changes, but it ends the watch. */
 const silentMilliseconds = 150_000;
 const resyncMilliseconds = 600_000;
 const retryMilliseconds = 1000;
