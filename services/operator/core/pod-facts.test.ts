@@ -69,6 +69,8 @@ describe('why a pod does not run', () => {
       'found no PersistentVolumeClaim own in team; expected it to be made first',
     ]);
     assert.deepEqual(lacking('thaw'), [true, undefined]);
+    const lagging = 'error getting PVC "team/thaw": could not find v1.PersistentVolumeClaim "team/thaw"';
+    assert.equal(problem(unscheduled(`running PreFilter plugin "VolumeBinding": ${lagging}`, 'SchedulerError')), null);
   });
 
   it('names the command that tells why a claim has no volume', () => {

@@ -88,8 +88,10 @@ function awaitsWorkspace({ spec, status }: Pod): boolean {
   return scheduled === undefined || missingClaim(scheduled.message ?? '') === defaultClaim;
 }
 
+/** The scheduler has other words for a claim that was made a moment ago, and that one of its caches lacks still. */
 function missingClaim(message: string): string | undefined {
-  return /persistentvolumeclaim "([^"]+)" not found/.exec(message)?.[1];
+  const lagging = /could not find v1\.PersistentVolumeClaim "[^"/]+\/([^"]+)"/;
+  return (/persistentvolumeclaim "([^"]+)" not found/.exec(message) ?? lagging.exec(message))?.[1];
 }
 
 function unplaced({ metadata, spec, status }: Pod): Problem | null {
