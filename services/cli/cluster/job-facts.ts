@@ -24,7 +24,7 @@ export function jobFacts(job: FineTuneJob): JobFacts {
     out: placeOfResult(job),
     ...ownFacts(job),
     trainersReady: status?.trainers.ready ?? 0,
-    trainersWanted: isOver || spec.suspend ? 0 : spec.trainers.replicas,
+    trainersWanted: isOver || spec.suspend || status?.repeat?.isUnderWay === false ? 0 : spec.trainers.replicas,
     ...(!isOver && status?.progress && { progress: progressOf(status.progress) }),
     ...resultOf(job),
   };

@@ -105,10 +105,15 @@ function running(facts: Facts, outcome: Outcome | null): Stated {
     : no('Starting', 'the pods of coordinator and broker are starting');
 }
 
+/** How long it may take until a Service leads to a pod that is ready, and the coordinator has tried again. */
+const reachMilliseconds = 10_000;
+
 /** What the coordinator says that it waits for. A broker whose pod is only starting cannot be reached either. */
 function awaited(facts: Facts): Problem | undefined {
   const { waitsFor } = facts.coordinator;
-  const hasBroker = podsOf(facts, 'broker').some(({ isReady }) => isReady);
+  const hasBroker = podsOf(facts, 'broker').some(
+    ({ isReady, readyAt = 0 }) => isReady && facts.now - readyAt >= reachMilliseconds,
+  );
   if (waitsFor?.reason === 'BrokerUnreachable' && !hasBroker) return undefined;
   return waitsFor && { ...waitsFor, message: waitsFor.message.replace('NAMESPACE', facts.job.metadata.namespace) };
 }

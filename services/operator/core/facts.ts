@@ -35,6 +35,8 @@ export interface PodFacts {
   readonly name: string;
   readonly role: PodRole;
   readonly isReady: boolean;
+  /** Since when the pod is ready, in milliseconds since 1970; absent where it is not. */
+  readonly readyAt?: number;
   readonly isRunning: boolean;
   readonly isDeleting: boolean;
   readonly restarts: number;

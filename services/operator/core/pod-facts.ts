@@ -34,10 +34,12 @@ export function podFacts(pod: Pod, now = 0): PodFacts {
   const role = (metadata.labels?.[labels.role] ?? 'trainer') as PodRole;
   const container = containerOf(pod, role);
   const { startedAt, finishedAt } = container?.lastState?.terminated ?? {};
+  const ready = status.conditions?.find(({ type, status: is }) => type === 'Ready' && is === 'True');
   return {
     name: metadata.name,
     role,
-    isReady: status.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') ?? false,
+    isReady: ready !== undefined,
+    ...(ready?.lastTransitionTime && { readyAt: new Date(ready.lastTransitionTime).getTime() }),
     isRunning: container?.state?.running !== undefined,
     isDeleting: metadata.deletionTimestamp !== undefined,
     restarts: container?.restartCount ?? 0,

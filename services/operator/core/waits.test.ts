@@ -19,3 +19,10 @@ it('a job says what its coordinator waits for, and gets no trainers meanwhile', 
 it('a broker that is only starting is no trouble', () => {
   assert.equal(decided('BrokerUnreachable', false)[1], 'Preparing');
 });
+
+it('nor is one that has been ready for a moment only', () => {
+  const facts = someFacts({ replicas: { trainer: 0 } });
+  const pods = [aPod('coordinator', { isReady: false }), aPod('broker', { readyAt: facts.now - 2000 })];
+  const coordinator = { said: null, isReachable: false, waitsFor: { reason: 'BrokerUnreachable', message: '' } };
+  assert.equal(reconcile({ ...facts, pods, coordinator }).status.reason, undefined);
+});

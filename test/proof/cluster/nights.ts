@@ -1,25 +1,26 @@
-// Jobs that repeat, on the node of test/cluster/node, with an operator installed and nothing else at work. By hand:
+// Jobs that repeat, on the node of test/cluster/node, with an operator installed. By hand:
 // `node --import tsx test/proof/cluster/nights.ts` follows a tiny job through its schedule beside its served model, in
 // some minutes. With `clips` it measures a second night with a tenth of new clips, in 40 minutes of one processor.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { conditionOf, type RepeatStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { folderOf, locate } from '@thaw/datasets/locate-source.ts';
 import { stringify } from 'yaml';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
-import { apply, clusterEnvironment, kubectl, readJob, until } from '../../cluster/kubectl.ts';
+import { apply, clusterEnvironment, kubectl, readJob, until, watchObjects } from '../../cluster/kubectl.ts';
 import { writeDiscs } from '../../support/fixtures/discs.ts';
 import { writeTinyModel } from '../../support/fixtures/tiny-model.ts';
 import { reportIn } from '../../support/same-bits.ts';
 
-const namespace = 'nights';
+const isOfClips = process.argv[2] === 'clips';
+const namespace = isOfClips ? 'nights-clips' : 'nights';
 const folder = await mkdtemp(path.join(tmpdir(), 'thaw-nights-'));
 const at = (...parts: string[]): string => path.join(folder, ...parts);
 const resources = { requests: { cpu: '50m', memory: '256Mi', 'ephemeral-storage': '100Mi' } };
@@ -125,14 +126,31 @@ async function served(): Promise<() => Promise<string>> {
   };
 }
 
-/** Processor seconds of all pods of the node so far, those of operator and DNS too, once no run has pods any more. */
-async function podSeconds(): Promise<number> {
-  const hasNoPods = async () => (await kubectl('get', 'pods', '-n', namespace, '-o', 'name')) === '' || undefined;
-  await until('the end of all pods', 300, hasNoPods);
-  // The kubelet's figures are up to 15 seconds old.
-  await delay(20_000);
-  const { node } = JSON.parse(await kubectl('get', '--raw', '/api/v1/nodes/node/proxy/stats/summary'));
-  return node.systemContainers.find(({ name }: { name: string }) => name === 'pods').cpu.usageCoreNanoSeconds / 1e9;
+/** Counts the processor time of the namespace's pods by their control groups. Returns what ends that when all are gone. */
+function countPodSeconds(): () => Promise<number> {
+  const pods = watchObjects<{ metadata: { uid: string } }>('pods', namespace);
+  const seconds = new Map<string, number>();
+  const timer = setInterval(() => {
+    for (const uid of new Set(pods.seen.map(({ metadata }) => metadata.uid)))
+      seconds.set(uid, secondsOfPod(uid) ?? seconds.get(uid) ?? 0);
+  }, 200);
+  return async () => {
+    const areGone = async () => (await kubectl('get', 'pods', '-n', namespace, '-o', 'name')) === '' || undefined;
+    await until('the end of all pods', 300, areGone);
+    clearInterval(timer);
+    pods.stop();
+    return [...seconds.values()].reduce((sum, one) => sum + one, 0);
+  };
+}
+
+/** By control groups of version 1; null where the pod has none. */
+function secondsOfPod(uid: string): number | null {
+  try {
+    const group = `/sys/fs/cgroup/cpuacct/thaw-k8s/node/kubepods/burstable/pod${uid}`;
+    return Number(readFileSync(`${group}/cpuacct.usage`, 'utf8')) / 1e9;
+  } catch {
+    return null;
+  }
 }
 
 async function clips(): Promise<void> {
@@ -144,7 +162,7 @@ async function clips(): Promise<void> {
     model: { source: 'hf:facebook/vjepa2-vitl-fpc64-256', input: { frames: 16, framesPerSecond: 15, size: 112 } },
     data: { source: 'file:today.csv', split: { group: 'path' }, shards: 2 },
     train: { microBatch: 8, schedule: { preset: 'linear-probe', epochs: 10 } },
-    trainers: { replicas: Number(process.argv[3] ?? 1), resources: { requests: { cpu: '500m' } } },
+    trainers: { replicas: 1, resources: { requests: { cpu: '700m' } } },
     repeat: { schedule: seldom },
   };
   await writeFile(at('job.yaml'), stringify(job));
@@ -152,22 +170,23 @@ async function clips(): Promise<void> {
   let last: string | undefined;
   for (const night of [rows.filter((_, i) => i % 11 !== 1), rows]) {
     await upload(night);
-    const before = await podSeconds();
+    await countPodSeconds()();
+    const counted = countPodSeconds();
     if (last === undefined) await apply(await thaw('k8s', 'manifest', 'job.yaml'), namespace);
     else await kubectl('annotate', 'ftj/job', '-n', namespace, 'thaw.dev/run-now=second');
     last = (await runAfter(last, 7200)).lastRun;
-    seconds.push((await podSeconds()) - before);
-    console.log(`${night.length - 1} clips: ${seconds.at(-1)?.toFixed(0)} s of processor time in all pods`);
+    seconds.push(await counted());
+    console.log(`${night.length - 1} clips: ${seconds.at(-1)?.toFixed(0)} s of processor time in its pods`);
   }
   const [first = 0, second = 0] = seconds;
   console.log(`the second night takes ${(second / first).toFixed(3)} of the first`);
-  assert.ok(second <= first / 5);
+  assert.ok(second > 0 && second <= first / 5);
 }
 
 try {
   await kubectl('create', 'namespace', namespace);
   await kubectl('label', 'namespace', namespace, 'pod-security.kubernetes.io/enforce=restricted');
-  await (process.argv[2] === 'clips' ? clips() : schedule());
+  await (isOfClips ? clips() : schedule());
 } finally {
   await kubectl('delete', 'namespace', namespace, '--ignore-not-found', '--wait=false');
   await rm(folder, { recursive: true });
