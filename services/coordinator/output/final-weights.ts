@@ -21,12 +21,14 @@ export function finalWeights(graph: Graph, source: Weights, state: Uint8Array, w
     if (!tensor) throw new ThawError('ModelInvalid', `${name} has no value in the source weights`);
     final.set(name, tensor);
   }
-  for (const [name, { shape, data }] of trainedTensors(readSafetensors(state, what).tensors)) {
+  const { tensors } = readSafetensors(state, what);
+  for (const [name, { shape, data }] of trainedTensors(tensors)) {
+    const key = tensors.has(averagePrefix + name) ? averagePrefix + name : name;
     const expected = final.get(name)?.shape.join('x');
     if (!(data instanceof Float32Array) || expected !== shape.join('x')) {
       throw new ThawError(
         'ModelInvalid',
-        `${what}: found ${name} [${shape.join('x')}]; expected ${expected ?? 'no such tensor'}`,
+        `${what}: found ${key} [${shape.join('x')}]; expected ${expected ?? 'no such tensor'}`,
       );
     }
     final.set(name, { shape, data });
