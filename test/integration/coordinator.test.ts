@@ -299,7 +299,8 @@ describe('a job that was trained before', { skip: noNats }, () => {
     assert.equal(final.phase, 'Succeeded', final.failure?.message);
     await Promise.all(trainers.map(({ ended }) => ended));
     const report = await readJson<JobReport>(resultFiles(run.out).report);
-    const works = trainers[0]?.directives().map(({ work }) => work) ?? [];
+    // On a busy machine a directive is sent again before it is acknowledged.
+    const works = [...new Map(trainers[0]?.directives().map(({ revision, work }) => [revision, work])).values()];
     return { report, works, final };
   }
 
