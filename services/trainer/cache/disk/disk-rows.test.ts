@@ -228,3 +228,13 @@ test('costly rows need no proof for the program that wrote them on this machine,
   assert.deepEqual(again.counts.costs.get(level.key)?.fromInput, { seconds: 2, rows: 1 });
   assert.deepEqual(believed(opened(root)), Array(4).fill(false));
 });
+
+test('the note of a writer stays within the budget', async (context) => {
+  const root = await temporaryFolder(context);
+  const budgetBytes = 1000;
+  const { rows } = opened(root, { budgetBytes, writer: 'long'.repeat(200) });
+  rows.allot([{ level, refs: refs(0) }]);
+  rows.append(level, entries(0));
+  rows.timed?.(level, 2);
+  assert.ok(rows.has(level, refs(0)[0] as SampleRef) && (await bytesUnder(root)) <= budgetBytes);
+});

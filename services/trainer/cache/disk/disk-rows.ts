@@ -4,7 +4,7 @@
 // computed again, and a disk that takes no more is left alone, with one warning.
 
 import { randomBytes } from 'node:crypto';
-import { closeSync, fstatSync, ftruncateSync, openSync } from 'node:fs';
+import { closeSync, fstatSync, ftruncateSync, openSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { packEnding } from '@thaw/common/data/feature-files.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
@@ -27,7 +27,7 @@ import {
   writeWhole,
 } from './pack-file.ts';
 import { levelDirectory, markUsed, packsOf, removeLevel, storedLevels } from './pack-folder.ts';
-import { noteWriter, rowSecondsOf } from './pack-writer.ts';
+import { noteOf, noteWriter, rowSecondsOf } from './pack-writer.ts';
 
 export interface DiskRowsOptions {
   /** The cache directory's feature folder. */
@@ -190,7 +190,7 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
         if (opened.places.size > 0) orGiveUp(() => markUsed(root, level, options.now()), undefined);
       }
     },
-    timed: (level, rowSeconds) => noteOwnPack(openLevel(level), rowSeconds, options),
+    timed: (level, rowSeconds) => orGiveUp(() => noteOwnPack(openLevel(level), rowSeconds, options), undefined),
     prove(level) {
       openLevel(level).isProven = true;
     },
@@ -229,8 +229,12 @@ function readPack(opened: OpenLevel, name: string, damaged: (file: string, what:
   damaged(name, found.damage);
 }
 
-function noteOwnPack({ own, noted }: OpenLevel, rowSeconds: number, { writer }: DiskRowsOptions): void {
-  if (own && writer && !noted.has(own.file) && noteWriter(own.name, writer, rowSeconds)) noted.add(own.file);
+/** A note counts against the budget like rows: it is written first, and taken back if the folder then holds too much. */
+function noteOwnPack({ own, noted }: OpenLevel, rowSeconds: number, options: DiskRowsOptions): void {
+  const { writer, root, budgetBytes } = options;
+  if (!own || !writer || noted.has(own.file) || !noteWriter(own.name, writer, rowSeconds)) return;
+  if (usedBytes(root) > budgetBytes) rmSync(noteOf(own.name), { force: true });
+  else noted.add(own.file);
 }
 
 /** Finds the packs that need no proof. Their notes say what their rows save, which a proof would have measured. */

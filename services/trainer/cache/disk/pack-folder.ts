@@ -12,6 +12,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, uti
 import path from 'node:path';
 import { packEnding } from '@thaw/common/data/feature-files.ts';
 import type { Level } from '../level.ts';
+import { noteOf } from './pack-writer.ts';
 
 const levelFile = 'level.json';
 
@@ -54,10 +55,8 @@ export function storedLevels(root: string): StoredLevel[] {
   const levels = readdirSync(root).map((key): StoredLevel => {
     const directory = path.join(root, key);
     const about = statSync(path.join(directory, levelFile), { throwIfNoEntry: false });
-    const bytes = packsOf(directory).reduce(
-      (sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0),
-      0,
-    );
+    const files = packsOf(directory).flatMap((pack) => [pack, noteOf(pack)]);
+    const bytes = files.reduce((sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0), 0);
     return { key, directory, name: nameIn(directory), bytes: bytes + (about?.size ?? 0), usedAt: about?.mtimeMs ?? 0 };
   });
   return levels.sort((a, b) => a.usedAt - b.usedAt || (a.key < b.key ? -1 : 1));

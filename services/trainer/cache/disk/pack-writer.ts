@@ -9,7 +9,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
  */
 const rowSecondsMin = 0.03;
 
-const noteOf = (pack: string): string => `${pack}.writer`;
+export const noteOf = (pack: string): string => `${pack}.writer`;
 
 /**
  * `writer`: a digest of program, machine and decoder. `rowSeconds`: the time for one row from its sample. Returns whether
