@@ -299,8 +299,7 @@ describe('a job that was trained before', { skip: noNats }, () => {
     assert.equal(final.phase, 'Succeeded', final.failure?.message);
     await Promise.all(trainers.map(({ ended }) => ended));
     const report = await readJson<JobReport>(resultFiles(run.out).report);
-    // On a busy machine a directive is sent again before it is acknowledged.
-    const works = [...new Map(trainers[0]?.directives().map(({ revision, work }) => [revision, work])).values()];
+    const works = trainers[0]?.directives().map(({ work }) => work) ?? [];
     return { report, works, final };
   }
 

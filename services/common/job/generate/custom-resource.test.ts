@@ -57,6 +57,8 @@ test('kubectl scale and kubectl get find their fields', () => {
   const narrow = version?.additionalPrinterColumns.filter((column) => !('priority' in column));
   const columns = narrow?.map(({ name }) => name.toUpperCase());
   assert.deepEqual(columns, ['STATE', 'PROGRESS', 'STAGE', 'LOSS', 'TRAINERS', 'NOW', 'ETA', 'REASON', 'AGE']);
+  const wide = version?.additionalPrinterColumns.filter((column) => 'priority' in column).map(({ name }) => name);
+  assert.deepEqual(wide, ['Served', 'Next']);
   const { replicas } = schema.properties?.spec?.properties?.trainers?.properties ?? {};
   assert.equal(replicas?.default, 1, 'GET /scale fails where replicas may be missing');
   assert.deepEqual(schema.properties?.spec?.properties?.trainers?.default, {}, 'and it is filled in');
