@@ -4,7 +4,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ServedRun } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
@@ -48,7 +48,8 @@ export async function withServed(prepared: PreparedJob, out: string): Promise<Pr
     const { state, ...served } = await openServed(path.join(path.dirname(out), run), prepared);
     return { ...prepared, servedState: state, plan: withRun(served) };
   } catch (thrown) {
-    return { ...prepared, plan: withRun({ unlike: toThawError(thrown).message }) };
+    if (!(thrown instanceof ThawError) || thrown.code === 'Internal') throw thrown;
+    return { ...prepared, plan: withRun({ unlike: thrown.message }) };
   }
 }
 
@@ -64,7 +65,9 @@ async function openServed(folder: string, prepared: PreparedJob) {
   if (given.modelDigest !== prepared.modelDigest) throw unlike('it began with another pretrained model');
   if (changed)
     throw unlike(`its ${changed.path} is ${JSON.stringify(changed.before)}, not ${JSON.stringify(changed.now)}`);
-  const kept = await readFile(files.trained);
+  const kept = await readFile(files.trained).catch((cause: unknown) => {
+    throw unlike(`its trained tensors cannot be read: ${cause}`);
+  });
   // This refuses tensors that the network does not have.
   finalWeights(graph, weights, kept, files.trained);
   const scale = given.resolved.model.head.find((layer) => layer.kind === 'rescaling');
@@ -90,7 +93,7 @@ function otherClasses(before: readonly string[], now: readonly string[]): string
  * A network for numbers answers in deviations of its own training labels, which every run has others of. The layer
  * before the scale takes up the difference, so that the answers stay the same.
  */
-export function atScaleOf(graph: Graph, state: Uint8Array, from: OutputScale): Uint8Array {
+function atScaleOf(graph: Graph, state: Uint8Array, from: OutputScale): Uint8Array {
   const { scale: to } = networkOutput(graph);
   if (from.scale === to.scale && from.offset === to.offset) return state;
   const { tensors: stored, metadata } = readSafetensors(state, 'the served state');

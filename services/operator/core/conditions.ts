@@ -174,6 +174,6 @@ function problemOf(facts: Facts, role: PodRole): Problem | null {
   return pod?.problem ? { ...pod.problem, message: `${pod.name}: ${pod.problem.message}` } : null;
 }
 
-function no(reason: string, message: string): Stated {
+export function no(reason: string, message: string): Stated {
   return { status: 'False', reason, message };
 }

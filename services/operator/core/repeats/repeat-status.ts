@@ -9,7 +9,7 @@ import {
   type RepeatStatus,
 } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, trainerSelector } from '@thaw/common/cluster/names.ts';
-import { dated, type Stated } from '../conditions.ts';
+import { dated, no, type Stated } from '../conditions.ts';
 import { recorded } from '../outcome.ts';
 import { cancelReason, lastRunTime, nextRunTime, type RepeatFacts, refusalOf, runUnderWay } from './repeat-facts.ts';
 
@@ -121,10 +121,6 @@ function degraded(facts: RepeatFacts): Stated {
   const before = conditionOf(facts.job, 'Degraded');
   if (end || !before) return no('AllWell', 'the last run has not failed');
   return { status: before.status, reason: before.reason, message: before.message };
-}
-
-function no(reason: string, message: string): Stated {
-  return { status: 'False', reason, message };
 }
 
 function timeText(milliseconds: number): string {
