@@ -4,18 +4,11 @@ import { createServer } from 'node:net';
 import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
+import { freePorts } from '../../test/support/free-ports.ts';
 import { untilUploaded, type Wait, waitingAt } from './waiting.ts';
 
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = Object(server.address());
-  await once(server.close(), 'close');
-  return port;
-}
-
 it('tells a watcher each thing that it waits for, and frees its address afterwards', async (context) => {
-  const port = await freePort();
+  const port = await freePorts();
   const [listen, said] = [`127.0.0.1:${port}`, [] as string[]];
   const waiting = waitingAt({
     listen,

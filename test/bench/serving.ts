@@ -8,12 +8,12 @@ import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { freePorts } from '../support/free-ports.ts';
 import { type Python, pythonWith } from '../support/python.ts';
 import { runThaw, startThaw, until } from '../support/thaw-process.ts';
 import type { BenchmarkOptions, Print } from './benchmark.ts';
 import { cpuSeconds } from './cpu-seconds.ts';
 import { askOften, type LoadResult } from './load.ts';
-import { freePort } from './peer.ts';
 import { writePictures } from './pictures.ts';
 
 const sources = { resnet18: 'hf:timm/resnet18.a1_in1k', mobilenetV2: 'hf:timm/mobilenetv2_100.ra_in1k' } as const;
@@ -131,7 +131,7 @@ interface Peer {
 
 async function startPeer(python: Python, { name, folder, out, ways }: Peer): Promise<Server> {
   const files = resultFiles(out);
-  const port = await freePort();
+  const port = await freePorts();
   const read = async (file: string): Promise<unknown> => JSON.parse(await readFile(file, 'utf8'));
   const options = {
     ...{ port, model: path.join(files.modelFolder, 'model.onnx') },

@@ -8,12 +8,13 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { freePorts } from '../support/free-ports.ts';
 import { natsServerFile, startNatsServer } from '../support/nats-server.ts';
 import type { Python } from '../support/python.ts';
 import { torchPython } from '../support/torch.ts';
 import { type NetworkName, weightsFile, writeBenchJob } from './bench-job.ts';
 import { type BenchmarkOptions, chosenCases, type Print } from './benchmark.ts';
-import { freePort, runPeer } from './peer.ts';
+import { runPeer } from './peer.ts';
 import { writePictures } from './pictures.ts';
 import { type Spread, spreadOf } from './spread.ts';
 import type { StepMemberOptions, StepTimes } from './step-member.ts';
@@ -79,7 +80,7 @@ async function measure(
   let peer = '';
   for (let pass = 0; pass < passes; pass++) {
     const found = await runPeer<StepTimes & { version: string }>(python, 'torch/steps.py', folder, {
-      ...{ network, size, blocks, processes, microBatch, warmSteps, steps, port: await freePort() },
+      ...{ network, size, blocks, processes, microBatch, warmSteps, steps, port: await freePorts() },
       ...{ weights: weightsFile(folder), classes: classes.length },
     });
     peer = `PyTorch ${found.version}`;

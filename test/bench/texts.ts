@@ -12,10 +12,11 @@ import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { stringify } from 'yaml';
+import { freePorts } from '../support/free-ports.ts';
 import type { Python } from '../support/python.ts';
 import { peftPython } from '../support/torch.ts';
 import type { BenchmarkOptions, Print } from './benchmark.ts';
-import { freePort, runPeer } from './peer.ts';
+import { runPeer } from './peer.ts';
 import { type Spread, spreadOf } from './spread.ts';
 import { thawSteps } from './step.ts';
 import { timedRun } from './thaw-run.ts';
@@ -179,7 +180,7 @@ async function measureRun(
 const learningRate = 3e-4;
 
 async function peerOptions(folder: string, trained: Trained): Promise<object> {
-  return { model: source, ...trained, processes, microBatch, tokens, port: await freePort(), folder };
+  return { model: source, ...trained, processes, microBatch, tokens, port: await freePorts(), folder };
 }
 
 /** On the texts of the licences; its rows are in the cache folder then. */

@@ -6,11 +6,12 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { freePorts } from '../support/free-ports.ts';
 import type { Python } from '../support/python.ts';
 import { torchPython } from '../support/torch.ts';
 import { type BenchStage, type NetworkName, weightsFile, writeBenchJob } from './bench-job.ts';
 import { type BenchmarkOptions, chosenCases, type Print } from './benchmark.ts';
-import { freePort, runPeer } from './peer.ts';
+import { runPeer } from './peer.ts';
 import { writePictures } from './pictures.ts';
 import { timedRun } from './thaw-run.ts';
 
@@ -94,7 +95,7 @@ async function measure(
   const { classes } = await writePictures(folder, images);
   await writeBenchJob(folder, { network, size, stages, shards, microBatch });
   const options = {
-    ...{ network, size, stages, processes, workers, port: await freePort() },
+    ...{ network, size, stages, processes, workers, port: await freePorts() },
     ...{ pictures: folder, weights: weightsFile(folder), classes: classes.length, batch: shards * microBatch },
   };
   const start = performance.now();

@@ -5,7 +5,6 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { access, mkdtemp, rm } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -14,6 +13,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import { compiledProgram } from '../support/compiled-program.ts';
+import { freePorts } from '../support/free-ports.ts';
 import { natsServerFile, startNatsServer } from '../support/nats-server.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';
@@ -36,7 +36,7 @@ describe('processes that are started as pods are', { skip: await skipWithoutEngi
     await ownCache(path.join(folder, 'cache'));
     await writeChaosJob(folder, { epochs: 12 });
     nats = await startNatsServer(natsServerFile() ?? '', ['-js', '-sd', path.join(folder, 'nats')]);
-    address = `127.0.0.1:${await freePort()}`;
+    address = `127.0.0.1:${await freePorts()}`;
   });
   after(async () => {
     for (const child of started) child.kill('SIGKILL');
@@ -117,12 +117,4 @@ async function statusWhen(address: string, isIt: (status: JobStatus__Output) => 
   } finally {
     client.close();
   }
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await new Promise((resolve) => server.once('listening', resolve));
-  const { port } = server.address() as { port: number };
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile, rm, symlink } from 'node:fs/promises';
-import { type AddressInfo, createServer, type Server } from 'node:net';
 import path from 'node:path';
 import { it } from 'node:test';
 import { h100, scriptCards } from '../../../test/support/fixtures/scripted-cards.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { freePorts } from '../../../test/support/free-ports.ts';
 import { skipWithoutEngine } from '../../../test/support/needed-parts.ts';
 import { ownCache } from '../../../test/support/own-cache.ts';
 import { killAll, type Relative, startThaw, until } from '../../../test/support/thaw-process.ts';
@@ -75,7 +75,9 @@ it('serves metrics where Prometheus is told to ask: the coordinator at the given
   skip: await skipWithoutEngine(),
 }, async (context) => {
   const folder = await temporaryFolder(context);
-  await writeTinyJob(folder);
+  // The job has to outlast the questions, also on a busy machine.
+  const stages = [{ name: 'head', trainable: ['head/**'], epochs: 10_000 }];
+  await writeTinyJob(folder, { changes: { spec: { train: { schedule: { stages } } } } });
   const port = await freePorts(2);
   const thaw = await startThaw(['run', 'job.yaml'], { cwd: folder, env: { THAW_METRICS_LISTEN: `127.0.0.1:${port}` } });
   const asked = (at: number) => fetch(`http://127.0.0.1:${at}/ready`).catch(() => undefined);
@@ -100,31 +102,3 @@ it('serves metrics where Prometheus is told to ask: the coordinator at the given
     await killAll(thaw);
   }
 });
-
-/** The first of `count` ports in a row that nobody listens on. */
-async function freePorts(count: number): Promise<number> {
-  for (;;) {
-    const servers: Server[] = [];
-    for (let port = 0; servers.length < count; port++) {
-      const server = await listening(port);
-      if (!server) break;
-      servers.push(server);
-      if (port === 0) port = portOf(server);
-    }
-    const [first] = servers.map(portOf);
-    for (const server of servers) server.close();
-    if (first !== undefined && servers.length === count) return first;
-  }
-}
-
-function portOf(server: Server): number {
-  return (server.address() as AddressInfo).port;
-}
-
-function listening(port: number): Promise<Server | null> {
-  const server = createServer();
-  return new Promise((resolve) => {
-    server.once('error', () => resolve(null));
-    server.listen(port, '127.0.0.1', () => resolve(server));
-  });
-}
