@@ -17,6 +17,7 @@ const nobodyGone: Reasons = {
 const untested: Reasons = { 'job/On the test set': 'the test comes at the end' };
 const noResult: Reasons = { 'fleet/Results on the test set': 'no job is complete' };
 const noPass: Reasons = { 'job/What the frozen layers wait for': 'they do not run between two passes' };
+const shortPass: Reasons = { 'job/What the frozen layers wait for': 'a few pictures pass before the first scrape' };
 const noStep = 'no step is done';
 
 /** For each moment: the dashboards that are opened, whether their curves still go on, and what may be empty and why. */
@@ -53,7 +54,11 @@ const expectations = {
     mayBeEmpty: { 'sweep/Trials by their last comparison': 'no trial has come to its first comparison' },
   },
   'end of the sweep': { files: ['sweep', 'fleet'], isLive: false, mayBeEmpty: {} },
-  'stopped trial': { files: ['job'], isLive: false, mayBeEmpty: { ...ofClassifier, ...nobodyGone, ...untested } },
+  'stopped trial': {
+    files: ['job'],
+    isLive: false,
+    mayBeEmpty: { ...ofClassifier, ...nobodyGone, ...untested, ...shortPass },
+  },
 } satisfies Record<string, { files: readonly string[]; isLive: boolean; mayBeEmpty: Reasons }>;
 
 /** A number, the word for it, the bounds of a number, or the values in one column of a table. */

@@ -13,7 +13,6 @@ const waitSeconds = 120;
 interface Blocked {
   readonly prepare?: (namespace: string) => Promise<unknown>;
   readonly spec?: Readonly<Record<string, unknown>>;
-  readonly type?: 'Running' | 'Failed';
   readonly reason: string;
   readonly message: RegExp;
   /** Words of the event, or of a container's end, that shows it first. Without them the job's creation counts. */
@@ -61,10 +60,9 @@ const blocked: Readonly<Record<string, Blocked>> = {
   },
   source: {
     spec: { data: { source: 'file:nowhere', shards: 8 } },
-    type: 'Failed',
-    reason: 'SourceNotFound',
-    message: /spec\.data\.source: file:nowhere does not exist/,
-    shown: /file:nowhere does not exist/,
+    reason: 'NotUploaded',
+    message: /spec\.data\.source: file:nowhere is not in the workspace yet/,
+    shown: /Started container coordinator|Container started/,
   },
 };
 
@@ -72,7 +70,7 @@ export const blockedCases = Object.fromEntries(
   Object.entries(blocked).map(([name, one]) => [name, (namespace: string) => saysWhy(namespace, one)]),
 );
 
-async function saysWhy(namespace: string, { prepare, spec, type = 'Running', ...expected }: Blocked): Promise<string> {
+async function saysWhy(namespace: string, { prepare, spec, ...expected }: Blocked): Promise<string> {
   await prepare?.(namespace);
   const jobs = watchObjects<StoredJob>('ftj', namespace, '--show-managed-fields');
   const pods = watchObjects<Pod>('pods', namespace);
@@ -80,8 +78,8 @@ async function saysWhy(namespace: string, { prepare, spec, type = 'Running', ...
     condition?.reason === expected.reason && expected.message.test(condition.message);
   try {
     await apply(await smallJob('digits', spec), namespace);
-    const told = await until(`${type} with ${expected.reason}`, waitSeconds, async () =>
-      jobs.seen.find((job) => isSaid(conditionOf(job, type))),
+    const told = await until(`Running with ${expected.reason}`, waitSeconds, async () =>
+      jobs.seen.find((job) => isSaid(conditionOf(job, 'Running'))),
     ).catch((error: Error) => {
       const last = jobs.seen.at(-1)?.status?.conditions.map(({ reason, message }) => `${reason}: ${message}`);
       throw new Error(`${error.message}; found ${last?.join('; ')}`);

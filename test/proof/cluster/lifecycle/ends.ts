@@ -19,7 +19,7 @@ let expectedDigest = process.env.EXPECTED_DIGEST ?? '';
 /** An object that has outlived its time goes by itself, with all that belonged to it. */
 async function expired(namespace: string): Promise<string> {
   const ttlSecondsAfterFinished = 5;
-  const data = { source: 'file:nowhere', shards: 8 };
+  const data = { source: 'example:nothing', shards: 8 };
   await apply(await smallJob('digits', { data, ttlSecondsAfterFinished }), namespace);
   const job = await until('an end', startSeconds, async () => {
     const found = await readJob(namespace, 'digits');
@@ -90,7 +90,9 @@ async function suspended(namespace: string): Promise<string> {
     kubectl('patch', 'ftj/digits', '-n', namespace, '--type=merge', '-p', JSON.stringify({ spec: { suspend: is } }));
   await suspend(true);
   const paused = await untilCondition(await readJob(namespace, 'digits'), 'Suspended', startSeconds);
-  assert.equal(await kubectl('get', 'pods', '-n', namespace, '-o', 'name'), '');
+  // The object of a pod that has ended may stay for a moment.
+  const unended = '--field-selector=status.phase!=Succeeded,status.phase!=Failed';
+  assert.equal(await kubectl('get', 'pods', '-n', namespace, unended, '-o', 'name'), '');
   await suspend(false);
   const ended = await untilCondition(paused, 'Complete', startSeconds + endSeconds);
   assert.equal(ended.status?.result?.weightsDigest, expectedDigest);
