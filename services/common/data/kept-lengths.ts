@@ -34,7 +34,7 @@ export class KeptLengths {
       // It may be readable the next time.
       known.delete(content);
     } else {
-      this.#lines.add(`${content} ${seconds === 'unsaid' ? seconds : `${seconds} s`}`);
+      void this.#lines.add(`${content} ${seconds === 'unsaid' ? seconds : `${seconds} s`}`);
     }
     return seconds;
   }

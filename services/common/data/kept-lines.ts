@@ -7,7 +7,7 @@ import path from 'node:path';
 export class KeptLines {
   readonly #file: string;
   #lines: string[] = [];
-  #isWriting = false;
+  #writing: Promise<void> | null = null;
 
   constructor(file: string) {
     this.#file = file;
@@ -18,22 +18,22 @@ export class KeptLines {
     return (await readFile(this.#file, 'latin1').catch(() => '')).split('\n');
   }
 
-  add(line: string): void {
+  /** Resolves when the line is written, or cannot be. */
+  add(line: string): Promise<void> {
     this.#lines.push(`${line}\n`);
-    void this.#write();
+    this.#writing ??= this.#write();
+    return this.#writing;
   }
 
   /** Writes what has gathered while the last lines were written. */
   async #write(): Promise<void> {
-    if (this.#isWriting) return;
-    this.#isWriting = true;
     try {
       await mkdir(path.dirname(this.#file), { recursive: true });
       while (this.#lines.length > 0) await appendFile(this.#file, this.#lines.splice(0).join(''));
     } catch {
       // On a full disk, or one that is only read, the next process finds it out again.
     } finally {
-      this.#isWriting = false;
+      this.#writing = null;
     }
   }
 }

@@ -44,7 +44,7 @@ export async function tarReader(
     const found = look === null ? null : samplesIn(known.get(key));
     if (found) return found;
     const samples = await use((tar) => readTarSamples(tar, wishes));
-    if (look !== null) lines.add(`${key} ${asciiJson(samples)}`);
+    if (look !== null) await lines.add(`${key} ${asciiJson(samples)}`);
     return samples;
   };
 }
