@@ -35,3 +35,8 @@ for (const { env, said } of refused) {
     assert.match(stderr, said);
   });
 }
+
+test('a trainer whose launcher goes before it has named the coordinator ends without a word', () => {
+  const { status, stderr } = startWith({ THAW_LAUNCHED: '1' });
+  assert.deepEqual([status, stderr], [143, '']);
+});

@@ -17,6 +17,7 @@ import { type NetworkEnvironment, networkEnvironment } from '@thaw/common/networ
 import { createLogger, type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
 import { programFlags } from '@thaw/common/system/program-list.ts';
 import { yieldProcessor } from '@thaw/common/system/yield-processor.ts';
+import { awaitLauncher } from './await-launcher.ts';
 import { type CommsLink, startComms } from './comms/comms-link.ts';
 import { flipBitAfter } from './train/state/flipped-bit.ts';
 import { runTrainer } from './train/trainer.ts';
@@ -116,7 +117,7 @@ function secondsIn(text: string): number {
 
 async function main(): Promise<void> {
   v8.setFlagsFromString(programFlags.trainer); // set here for a trainer that runs from its source
-  const environment = readEnvironment(process.env);
+  const environment = readEnvironment((await awaitLauncher(process.env)) ?? process.exit(exitStatus.asked));
   const incarnation = randomBytes(8).toString('hex');
   const log = createLogger({ name: environment.name, file: environment.logFile, level: environment.logLevel });
   const certificates = await readCertificates(environment.certificates, 'trainer');
@@ -195,9 +196,9 @@ function leaveWhenAsked(link: CommsLink, { launched, graceSeconds }: Environment
     });
   }
   if (launched) {
-    process.stdin.once('close', () => {
-      void leave('the launcher is gone');
-    });
+    const gone = (): void => void leave('the launcher is gone');
+    if (process.stdin.closed) gone();
+    else process.stdin.once('close', gone);
     process.stdin.resume();
   }
   return () => signals > 0;

@@ -438,6 +438,7 @@ function aChild(name: string, refused: Promise<void> = new Promise(() => undefin
     get exit() {
       return exit;
     },
+    copyStderr: () => undefined,
     lastLines: () => ['error [EngineClassMismatch] the coordinator refused this trainer'],
     lastWords: () => '',
     stop: async () => undefined,

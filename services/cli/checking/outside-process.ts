@@ -32,7 +32,7 @@ export async function withOutsideProcess<T>(
   signal.throwIfAborted();
   const child = startChild({
     ...{ name, command: '/bin/sh', args: ['-c', guard, 'sh', name, ...args] },
-    ...{ env: withoutSourceSecrets(env), stderrFile: null },
+    env: withoutSourceSecrets(env),
   });
   const stop = (): Promise<void> => child.stop(0, 'SIGKILL');
   const late = AbortSignal.timeout(workMillisecondsMax);

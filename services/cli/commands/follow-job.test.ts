@@ -34,6 +34,7 @@ function aProcess(name: string): { readonly child: Child; exit(): void } {
     get exit() {
       return exit;
     },
+    copyStderr: () => undefined,
     lastLines: () => [],
     lastWords: () => '',
     stop: async () => undefined,

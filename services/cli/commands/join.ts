@@ -150,7 +150,7 @@ function startTrainer(world: World, { address, name, token, folder, options }: T
     THAW_LOG_LEVEL: world.env.THAW_LOG_LEVEL ?? 'warn',
     THAW_CACHE: world.cacheDirectory,
   };
-  return startChild({ name, command: process.execPath, args: [...process.execArgv, file], env, stderrFile: null });
+  return startChild({ name, command: process.execPath, args: [...process.execArgv, file], env });
 }
 
 interface Keeping {

@@ -29,7 +29,6 @@ for (const { what, line, code, message } of cases) {
       command: process.execPath,
       args: ['-e', script],
       env: {},
-      stderrFile: null,
     });
     await child.exited;
     const run = {

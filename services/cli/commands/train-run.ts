@@ -3,11 +3,10 @@
 import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import type { Child } from '../processes/child.ts';
-import { startLocalRun, stopInOrder, type WireOptions } from '../processes/local-run.ts';
+import { type LocalRun, startLocalRun, stopInOrder, type WireOptions } from '../processes/local-run.ts';
 import type { RunEnding } from '../view/run-view.ts';
 import type { World } from '../world.ts';
-import { followJob } from './follow-job.ts';
+import { type Followed, followJob } from './follow-job.ts';
 import { fieldsOf } from './options.ts';
 import { endingOf, endingOfError } from './run-ending.ts';
 import type { Run, RunOptions } from './run-options.ts';
@@ -19,11 +18,13 @@ const interruptedMilliseconds = 1000;
 
 export async function train(run: Run): Promise<RunEnding> {
   const { children, stopping, view } = run;
-  void stopping.requested.then((signal) => view.stopping(stoppingWords(signal, children)));
+  let isBegun = false;
+  void stopping.requested.then((signal) => view.stopping(stoppingWords(signal, isBegun)));
   let ending: RunEnding;
   try {
-    const followed = await startAndFollow(run);
-    ending = await endingOf(run, followed);
+    const local = await start(run);
+    isBegun = true;
+    ending = await endingOf(run, await follow(run, local));
   } catch (thrown) {
     ending = endingOfError(run, toThawError(thrown));
   }
@@ -31,22 +32,21 @@ export async function train(run: Run): Promise<RunEnding> {
   return ending;
 }
 
-/** The answer to the first signal. Nothing was trained before there were trainers. */
-function stoppingWords(signal: NodeJS.Signals, children: readonly Child[]): string {
+/** The answer to the first signal. Nothing was trained before the coordinator listened. */
+function stoppingWords(signal: NodeJS.Signals, isBegun: boolean): string {
   const asked = signal === 'SIGINT' ? 'stopping' : `stopping after ${signal}`;
-  const isBegun = children.some(({ name }) => name.startsWith('trainer-'));
   return `${asked}: ${isBegun ? 'storing what was trained' : 'no training has begun'}; Ctrl-C again ends it at once`;
 }
 
-async function startAndFollow(run: Run) {
-  const { world, jobFile, out, options, trainers, isAutoscaled, ofJob, view, pause, stopping, children } = run;
+function start(run: Run): Promise<LocalRun> {
+  const { world, jobFile, out, options, trainers, ofJob, view, pause, stopping, children } = run;
   const { stagesSince = options.fresh ? Date.now() : 0 } = run;
   const { overwrite, finish, trainers: trainersOverride } = options;
   const resume = options.resume !== undefined;
   const { env, cacheDirectory } = world;
   const wire = wireOptions(world, options);
   const starting = (what: string): void => view.starting(what);
-  const local = await Promise.race([
+  return Promise.race([
     startLocalRun(
       {
         jobFile,
@@ -75,9 +75,15 @@ async function startAndFollow(run: Run) {
       throw new ThawError('Cancelled', `${signal} before training began`);
     }),
   ]);
+}
+
+function follow(
+  { world, out, trainers, isAutoscaled, ofJob, view, stopping }: Run,
+  local: LocalRun,
+): Promise<Followed> {
   view.page({ url: `http://${local.pageAddress}/` });
   world.underWay();
-  starting(trainers === 1 ? 'starting 1 trainer' : `starting ${trainers} trainers`);
+  view.starting(trainers === 1 ? 'starting 1 trainer' : `starting ${trainers} trainers`);
   // The run may go on with fewer trainers than the job says where it is begun with fewer.
   const wanted = { wanted: trainers, min: Math.min(ofJob.min, trainers) };
   return followJob(local, { eventsFile: resultFiles(out).events, view, stopping, trainers: wanted, isAutoscaled });

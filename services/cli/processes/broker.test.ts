@@ -57,7 +57,7 @@ it('a broker begins on the files of a run whose launcher was killed only when th
   skip,
 }, async () => {
   const args = ['--import', 'tsx', '--input-type=module', '--eval', launcher()];
-  const first = startChild({ name: 'launcher', command: process.execPath, args, env: process.env, stderrFile: null });
+  const first = startChild({ name: 'launcher', command: process.execPath, args, env: process.env });
   const said = new Promise<string>((resolve) => first.onLine(resolve));
   const url = await Promise.race([said, first.exited.then(() => assert.fail(first.lastWords()))]);
   process.kill(first.pid, 'SIGKILL');

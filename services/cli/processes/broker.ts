@@ -85,7 +85,6 @@ export async function startBroker(options: BrokerOptions): Promise<Broker> {
       command: '/bin/sh',
       args,
       env: isLoopback(host) ? withFewThreads(env) : env,
-      stderrFile: null,
     });
     const { port } = parseServerAddress(await urlOf(child, ports));
     return { child, port, urls: urlsOf(job, { host, port, isSecured: certificates !== null }) };

@@ -22,7 +22,7 @@ const lastWords: readonly { readonly of: string; readonly args: readonly string[
 
 for (const { of, args, expected } of lastWords) {
   test(`the last words of ${of} say why it ended`, async () => {
-    const child = startChild({ name: 'child', command: process.execPath, args, env: process.env, stderrFile: null });
+    const child = startChild({ name: 'child', command: process.execPath, args, env: process.env });
     assert.equal((await child.exited).code, 1);
     assert.match(child.lastWords(), expected);
   });

@@ -16,8 +16,6 @@ export interface ChildOptions {
   readonly command: string;
   readonly args: readonly string[];
   readonly env: NodeJS.ProcessEnv;
-  /** File that gets a copy of the process' stderr; null keeps only the last lines, in memory. */
-  readonly stderrFile: string | null;
 }
 
 export interface Exit {
@@ -36,6 +34,8 @@ export interface Child {
   tell(line: string): void;
   readonly exited: Promise<Exit>;
   readonly exit: Exit | null;
+  /** Appends the process' stderr to a file from now on, after its newest lines. */
+  copyStderr(file: string): void;
   /** The newest lines of the process' stderr. */
   lastLines(): readonly string[];
   /** The line of stderr that names an uncaught error; without one, the newest three lines. */
@@ -70,7 +70,7 @@ export function startChild(options: ChildOptions): Child {
   });
   // A child that is gone closes the pipe, and its exit tells why.
   process.stdin.on('error', () => undefined);
-  const lines = keepLines(process, options.stderrFile);
+  const { lines, copyStderr } = keepLines(process);
   const output = createInterface({ input: process.stdout });
   return {
     name: options.name,
@@ -81,6 +81,7 @@ export function startChild(options: ChildOptions): Child {
     get exit() {
       return exit;
     },
+    copyStderr,
     lastLines: () => [...lines],
     lastWords: () => lines.findLast((line) => /^\w*Error\b.*: /.test(line)) ?? lines.slice(-3).join(' / '),
     async stop(milliseconds, signal = 'SIGTERM') {
@@ -96,17 +97,22 @@ export function startChild(options: ChildOptions): Child {
   };
 }
 
-function keepLines(process: ChildProcessByStdio<Writable, Readable, Readable>, file: string | null): string[] {
+function keepLines(process: ChildProcessByStdio<Writable, Readable, Readable>) {
   const lines: string[] = [];
-  const copy = file ? createWriteStream(file, { flags: 'a' }) : null;
-  copy?.on('error', () => undefined);
+  let copy: Writable | undefined;
   createInterface({ input: process.stderr }).on('line', (line) => {
     lines.push(line);
     if (lines.length > lastLinesMax) lines.shift();
     copy?.write(`${line}\n`);
   });
   process.once('close', () => copy?.end());
-  return lines;
+  return {
+    lines,
+    copyStderr(file: string): void {
+      copy = createWriteStream(file, { flags: 'a' }).on('error', () => undefined);
+      for (const line of lines) copy.write(`${line}\n`);
+    },
+  };
 }
 
 /** Ends the child and whatever it started. */

@@ -54,7 +54,7 @@ export function startCoordinator(
 ): CoordinatorChild {
   const file = fileURLToPath(programFile('coordinator'));
   const args = [...process.execArgv, file];
-  const child = start({ name: 'coordinator', command: process.execPath, args, env, stderrFile: null });
+  const child = start({ name: 'coordinator', command: process.execPath, args, env });
   let end: JobEnd | null = null;
   const onSaid = (handler: (said: Said) => void): void => child.onLine((line) => handler(JSON.parse(line) as Said));
   onSaid((said) => {

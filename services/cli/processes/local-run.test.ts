@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
@@ -8,21 +9,23 @@ import { writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { freePorts } from '../../../test/support/free-ports.ts';
 import { skipWithoutEngine } from '../../../test/support/needed-parts.ts';
 import { ownCache } from '../../../test/support/own-cache.ts';
-import { killAll, type Relative, startThaw, until } from '../../../test/support/thaw-process.ts';
+import { eventsOf, killAll, type Relative, startThaw, until } from '../../../test/support/thaw-process.ts';
 import { engineDirectory } from '../../setup/locations.mjs';
+
+/** A job that outlasts the questions of a test, also on a busy machine. */
+const stages = [{ name: 'head', trainable: ['head/**'], epochs: 10_000 }];
+const lasting = { changes: { spec: { train: { schedule: { stages } } } } };
 
 it('gives the secrets of S3 to the coordinator and to nobody else', {
   skip: await skipWithoutEngine(),
 }, async (context) => {
   const folder = await temporaryFolder(context);
-  await writeTinyJob(folder);
+  await writeTinyJob(folder, lasting);
   const env = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'hunter2' };
-  const thaw = await startThaw(['run', 'job.yaml'], { cwd: folder, env });
+  const thaw = await startThaw(['run', 'job.yaml', '--json'], { cwd: folder, env });
   try {
-    const family = await until(thaw, async () => {
-      const found = (await thaw.family()).filter(({ role }) => role !== 'other');
-      return found.some(({ role }) => role === 'trainer') ? found : undefined;
-    });
+    await until(thaw, () => eventsOf(thaw.stdout()).some(({ kind }) => kind === 'trainerJoined'));
+    const family = (await thaw.family()).filter(({ role }) => role !== 'other');
     const knows: Partial<Record<Relative['role'], boolean>> = {};
     for (const { pid, role } of family) {
       knows[role] = (await readFile(`/proc/${pid}/environ`, 'latin1')).includes('hunter2');
@@ -31,6 +34,16 @@ it('gives the secrets of S3 to the coordinator and to nobody else', {
   } finally {
     await killAll(thaw);
   }
+});
+
+it('leaves no trainer waiting, and no file, where the coordinator refuses the job', {
+  skip: await skipWithoutEngine(),
+}, async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyJob(folder, { changes: { spec: { data: { source: 'file:nowhere' } } } });
+  const thaw = await startThaw(['run', 'job.yaml'], { cwd: folder });
+  assert.match((await thaw.ended).stderr, /SourceNotFound/);
+  assert.deepEqual([await thaw.family(), existsSync(path.join(folder, 'out'))], [[], false]);
 });
 
 it('shows each trainer a card of its own', { skip: await skipWithoutEngine() }, async (context) => {
@@ -75,9 +88,7 @@ it('serves metrics where Prometheus is told to ask: the coordinator at the given
   skip: await skipWithoutEngine(),
 }, async (context) => {
   const folder = await temporaryFolder(context);
-  // The job has to outlast the questions, also on a busy machine.
-  const stages = [{ name: 'head', trainable: ['head/**'], epochs: 10_000 }];
-  await writeTinyJob(folder, { changes: { spec: { train: { schedule: { stages } } } } });
+  await writeTinyJob(folder, lasting);
   const port = await freePorts(2);
   const thaw = await startThaw(['run', 'job.yaml'], { cwd: folder, env: { THAW_METRICS_LISTEN: `127.0.0.1:${port}` } });
   const asked = (at: number) => fetch(`http://127.0.0.1:${at}/ready`).catch(() => undefined);

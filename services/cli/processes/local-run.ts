@@ -1,21 +1,17 @@
-// Starts the processes of one local run in order (coordinator, broker, trainers), ends them in order (trainers,
+// Starts the processes of one local run (coordinator and trainers, then the broker), ends them in order (trainers,
 // coordinator, broker), and knows how each of them is started again. Other files keep them alive. It decides nothing
 // about the job.
 
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { addressOf, dialled, hostOf, portOf } from '@thaw/common/environment/address.ts';
 import { withoutSourceSecrets } from '@thaw/common/environment/without-source-secrets.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
-import { metricsListen, metricsListenOf } from '@thaw/common/metrics/metrics-listen.ts';
 import type { JobEnd } from '@thaw/common/results/phase.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { coordinatorMemory } from '@thaw/common/system/glibc-memory.ts';
-import { programFile } from '@thaw/common/system/program-file.ts';
 import type { ClientAccess } from '@thaw/common/wire/client/connect.ts';
 import { readToken } from '@thaw/coordinator/output/job-token.ts';
 import { readMark } from '@thaw/coordinator/output/output-folder.ts';
@@ -23,13 +19,12 @@ import { startBroker } from './broker.ts';
 import { type Child, type ChildOptions, startChild } from './child.ts';
 import { type CoordinatorChild, type ReadyCoordinator, startCoordinator } from './coordinator.ts';
 import type { Started } from './keep-process.ts';
-import { withLargePages } from './large-pages.ts';
 import { engineParts, needParts } from './needed-parts.ts';
 import { operatorAccess } from './operator-access.ts';
 import { usableProcessors } from './processors.ts';
-import { trainerIndex } from './restart-policy.ts';
 import type { Stopping } from './signals.ts';
-import { cardEnvironment, dealCards } from './trainer-cards.ts';
+import { startTrainers } from './start-trainers.ts';
+import { dealCards } from './trainer-cards.ts';
 
 export interface LocalRunOptions {
   /** The job file; null: the one that the run was begun with, for a run that is taken up again. */
@@ -97,16 +92,13 @@ export interface Lost {
   readonly message: string;
 }
 
-/** Share of this machine's memory that the trainers together keep features in. */
-const featureMemoryShare = 0.4;
-
 /**
  * Starts the run's processes. Every child is in `children` from the moment it runs. Throws EngineUnavailable where
  * there are too few GPUs, what the coordinator says when it cannot begin (JobInvalid, DataInvalid, OutputConflict, …),
  * and Cancelled instead of starting a process that nobody would stop.
  */
 export async function startLocalRun(options: LocalRunOptions, children: Child[]): Promise<LocalRun> {
-  const { out, cacheDirectory, starting, warn, stopping, wire } = options;
+  const { out, starting, warn, stopping, wire } = options;
   const env = withoutSourceSecrets(options.env); // only the coordinator reads sources
   const cards = options.gpus > 0 ? dealCards(options.trainers, env) : null;
   const places = cards?.length ?? Math.max(1, Math.floor(usableProcessors() / options.threads));
@@ -121,6 +113,8 @@ export async function startLocalRun(options: LocalRunOptions, children: Child[])
   starting(reading);
   const busy = (doing: string): void => starting(`${reading}: ${doing}`);
   const first = startCoordinator(start, coordinatorEnv(options, places), { busy, warn });
+  const { certificates } = wire;
+  const startTrainer = startTrainers({ ...options, start, env, places, cards, certificates, logs: files.logs });
   await first.claimed;
   await needParts(['natsServer', ...engineParts(options.engine)], options.env, starting);
   const token = await readToken(out);
@@ -128,7 +122,6 @@ export async function startLocalRun(options: LocalRunOptions, children: Child[])
   const logFile = path.join(files.logs, 'nats-server.log');
   const uid = (await readMark(files.jobMark))?.uid ?? '';
   const host = hostOf(wire.listen);
-  const { certificates } = wire;
   const brokerOptions = { start, directory: files.broker, logFile, env, uid, host, certificates };
   const broker = await startBroker(brokerOptions);
   const tellBroker = ({ child }: CoordinatorChild): void => child.tell(JSON.stringify({ natsUrls: broker.urls }));
@@ -153,22 +146,7 @@ export async function startLocalRun(options: LocalRunOptions, children: Child[])
       return next;
     },
     jobEnd: () => newest.jobEnd(),
-    startTrainer(name) {
-      const trainerEnv = {
-        ...env,
-        ...(cards && cardEnvironment(cards, trainerIndex(name))),
-        THAW_LAUNCHED: '1',
-        THAW_COORDINATOR: address,
-        THAW_CERTS: wire.certificates ?? '',
-        THAW_TOKEN: token ?? '',
-        THAW_TRAINER_NAME: name,
-        THAW_METRICS_LISTEN: metricsListenOf(metricsListen(env), trainerIndex(name)),
-        THAW_LOG_FILE: path.join(files.logs, `${name}.jsonl`),
-        THAW_CACHE: cacheDirectory,
-        THAW_FEATURE_BYTES: env.THAW_FEATURE_BYTES ?? String(featureBytes(name, options.trainers)),
-      };
-      return start(trainerOptions(name, trainerEnv, path.join(files.logs, `${name}.stderr.log`)));
-    },
+    startTrainer: (name) => startTrainer(name, { address, token }),
     broker: { child: broker.child, ready: Promise.resolve() },
     async startBroker() {
       const { child } = await startBroker({ ...brokerOptions, port: broker.port });
@@ -184,11 +162,6 @@ export async function stopInOrder(children: readonly Child[], milliseconds: numb
   for (const name of ['coordinator', 'nats-server']) {
     await Promise.all(children.filter((child) => child.name === name).map((child) => child.stop(milliseconds)));
   }
-}
-
-function trainerOptions(name: string, env: NodeJS.ProcessEnv, stderrFile: string): ChildOptions {
-  const file = fileURLToPath(programFile('trainer'));
-  return { name, command: process.execPath, args: [...process.execArgv, file], env: withLargePages(env), stderrFile };
 }
 
 /** The coordinator's environment. `places`: how many trainers this machine has room for. */
@@ -236,13 +209,4 @@ function takeOverEnv(
     THAW_PAGE_LISTEN: addressOf(hostOf(options.env.THAW_PAGE_LISTEN || pageAddress), portOf(pageAddress)),
     THAW_JOB_OVERRIDES: JSON.stringify(overrides),
   };
-}
-
-/**
- * Bytes of memory for a trainer's features. Each trainer that the run starts with gets an equal share. It keeps that,
- * so a later one, the n-th, gets an n-th, and one that is started again gets what it had: at worst all together hold
- * more than the share, by the logarithm of how much their number grew.
- */
-function featureBytes(name: string, trainers: number): number {
-  return Math.floor((availableMemory() * featureMemoryShare) / Math.max(trainers, trainerIndex(name) + 1));
 }

@@ -30,7 +30,7 @@ function keeping(context: TestContext, wanted: number, script: (name: string, be
     min: 1,
     start(name) {
       const args = ['-c', script(name, children.filter((child) => child.name === name).length)];
-      const child = startChild({ name, command: '/bin/sh', args, env: {}, stderrFile: null });
+      const child = startChild({ name, command: '/bin/sh', args, env: {} });
       children.push(child);
       return child;
     },

@@ -27,7 +27,13 @@ const ways = {
 export type Counting = keyof typeof ways;
 export const countings = Object.keys(ways) as readonly Counting[];
 
-const graphemes = new Intl.Segmenter('en', { granularity: 'grapheme' });
+/** It is made when it is first needed, which would take each process 20 ms of its start. */
+let segmenter: Intl.Segmenter | undefined;
+function graphemesOf(text: string): Intl.Segments {
+  segmenter ??= new Intl.Segmenter('en', { granularity: 'grapheme' });
+  return segmenter.segment(text);
+}
+
 /** Signs of two units, which programs count as one character or as two. */
 const wide = /\r\n|[\u{10000}-\u{10ffff}]/u;
 /** Signs that are joined to a letter, and count as a part of it or as characters. */
@@ -56,7 +62,7 @@ export function placeReader(text: string, counting: Counting, isPlain = false): 
     for (let i = 0; i < width; i++) indices.push(index);
     index += isPlain && isLineEnd ? 1 : sign;
   };
-  if (!way) for (const { segment } of graphemes.segment(text)) add(segment.length, segment === '\r\n', 1);
+  if (!way) for (const { segment } of graphemesOf(text)) add(segment.length, segment === '\r\n', 1);
   for (let at = 0; way && at < text.length; ) {
     const isLineEnd = text.charCodeAt(at) === 13 && text.charCodeAt(at + 1) === 10;
     const isLarge = (text.codePointAt(at) ?? 0) > 0xffff;

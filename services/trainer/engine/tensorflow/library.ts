@@ -139,15 +139,18 @@ const signatures: Readonly<Record<keyof Functions, readonly [string, ...string[]
   TF_DeleteSession: ['void', pointer, pointer],
 };
 
-/** The flags RTLD_NOW and RTLD_NODELETE, as <dlfcn.h> of Linux has them. */
-const nowAndForGood = 0x1002;
+/**
+ * The flags RTLD_LAZY and RTLD_NODELETE, as <dlfcn.h> of Linux has them. Finding every function at once would take a third
+ * of the library's start.
+ */
+const lazyAndForGood = 0x1001;
 
 /**
  * Keeps the library loaded until the process has ended: koffi unloads what it has loaded while TensorFlow's threads
  * still run in it.
  */
 function keepLoaded(koffi: typeof import('koffi'), file: string): void {
-  koffi.load(null).func('dlopen', 'void *', ['const char *', 'int'])(file, nowAndForGood);
+  koffi.load(null).func('dlopen', 'void *', ['const char *', 'int'])(file, lazyAndForGood);
 }
 
 /** Bytes of a sigset_t. */

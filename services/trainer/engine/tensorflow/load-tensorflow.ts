@@ -4,7 +4,7 @@
 import { readFile } from 'node:fs/promises';
 import * as tf from '@tensorflow/tfjs-core';
 import { tensorflowLibrary } from '@thaw/common/environment/tensorflow-library.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { withoutEngine } from '../../../setup/engine.mjs';
 import type { EngineClass, EngineOptions } from '../engine.ts';
 import { runtimeVersions } from '../runtime-versions.ts';
@@ -34,6 +34,7 @@ const backendName = 'tensorflow';
 
 /** Registers the backend. Throws SetupMissing, or EngineUnavailable where there is no GPU for a job that wants one. */
 export async function loadTensorflow({ threads, gpus }: EngineOptions): Promise<EngineClass> {
+  invariant(ahead === undefined || (ahead === threads && gpus === 0), `TensorFlow was loaded for ${ahead} threads`);
   setEnvironment(process.env, { threads, gpus });
   const library = openLibrary();
   if (gpus === 0) letThreadsSleep(library);
@@ -53,6 +54,21 @@ export async function loadTensorflow({ threads, gpus }: EngineOptions): Promise<
     threads,
     gpu: isOnGpu ? await describeCard(loadWithKoffi) : '',
   };
+}
+
+/** The number of threads that the library was loaded for before the job was known. */
+let ahead: number | undefined;
+
+/** Loads the library for the processor while there is time. Where that fails, loadTensorflow() says why. */
+export async function loadTensorflowAhead(threads: number): Promise<void> {
+  setEnvironment(process.env, { threads, gpus: 0 });
+  try {
+    openLibrary();
+  } catch {
+    return; // it may still be on its way, or the job takes another engine
+  }
+  ahead = threads;
+  await import('@tensorflow/tfjs-layers');
 }
 
 /** A ConfigProto: experimental.disable_thread_spinning is true. */

@@ -1,0 +1,84 @@
+// Starts the trainer processes of a local run. The first ones start while the coordinator still reads the model and the
+// data, and load their code and the engine meanwhile. Every trainer waits on stdin for the coordinator's address.
+
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
+import { metricsListen, metricsListenOf } from '@thaw/common/metrics/metrics-listen.ts';
+import { availableMemory } from '@thaw/common/system/available-memory.ts';
+import { programFile } from '@thaw/common/system/program-file.ts';
+import type { Child, ChildOptions } from './child.ts';
+import { withLargePages } from './large-pages.ts';
+import { engineParts } from './needed-parts.ts';
+import { freeNames, trainerIndex } from './restart-policy.ts';
+import { cardEnvironment, type dealCards } from './trainer-cards.ts';
+
+export interface TrainerStart {
+  readonly start: (options: ChildOptions) => Child;
+  readonly env: NodeJS.ProcessEnv;
+  /** How many trainers the run begins with, and how many this machine has room for. */
+  readonly trainers: number;
+  readonly places: number;
+  readonly threads: number;
+  readonly engine: EngineKind | 'auto';
+  /** The cards of the trainers; null where they compute on the processor. */
+  readonly cards: ReturnType<typeof dealCards> | null;
+  /** Folder of certificates; null: connections are not encrypted. */
+  readonly certificates: string | null;
+  /** Folder of the logs, which is not written to before a trainer has the coordinator's address. */
+  readonly logs: string;
+  readonly cacheDirectory: string;
+}
+
+export interface CoordinatorAccess {
+  readonly address: string;
+  readonly token: string | null;
+}
+
+/** Share of this machine's memory that the trainers together keep features in. */
+const featureMemoryShare = 0.4;
+
+/** Starts the first trainers. Returns a function that sends a trainer to its coordinator: a waiting one, or a new one. */
+export function startTrainers(options: TrainerStart): (name: string, access: CoordinatorAccess) => Child {
+  const first = freeNames(new Set(), Math.min(options.trainers, options.places));
+  const waiting = new Map(first.map((name) => [name, startTrainer(name, options)]));
+  return (name, { address, token }) => {
+    const early = waiting.get(name);
+    waiting.delete(name);
+    const child = early && !early.exit ? early : startTrainer(name, options);
+    child.copyStderr(path.join(options.logs, `${name}.stderr.log`));
+    child.tell(JSON.stringify({ THAW_COORDINATOR: address, THAW_TOKEN: token ?? '' }));
+    return child;
+  };
+}
+
+function startTrainer(name: string, { start, env, cards, ...options }: TrainerStart): Child {
+  const loadsAhead = !cards && engineParts(options.engine).length > 0;
+  return start({
+    name,
+    command: process.execPath,
+    args: [...process.execArgv, fileURLToPath(programFile('trainer'))],
+    env: withLargePages({
+      ...env,
+      ...(cards && cardEnvironment(cards, trainerIndex(name))),
+      THAW_LAUNCHED: '1',
+      THAW_COORDINATOR: '',
+      THAW_THREADS_AHEAD: loadsAhead ? String(options.threads) : '',
+      THAW_CERTS: options.certificates ?? '',
+      THAW_TRAINER_NAME: name,
+      THAW_METRICS_LISTEN: metricsListenOf(metricsListen(env), trainerIndex(name)),
+      THAW_LOG_FILE: path.join(options.logs, `${name}.jsonl`),
+      THAW_CACHE: options.cacheDirectory,
+      THAW_FEATURE_BYTES: env.THAW_FEATURE_BYTES ?? String(featureBytes(name, options.trainers)),
+    }),
+  });
+}
+
+/**
+ * Bytes of memory for a trainer's features. Each trainer that the run starts with gets an equal share. It keeps that,
+ * so a later one, the n-th, gets an n-th, and one that is started again gets what it had: at worst all together hold
+ * more than the share, by the logarithm of how much their number grew.
+ */
+function featureBytes(name: string, trainers: number): number {
+  return Math.floor((availableMemory() * featureMemoryShare) / Math.max(trainers, trainerIndex(name) + 1));
+}
