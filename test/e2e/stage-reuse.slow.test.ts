@@ -10,7 +10,7 @@ import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../support/fixtures/tiny-job.ts';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
-import { ownCache } from '../support/own-cache.ts';
+import { forgetWriters, ownCache } from '../support/own-cache.ts';
 import { eventsOf, killAll, startThaw, type ThawProcess, until } from '../support/thaw-process.ts';
 
 /** All that a stage's state may hold: averages of the weights, and statistics that move. */
@@ -87,6 +87,7 @@ describe('a job that was trained in part before', { skip: await skipWithoutEngin
     const first = await finish('job.yaml', cache);
     assert.deepEqual([first.reused, first.started], [[], [0, 1, 2]]);
 
+    await forgetWriters(path.join(cache, 'features'));
     const fork = await finish('fork.yaml', cache, '--trainers', '2');
     assert.deepEqual([fork.reused, fork.started, fork.trained], [[0, 1], [2], [4, 5]]);
     assert.deepEqual(

@@ -115,6 +115,8 @@ function assertSteady(engine: Engine, model: EngineModel, program: StageProgram)
   const { partition, layout } = program;
   const ids = Array.from({ length: blockSize }, (_, i) => `sample ${i}`);
   const pixels = Buffer.concat(ids.map(drawnPixels));
+  // The weights of the prefix are folded when it first runs.
+  program.features(pixels);
   const open = engine.memory().tensors;
   const features = program.features(pixels);
   program.answers(features);

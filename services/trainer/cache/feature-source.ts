@@ -192,12 +192,13 @@ type Compute = (
 ) => Promise<void>;
 
 /** Counts the time of a block, and tells the disk what a row takes from its sample, over whatever level it came. */
-function noteTime({ from }: Way, block: Timing, { level, counts, store }: FeatureSourceOptions): void {
+function noteTime({ from, passes }: Way, block: Timing, { level, counts, store }: FeatureSourceOptions): void {
   if (!level) return;
   const { fromInput, fromHeld } = costsOf(counts.costs, level);
   addTiming(from ? fromHeld : fromInput, block.seconds, block.rows);
   const before = from ? rowSeconds(costsOf(counts.costs, from).fromInput) : 0;
-  store.disk?.timed?.(level, rowSeconds(fromInput) || before + rowSeconds(fromHeld));
+  const seconds = rowSeconds(fromInput) || before + rowSeconds(fromHeld);
+  for (const written of [level, ...passes]) store.disk?.timed?.(written, seconds);
 }
 
 /** Computes rows into the store. Spare samples go into a block that is read from the samples. */

@@ -27,7 +27,8 @@ export interface DiskRows {
   retain(levels: readonly Level[]): void;
   /** Says how long a row that this process has appended took from its sample; absent where nobody asks. */
   timed?(level: Level, rowSeconds: number): void;
-  prove(level: Level): void;
+  /** Says that the level's rows have this process's bits, and how long one took from its sample. */
+  prove(level: Level, rowSeconds?: number): void;
   /** Ends reading and writing of the level. */
   leave(level: Level): void;
   isLeft(level: Level): boolean;

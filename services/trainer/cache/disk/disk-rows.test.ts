@@ -212,9 +212,9 @@ test('a folder that cannot be made ends writing with one warning', async (contex
   assert.match(warnings[0] as string, /the job goes on without/);
 });
 
-test('costly rows need no proof for the program that wrote them on this machine, and all others do', async (context) => {
+test('rows that pay to be read need no proof for the program that wrote them on this machine, and all others do', async (context) => {
   const root = await temporaryFolder(context);
-  const written = [['this', 2], ['other', 2], ['this', 0.001], ['', 2]] as const; // biome-ignore format: one line
+  const written = [['this', 2], ['other', 2], ['this', 1e-9], ['', 2]] as const; // biome-ignore format: one line
   for (const [index, [writer, rowSeconds]] of written.entries()) {
     const { rows } = opened(root, { writer });
     rows.allot([{ level, refs: refs(index) }]);
@@ -227,6 +227,9 @@ test('costly rows need no proof for the program that wrote them on this machine,
   assert.deepEqual(believed(again), [true, false, false, false]);
   assert.deepEqual(again.counts.costs.get(level.key)?.fromInput, { seconds: 2, rows: 1 });
   assert.deepEqual(believed(opened(root)), Array(4).fill(false));
+  again.rows.prove(level, 2);
+  assert.deepEqual(believed(opened(root, { writer: 'this' })), Array(4).fill(true), 'it has proved them once');
+  assert.deepEqual(believed(opened(root, { writer: 'other' })), Array(4).fill(false));
 });
 
 test('the note of a writer stays within the budget', async (context) => {

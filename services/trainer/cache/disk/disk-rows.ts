@@ -190,9 +190,14 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
         if (opened.places.size > 0) orGiveUp(() => markUsed(root, level, options.now()), undefined);
       }
     },
-    timed: (level, rowSeconds) => orGiveUp(() => noteOwnPack(openLevel(level), rowSeconds, options), undefined),
-    prove(level) {
-      openLevel(level).isProven = true;
+    timed(level, rowSeconds) {
+      const opened = openLevel(level);
+      orGiveUp(() => notePacks(opened, opened.own ? [opened.own] : [], rowSeconds, options), undefined);
+    },
+    prove(level, rowSeconds = 0) {
+      const opened = openLevel(level);
+      opened.isProven = true;
+      orGiveUp(() => notePacks(opened, [...opened.packs.values()], rowSeconds, options), undefined);
     },
     leave(level) {
       const opened = openLevel(level);
@@ -230,11 +235,18 @@ function readPack(opened: OpenLevel, name: string, damaged: (file: string, what:
 }
 
 /** A note counts against the budget like rows: it is written first, and taken back if the folder then holds too much. */
-function noteOwnPack({ own, noted }: OpenLevel, rowSeconds: number, options: DiskRowsOptions): void {
+function notePacks(
+  { level, noted }: OpenLevel,
+  packs: readonly OpenPack[],
+  seconds: number,
+  options: DiskRowsOptions,
+): void {
   const { writer, root, budgetBytes } = options;
-  if (!own || !writer || noted.has(own.file) || !noteWriter(own.name, writer, rowSeconds)) return;
-  if (usedBytes(root) > budgetBytes) rmSync(noteOf(own.name), { force: true });
-  else noted.add(own.file);
+  for (const { name, file } of packs) {
+    if (!writer || noted.has(file) || !noteWriter(name, writer, { seconds, bytes: level.rowBytes })) continue;
+    if (usedBytes(root) > budgetBytes) rmSync(noteOf(name), { force: true });
+    else noted.add(file);
+  }
 }
 
 /** Finds the packs that need no proof. Their notes say what their rows save, which a proof would have measured. */

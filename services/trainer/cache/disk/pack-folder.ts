@@ -2,7 +2,7 @@
 //
 //   CACHE/features/v1/LEVEL/level.json        {"version": 1, "name": boundary, "rowBytes": n}
 //   CACHE/features/v1/LEVEL/PID-RANDOM.pack   rows, appended by one process only
-//   CACHE/features/v1/LEVEL/….pack.writer     who wrote rows that took long (pack-writer.ts)
+//   CACHE/features/v1/LEVEL/….pack.writer     who wrote the rows (pack-writer.ts)
 //   CACHE/features/v1/LEVEL/PID-RANDOM.claim  the rows that a process is computing (row-claims.ts)
 //
 // LEVEL is the level's key, 64 hex digits. The modification time of level.json says when the level was last used. To

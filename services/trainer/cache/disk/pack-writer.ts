@@ -1,24 +1,24 @@
-// Says beside a pack who wrote it, so that the same program on the same machine need not prove its rows. Whatever goes
-// wrong here costs a proof.
+// Says beside a pack who wrote or proved it, so that the same program on the same machine need not prove its rows.
+// Whatever goes wrong here costs a proof.
 
 import { readFileSync, writeFileSync } from 'node:fs';
 
-/**
- * Rows that took less than this to compute are proved in any case: that costs about a second at most, and also finds out
- * whether reading them pays.
- */
-const rowSecondsMin = 0.03;
+/** The speed of a slow disk. Rows that are computed faster are proved in any case, which finds out whether reading them pays. */
+const slowBytesPerSecond = 100e6;
+
+export interface RowCost {
+  /** The time for one row from its sample. */
+  readonly seconds: number;
+  readonly bytes: number;
+}
 
 export const noteOf = (pack: string): string => `${pack}.writer`;
 
-/**
- * `writer`: a digest of program, machine and decoder. `rowSeconds`: the time for one row from its sample. Returns whether
- * a note is there now.
- */
-export function noteWriter(pack: string, writer: string, rowSeconds: number): boolean {
-  if (rowSeconds < rowSecondsMin) return false;
+/** `writer`: a digest of program, machine and decoder. Returns whether a note is there now. */
+export function noteWriter(pack: string, writer: string, { seconds, bytes }: RowCost): boolean {
+  if (seconds < bytes / slowBytesPerSecond) return false;
   try {
-    writeFileSync(noteOf(pack), `${writer} ${rowSeconds}\n`);
+    writeFileSync(noteOf(pack), `${writer} ${seconds.toFixed(9)}\n`);
     return true;
   } catch {
     return false;

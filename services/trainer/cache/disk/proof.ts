@@ -1,6 +1,6 @@
 // Rows that another process left in a folder are trusted once a block of them was computed here too: they have to have
 // the same bits, and take longer to compute than to read. One block is proved for each level, folder and process; its
-// times also give the gain that is reported. Costly rows of the same program and machine need none (pack-writer.ts).
+// times also give the gain that is reported. Rows of the same program and machine need none (pack-writer.ts).
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import type { Companions } from '../companions.ts';
@@ -125,7 +125,7 @@ async function compare(
     return !read || Buffer.compare(found.subarray(...range), rows.subarray(...range)) === 0;
   });
   const reads = same && readSeconds < seconds;
-  if (reads) folder.prove(level);
+  if (reads) folder.prove(level, seconds / block.length);
   else folder.leave(level);
   const [readEach, computeEach] = [readSeconds, seconds].map((all) => all / block.length) as [number, number];
   const choice = { level: level.name, reads, otherBits: !same, readSeconds: readEach, computeSeconds: computeEach };
