@@ -1,7 +1,9 @@
 // Opens a finished model for the files that a user named. Those that cannot be read are listed and counted, and make
 // the exit status 1; the others are answered all the same.
 
+import { modalityOf } from '@thaw/common/tasks.ts';
 import { type Inference, withInference } from '@thaw/trainer/inference/inference-process.ts';
+import { threadsOf } from '../processes/model-processes.ts';
 import { engineParts, needParts } from '../processes/needed-parts.ts';
 import { plainText } from '../view/display-width.ts';
 import { writeText } from '../view/write-text.ts';
@@ -25,6 +27,12 @@ export interface AskedModel {
   readonly refuse: (name: string, reason: string) => void;
 }
 
+/**
+ * So few rows are computed one by one on all processors, as a server does it. More are computed in the blocks of
+ * training, which give the last digits of its test.
+ */
+const fewRowsMax = 4;
+
 /** Calls `work` with the open model, unless no file can be read. */
 export async function askModel(
   world: World,
@@ -43,8 +51,13 @@ export async function askModel(
     const { task, graph, weights, temperature, testViews, loss } = result;
     const engine = chosenEngine(choice, world);
     await needParts(engineParts(engine), world.env);
-    const model = { task, graph, weights, preprocessing, temperature, testViews, loss, engine };
-    await withInference(model, world.env, (inference) => work({ inference, samples, refuse }));
+    const isSoon = !modalityOf(task).windows && samples.flatMap(({ rows }) => rows).length <= fewRowsMax;
+    const threads = isSoon ? threadsOf(0, engine) : 1;
+    const model = { task, graph, weights, preprocessing, temperature, testViews, loss, engine, threads };
+    await withInference(model, world.env, (opened) => {
+      const predict: Inference['predict'] = (rows, _isSoon, tell) => opened.predict(rows, isSoon, tell);
+      return work({ inference: { ...opened, predict }, samples, refuse });
+    });
   }
   if (refused === 0) return;
   writeText(world.stderr, `${refused} of ${files.length + unreadable.length} could not be read\n`);

@@ -3,8 +3,8 @@ import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { Registry } from 'prom-client';
+import { threadsOf } from '../processes/model-processes.ts';
 import { createBodies, refusalOf, tooBusy } from './http-answers.ts';
-import { threadsOf } from './model-processes.ts';
 import { servingMetrics } from './serving-metrics.ts';
 
 /** A request with so many bytes, which may say less or nothing of its length. */

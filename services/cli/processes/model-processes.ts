@@ -4,7 +4,7 @@
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
-import { usableProcessors } from '../processes/processors.ts';
+import { usableProcessors } from './processors.ts';
 
 const processesMax = 8;
 /** Bytes of a process beside the weights: libraries, programs, pictures that are read. */
