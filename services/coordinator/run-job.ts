@@ -13,6 +13,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
 import { searchBeside } from '@thaw/datasets/near-duplicates/search-beside.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { placesIn, trainerNeeds } from '@thaw/plan/trainer-needs.ts';
@@ -152,7 +153,8 @@ const closingMilliseconds = 1000;
  */
 export async function runJob(prepared: PreparedJob, options: RunOptions): Promise<JobState> {
   const blobs = diskBlobStore(resultFiles(options.out).blobs);
-  const plan = await storeArtifacts(prepared, blobs);
+  // On a cluster a later release may take the job over, which could not make the blobs that this one has only offered.
+  const plan = await storeArtifacts(prepared, { blobs, findings: weightFindings(options), offers: options.launched });
   const certificates = options.secured?.certificates ?? null;
   const patienceMilliseconds = options.brokerMilliseconds ?? brokerPatienceMilliseconds;
   const broker = await connectBroker({

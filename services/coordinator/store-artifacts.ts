@@ -3,18 +3,30 @@
 
 import { mkdir } from 'node:fs/promises';
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
+import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
-import { writeAsStored } from '@thaw/common/tensors/safetensors.ts';
+import type { Weights } from '@thaw/common/model/graph.ts';
+import { piecesAsStored } from '@thaw/common/tensors/safetensors.ts';
+import { factsOfWeights } from '@thaw/common/tensors/weight-findings.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { BlobStore } from './adapters/blob-store.ts';
 import { weightBlobs } from './weight-blobs.ts';
 
-export async function storeArtifacts(prepared: PreparedJob, blobs: BlobStore): Promise<JobPlan> {
+export interface Storing {
+  readonly blobs: BlobStore;
+  /** The digests that earlier runs have found of their blobs; absent where none are kept. */
+  readonly findings?: KeptFindings | null;
+  /** Whether blobs that an earlier run has made are only offered, as trainers of this machine have them in their cache. */
+  readonly offers?: boolean;
+}
+
+export async function storeArtifacts(prepared: PreparedJob, storing: Storing): Promise<JobPlan> {
+  const { blobs } = storing;
   const { job, graph, oldGraph, manifest, weights, dataRoot, sharedFolder, sharedBucket, plan } = prepared;
   const weightsDigests: Digest[] = [];
-  for (const values of weightBlobs(graph, weights)) weightsDigests.push(await blobs.put(writeAsStored(values)));
+  for (const values of weightBlobs(graph, weights)) weightsDigests.push(await storeWeights(values, storing));
   return {
     ...plan,
     artifacts: {
@@ -28,6 +40,19 @@ export async function storeArtifacts(prepared: PreparedJob, blobs: BlobStore): P
       ...(sharedFolder !== undefined && { sharedFolder: sharedBucket ? sharedFolder : await made(sharedFolder) }),
     },
   };
+}
+
+async function storeWeights(weights: Weights, { blobs, findings, offers = false }: Storing): Promise<Digest> {
+  const pieces = () => piecesAsStored(weights);
+  const facts = findings && factsOfWeights(weights);
+  if (!facts) return blobs.putPieces(pieces());
+  const key = findings.keyOf({ asked: 'blob', facts });
+  const known = findings.find(key) as Digest | undefined;
+  if (known && offers) blobs.offer(known, pieces);
+  if (known && (offers || (await blobs.keep(known)))) return known;
+  const digest = await blobs.putPieces(pieces());
+  if (digest !== known) findings.keep(key, digest);
+  return digest;
 }
 
 async function made(folder: string): Promise<string> {

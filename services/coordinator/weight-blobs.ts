@@ -6,7 +6,7 @@ import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 
-/** Numbers from which on a blob takes no further tensor. The coordinator holds one blob in memory at a time. */
+/** Numbers from which on a blob takes no further tensor. */
 const blobFloats = 2 ** 27;
 
 /** The weights of each blob. Those that trainers compute with where they lie come first, in the order of the layers. */

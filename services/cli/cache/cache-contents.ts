@@ -6,6 +6,7 @@
 import { readdir, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { featureFolder } from '@thaw/common/data/feature-files.ts';
+import { findingsFolder } from '@thaw/common/data/kept-findings.ts';
 import { lengthFolder } from '@thaw/common/data/kept-lengths.ts';
 import { beyondLimits, type Limits, type Used } from '@thaw/coordinator/adapters/kept-stages/limits.ts';
 import {
@@ -22,7 +23,6 @@ import { splitCheckFolder } from '@thaw/datasets/near-duplicates/kept-check.ts';
 import { writtenFolder } from '@thaw/datasets/written-samples.ts';
 import { removeLevel, type StoredLevel, storedLevels } from '@thaw/trainer/cache/disk/pack-folder.ts';
 import { keptSamplesFolder } from '@thaw/trainer/data/kept-samples.ts';
-import { proofFolder } from '@thaw/trainer/train/probe/kept-proofs.ts';
 
 export interface CacheEntry extends Used {
   /**
@@ -48,7 +48,7 @@ export interface CacheContents {
 const compiledFolder = 'compiled';
 const blobFolder = 'blobs';
 /** Folders whose entries are a file each, of the kind that the folder is called. */
-const fileFolders = [digestFolder, tarFolder, lengthFolder, splitCheckFolder, proofFolder, compiledFolder];
+const fileFolders = [digestFolder, tarFolder, lengthFolder, splitCheckFolder, findingsFolder, compiledFolder];
 /**
  * Ending of a file that is being written, or was when its process died. A file that has not changed for longer than
  * this is of the second kind.

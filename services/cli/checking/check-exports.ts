@@ -74,7 +74,7 @@ export async function checkExports(world: World, out: string, options: CheckOpti
     }
     if (said.every((one) => 'outcome' in one)) return said;
     options.tell('comparing the answers with those of Thaw');
-    return await compareAll(world, await openResult(out), { said, questions, signal, engine: options.engine });
+    return await compareAll(world, await openResult(out, world), { said, questions, signal, engine: options.engine });
   } catch (thrown) {
     signal.throwIfAborted();
     throw thrown;

@@ -57,7 +57,7 @@ interface Request {
 }
 
 async function label(world: World, { out, names, options }: Request): Promise<void> {
-  const result = await openResult(path.resolve(world.cwd, out));
+  const result = await openResult(path.resolve(world.cwd, out), world);
   const { task, columns } = result;
   if (!objectiveOf(task).answers.suggest) {
     const found = `found a model of ${task}`;

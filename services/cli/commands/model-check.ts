@@ -57,7 +57,7 @@ async function check(world: World, given: string, { format, json, ...options }: 
 }
 
 async function nothingToCheck(world: World, out: string, format: Format | undefined): Promise<ThawError> {
-  const { task } = await openResult(out);
+  const { task } = await openResult(out, world);
   const shown = typedPath(world, out);
   if (!objectiveOf(task).answers.areTexts) {
     const found = `found a result of ${task}, which writes no texts`;

@@ -73,7 +73,7 @@ interface Request {
 }
 
 async function predict(world: World, { out, names: typed, options }: Request): Promise<void> {
-  const result = await openResult(path.resolve(world.cwd, out));
+  const result = await openResult(path.resolve(world.cwd, out), world);
   if (objectiveOf(result.task).answers.areTexts) {
     const asked = `${world.command} ${askCommand(typedPath(world, path.resolve(world.cwd, out)), result.task)}`;
     throw new ThawError('ModelInvalid', `${out}: found a language model, which writes texts on; expected \`${asked}\``);

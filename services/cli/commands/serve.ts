@@ -77,7 +77,7 @@ async function serve(world: World, out: string, options: ServeOptions): Promise<
   const { env, stderr, stdout } = world;
   const link = path.resolve(world.cwd, out);
   const from = await linkedFolder(link);
-  const result = await openResult(from);
+  const result = await openResult(from, world);
   const engine = chosenEngine(options.engine, world);
   await needParts(engineParts(engine), env);
   const onLost = ({ message }: ThawError) =>
@@ -113,10 +113,11 @@ interface Replacing {
 }
 
 /** How the server goes over to the result in another folder. The former model answers until the new one is ready. */
-function replacing({ stderr }: World, { server, open }: Replacing): Pick<Following, 'serve' | 'failed'> {
+function replacing(world: World, { server, open }: Replacing): Pick<Following, 'serve' | 'failed'> {
+  const { stderr } = world;
   return {
     async serve(folder) {
-      const result = await openResult(folder);
+      const result = await openResult(folder, world);
       const replaced = server.replace({ result, route: await open(result) });
       writeText(stderr, `${path.basename(folder)} answers from now on\n`);
       await replaced;

@@ -2,7 +2,10 @@
 
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { settledLook } from '../system/file-look.ts';
 import type { Digest } from './digest.ts';
+import type { KeptFindings } from './kept-findings.ts';
 
 const pieceBytes = 512 * 1024;
 
@@ -15,4 +18,26 @@ export async function digestOfFile(file: string): Promise<{ readonly found: Dige
     bytes += chunk.length;
   }
   return { found: `sha256:${hash.digest('hex')}`, bytes };
+}
+
+/** Bytes up to which reading a file again takes no longer than keeping its digest. */
+const smallBytesMax = 2 ** 22;
+
+/** The digest of a file. A large one is read only if it looks otherwise than when it was read last. Throws what reading throws. */
+export async function knownDigestOf(file: string, findings: KeptFindings | null): Promise<Digest> {
+  const handle = await open(file);
+  try {
+    const look = findings && (await handle.stat()).size > smallBytesMax ? settledLook(handle.fd) : null;
+    if (!findings || look === null) return (await digestOfFile(file)).found;
+    const key = findings.keyOf({ file, look });
+    const known = findings.find(key);
+    if (known !== undefined) return known as Digest;
+    // What has not reached the disk may be lost with the power, while the look stays. Some file systems cannot say.
+    const isSynced = handle.sync().then(() => true, () => false); // biome-ignore format: one question
+    const { found } = await digestOfFile(file);
+    if (await isSynced) findings.keep(key, found);
+    return found;
+  } finally {
+    await handle.close();
+  }
 }

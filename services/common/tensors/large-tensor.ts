@@ -17,6 +17,34 @@ export interface StoredForm {
   readonly type: FloatType;
   /** The values in that type, where they lie in memory and never change. */
   readonly bytes?: Uint8Array;
+  /** Where the values are read from, if that is an open file. */
+  readonly place?: FilePlace;
+  /** Names the values without reading them: tensors of one origin are equal. Absent where nothing vouches for that. */
+  readonly origin?: string | undefined;
+}
+
+/** The values of a tensor that lies in memory. */
+export type StoredBytes = Required<Pick<StoredForm, 'type' | 'bytes'>>;
+
+/** The ways in which the numbers of a tensor are put into another order (layouts.ts). */
+export type Layout = 'transposed' | 'channelsLast';
+
+export interface OpenFile {
+  readonly descriptor: number;
+  /** Length and time of modification when the file was opened. */
+  readonly size: number;
+  readonly mtimeMs: number;
+  /** Names the file in errors. */
+  readonly what: string;
+}
+
+export interface FilePlace {
+  readonly file: OpenFile;
+  readonly range: readonly [begin: number, end: number];
+  /** The shape that the tensor has in the file. */
+  readonly shape: readonly number[];
+  /** What is done to the numbers of the file, in this order. */
+  readonly layouts: readonly Layout[];
 }
 
 /** Forms are no property of tensors: a copy with other values must not inherit one. */
@@ -49,16 +77,6 @@ export function largeTensor(shape: readonly number[], form: StoredForm, make: ()
 
 function forget(): void {
   recent = [];
-}
-
-/** The same values in another order, which `move` gives. Those of a large tensor are moved when they are asked for. */
-export function rearranged(
-  tensor: Tensor,
-  shape: readonly number[],
-  move: (data: Float32Array) => Float32Array,
-): Tensor {
-  const form = storedFormOf(tensor);
-  return form ? largeTensor(shape, { type: form.type }, () => move(tensor.data)) : { shape, data: move(tensor.data) };
 }
 
 /** Stored bytes that are converted at once where a tensor is gone through. */

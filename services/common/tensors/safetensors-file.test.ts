@@ -4,8 +4,9 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { Tensor } from '../model/graph.ts';
-import { type FloatType, largeTensor, rearranged, smallFloatsMax, storedFormOf } from './large-tensor.ts';
-import { floatEntries, writeAsStored, writeSafetensors } from './safetensors.ts';
+import { type FloatType, largeTensor, smallFloatsMax, storedFormOf } from './large-tensor.ts';
+import { transposed } from './layouts.ts';
+import { floatEntries, piecesAsStored, writeSafetensors } from './safetensors.ts';
 import { openSafetensors, writeSafetensorsFile } from './safetensors-file.ts';
 
 const shape = [2, smallFloatsMax];
@@ -15,7 +16,7 @@ const small = { shape: [2], data: Float32Array.of(0.1, -3) };
 async function fileOf(context: TestContext, type: FloatType): Promise<string> {
   const file = path.join(await temporaryFolder(context), 'model.safetensors');
   const large = largeTensor(shape, { type }, () => values);
-  await writeFile(file, writeAsStored(new Map(Object.entries({ large, small }))));
+  await writeFile(file, piecesAsStored(new Map(Object.entries({ large, small }))));
   return file;
 }
 
@@ -33,7 +34,7 @@ for (const [type, size] of [
     const tensors = openSafetensors(file, file);
     await rm(file);
     const large = tensors.get('large') as Tensor;
-    assert.deepEqual([storedFormOf(large), large.data, tensors.get('small')], [{ type }, values, small]);
+    assert.deepEqual([storedFormOf(large)?.type, large.data, tensors.get('small')], [type, values, small]);
     await writeSafetensorsFile(file, tensors, { a: 'b' });
     const plain = new Map(Object.entries({ large: { shape, data: values }, small }));
     assert.ok((await readFile(file)).equals(writeSafetensors(plain, { a: 'b' })));
@@ -43,8 +44,8 @@ for (const [type, size] of [
 test('values that are moved keep their type, and a copy with other values has none', async (context) => {
   const file = await fileOf(context, 'BF16');
   const large = openSafetensors(file, file).get('large') as Tensor;
-  const moved = rearranged(large, [values.length], (data) => data.toReversed());
-  assert.deepEqual([storedFormOf(moved), moved.data], [{ type: 'BF16' }, values.toReversed()]);
+  const moved = transposed(large);
+  assert.deepEqual([storedFormOf(moved)?.type, moved.data], ['BF16', transposed({ shape, data: values }).data]);
   assert.equal(storedFormOf({ ...large, data: values.map((value) => value / 3) }), undefined);
 });
 

@@ -1,23 +1,26 @@
 // Safetensors files of any size. One that is opened stays on disk: its large tensors are read when they are asked for.
 // One that is written goes out tensor by tensor.
 
-import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { ThawError } from '../errors/thaw-error.ts';
 import type { Tensor, Weights } from '../model/graph.ts';
 import { elementsOf } from '../model/weights/parameters.ts';
+import { settledLook } from '../system/file-look.ts';
 import { writeFileBy } from '../system/write-file.ts';
-import { floatsOfBytes, largeTensor, smallFloatsMax } from './large-tensor.ts';
+import {
+  type FilePlace,
+  type FloatType,
+  floatsOfBytes,
+  largeTensor,
+  type OpenFile,
+  smallFloatsMax,
+} from './large-tensor.ts';
+import { layouts } from './layouts.ts';
 import { floatEntries, headBytesOf, safetensorsPieces } from './safetensors.ts';
 
 /** Most bytes that Node reads in one call. */
 const readBytesMax = 2 ** 30;
-
-interface OpenFile {
-  readonly descriptor: number;
-  readonly stats: Stats;
-  readonly what: string;
-}
 
 /** A file stays open while one of its tensors is in use, so that it may be removed or replaced meanwhile. */
 const closing = new FinalizationRegistry<number>((descriptor) => closeSync(descriptor));
@@ -29,17 +32,25 @@ const closing = new FinalizationRegistry<number>((descriptor) => closeSync(descr
 export function openSafetensors(file: string, what: string, isIgnored?: (name: string) => boolean): Weights {
   const opened = openFile(file, what);
   closing.register(opened, opened.descriptor);
-  const { size } = opened.stats;
+  const { size } = opened;
   const head = read(opened, 0, headBytesOf(read(opened, 0, Math.min(8, size)), size, what));
+  const entries = floatEntries(head, size, { what, isIgnored });
+  const isLarge = ({ shape }: Pick<Tensor, 'shape'>): boolean => elementsOf(shape) > smallFloatsMax;
+  const look = entries.some(isLarge) ? settledLook(opened.descriptor) : null;
   return new Map(
-    floatEntries(head, size, { what, isIgnored }).map(
-      ({ name, type, shape, range: [begin, end] }): [string, Tensor] => {
-        const values = (): Float32Array => floatsOfBytes(read(opened, begin, end), type);
-        const isLarge = elementsOf(shape) > smallFloatsMax;
-        return [name, isLarge ? largeTensor(shape, { type }, values) : { shape, data: values() }];
-      },
-    ),
+    entries.map(({ name, type, shape, range }): [string, Tensor] => {
+      if (!isLarge({ shape })) return [name, { shape, data: floatsOfBytes(read(opened, ...range), type) }];
+      const origin = look === null ? undefined : `${look} ${name}`;
+      return [name, tensorAt({ file: opened, range, shape, layouts: [] }, type, origin)];
+    }),
   );
+}
+
+/** The large tensor at a place of an open file, which may have been opened by the process that started this one. */
+export function tensorAt(place: FilePlace, type: FloatType, origin?: string): Tensor {
+  const values = (): Float32Array => floatsOfBytes(read(place.file, ...place.range), type);
+  const asStored = largeTensor(place.shape, { type, place: { ...place, layouts: [] }, origin }, values);
+  return place.layouts.reduce((tensor, layout) => layouts[layout](tensor), asStored);
 }
 
 function openFile(file: string, what: string): OpenFile {
@@ -51,19 +62,19 @@ function openFile(file: string, what: string): OpenFile {
     throw new ThawError('SourceNotFound', `${what} cannot be read: ${(cause as Error).message}`, { cause });
   }
   const stats = fstatSync(descriptor);
-  if (stats.isFile()) return { descriptor, stats, what };
+  if (stats.isFile()) return { descriptor, size: stats.size, mtimeMs: stats.mtimeMs, what };
   closeSync(descriptor);
   throw new ThawError('SourceNotFound', `${what} is no file (looked at ${file})`);
 }
 
-function read({ descriptor, stats, what }: OpenFile, begin: number, end: number): Uint8Array {
+function read({ descriptor, what, ...opened }: OpenFile, begin: number, end: number): Uint8Array {
   const bytes = new Uint8Array(end - begin);
   let done = 0;
   for (let last = -1; done < bytes.length && last !== 0; done += last) {
     last = readSync(descriptor, bytes, done, Math.min(readBytesMax, bytes.length - done), begin + done);
   }
   const { size, mtimeMs } = fstatSync(descriptor);
-  if (done === bytes.length && size === stats.size && mtimeMs === stats.mtimeMs) return bytes;
+  if (done === bytes.length && size === opened.size && mtimeMs === opened.mtimeMs) return bytes;
   throw new ThawError('ModelInvalid', `${what} was written to while it was in use; expected it to stay as it was`);
 }
 

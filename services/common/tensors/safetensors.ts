@@ -44,9 +44,9 @@ export function writeSafetensors(tensors: Tensors, metadata: Metadata = {}): Uin
   return joined(planFile(tensors, metadata));
 }
 
-/** Writes large tensors in the types that they are stored in, and aligned for an engine that maps the file. */
-export function writeAsStored(tensors: Tensors): Uint8Array<ArrayBuffer> {
-  return joined(planFile(tensors, {}, true));
+/** A file in pieces that has large tensors in the types that they are stored in, aligned for an engine that maps it. */
+export function piecesAsStored(tensors: Tensors): Iterable<Uint8Array> {
+  return piecesOf(planFile(tensors, {}, true));
 }
 
 /** The file that writeSafetensors makes, in pieces: each tensor is asked for its values when its turn has come. */

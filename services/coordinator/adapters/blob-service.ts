@@ -99,10 +99,7 @@ async function hold(
     throw new ThawError('ProtocolViolation', `${found} in a message of held blobs; expected at most ${heldDigestsMax}`);
   }
   const known: string[] = [];
-  for (const digest of held) {
-    const isOurs = await store.verify(digest).catch(() => null);
-    if (isOurs !== null) known.push(digest);
-  }
+  for (const digest of held) if (await store.has(digest)) known.push(digest);
   holders.hold(seenAs(call, holder).holder, { held: known, fetching, now: monotonic() });
 }
 

@@ -86,3 +86,28 @@ it('says the path when it cannot write', async () => {
     return true;
   });
 });
+
+it('stores an offered blob when it is first asked for, once for all who ask', async () => {
+  const digest = digestOf('hello blob');
+  let made = 0;
+  store.offer(digest, () => {
+    made += 1;
+    return [Buffer.from('hello '), Buffer.from('blob')];
+  });
+  assert.deepEqual([await store.has(digest), await store.has(digestOf('other')), made], [true, false, 0]);
+  assert.deepEqual(await Promise.all([store.verify(digest), store.verify(digest)]), [10, 10]);
+  assert.equal(Buffer.from(await store.read(digest)).toString(), 'hello blob');
+  assert.equal(made, 1);
+});
+
+it('hands out no offered blob that has another digest, and leaves no half of one that breaks off', async () => {
+  const [digest, broken] = [digestOf('hello blob'), digestOf('half')];
+  store.offer(broken, function* () {
+    yield Buffer.from('ha');
+    throw new Error('the model is gone');
+  });
+  await assert.rejects(store.verify(broken), /the model is gone/);
+  assert.deepEqual(await readdir(path.join(folder, 'blobs')), []);
+  store.offer(digest, () => [Buffer.from('hello')]);
+  await assert.rejects(store.verify(digest), { code: 'BlobCorrupt' });
+});

@@ -15,9 +15,15 @@ import { putInPlace, temporaryName, temporarySuffix } from '@thaw/common/system/
 
 export interface BlobStore {
   put(bytes: Uint8Array | string): Promise<Digest>;
+  /** Stores a blob that is never whole in memory. */
+  putPieces(pieces: Iterable<Uint8Array>): Promise<Digest>;
+  /** Stores a blob of a known digest when it is first asked for, which may be never. */
+  offer(digest: string, pieces: () => Iterable<Uint8Array>): void;
   writer(): Promise<BlobWriter>;
   /** Counts a blob as stored again without sending it. Returns false if it is not there and has to be sent. */
   keep(digest: string): Promise<boolean>;
+  /** Whether the blob is offered, or there and whole. */
+  has(digest: string): Promise<boolean>;
   /** Length in bytes of a verified blob. Throws BlobNotFound or BlobCorrupt. */
   verify(digest: string): Promise<number>;
   read(digest: string): Promise<Uint8Array>;
@@ -54,6 +60,7 @@ export function diskBlobStore(directory: string): BlobStore {
   };
 
   const verify = async (digest: string): Promise<number> => {
+    if (!verified.has(digest)) await offers.fulfil(digest);
     const known = verified.get(digest);
     if (known !== undefined) return known;
     const file = fileOf(digest);
@@ -78,24 +85,26 @@ export function diskBlobStore(directory: string): BlobStore {
     }
   };
 
+  const putPieces = (pieces: Iterable<Uint8Array>): Promise<Digest> => writePieces(writer(), pieces);
+  const isWhole = (digest: string): Promise<boolean> => verify(digest).then(() => true, () => false); // biome-ignore format: one question
+  const offers = blobOffers(putPieces);
+
   return {
     writer,
     verify,
+    putPieces,
+    offer: offers.add,
+    has: async (digest) => offers.has(digest) || isWhole(digest),
     keep(digest) {
       storing(digest);
-      return verify(digest).then(
-        () => true,
-        () => false,
-      );
+      return isWhole(digest);
     },
     async put(bytes) {
       const content = typeof bytes === 'string' ? Buffer.from(bytes) : bytes;
       const digest = digestOf(content);
       storing(digest);
       if (await isThere(fileOf(digest), content.length)) return digest;
-      const file = await writer();
-      await file.write(content);
-      return (await file.finish()).digest;
+      return putPieces([content]);
     },
     async read(digest) {
       await verify(digest);
@@ -123,6 +132,38 @@ export function diskBlobStore(directory: string): BlobStore {
         if (!names.has(name) && !name.endsWith(temporarySuffix)) await rm(path.join(directory, name), { force: true });
       }
       for (const digest of verified.keys()) if (!kept.has(digest)) verified.delete(digest);
+    },
+  };
+}
+
+async function writePieces(opening: Promise<BlobWriter>, pieces: Iterable<Uint8Array>): Promise<Digest> {
+  const file = await opening;
+  try {
+    for (const piece of pieces) await file.write(piece);
+  } catch (thrown) {
+    await file.abort();
+    throw thrown;
+  }
+  return (await file.finish()).digest;
+}
+
+/** The blobs that were offered. Each is stored once for all who ask meanwhile, and again after a failure. */
+function blobOffers(put: BlobStore['putPieces']) {
+  const offered = new Map<
+    string,
+    { readonly pieces: () => Iterable<Uint8Array>; storing?: Promise<Digest> | undefined }
+  >();
+  return {
+    add: (digest: string, pieces: () => Iterable<Uint8Array>): void => void offered.set(digest, { pieces }),
+    has: (digest: string): boolean => offered.has(digest),
+    async fulfil(digest: string): Promise<void> {
+      const offer = offered.get(digest);
+      if (!offer) return;
+      offer.storing ??= put(offer.pieces()).finally(() => {
+        offer.storing = undefined;
+      });
+      const found = await offer.storing;
+      if (found !== digest) throw new ThawError('BlobCorrupt', `found a blob of digest ${found}; expected ${digest}`);
     },
   };
 }

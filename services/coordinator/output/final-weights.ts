@@ -2,12 +2,14 @@
 
 import { createHash } from 'node:crypto';
 import type { Digest } from '@thaw/common/data/digest.ts';
+import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
 import { readSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { averagePrefix, slotPrefix } from '@thaw/common/tensors/state-names.ts';
+import { foundOnce } from '@thaw/common/tensors/weight-findings.ts';
 
 /**
  * Combines the source's weights with a trained `state` in the safetensors format. Throws ModelInvalid when it does not
@@ -48,7 +50,11 @@ export function trainedTensors<T>(state: ReadonlyMap<string, T>): Map<string, T>
 }
 
 /** The sha256 over the tensors in byte order of their names: name, shape, then float32 little-endian values. */
-export function weightsDigest(weights: Weights): Digest {
+export function weightsDigest(weights: Weights, findings: KeptFindings | null = null): Digest {
+  return foundOnce({ findings, weights, asked: 'result' }, () => digestOfValues(weights));
+}
+
+function digestOfValues(weights: Weights): Digest {
   const hash = createHash('sha256');
   for (const name of [...weights.keys()].sort(compareNames)) {
     const { shape, data } = weights.get(name) as Tensor;

@@ -5,9 +5,12 @@ import { createHash, randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { constants, copyFile, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { knownDigestOf } from '@thaw/common/data/digest-of-file.ts';
+import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { makeFolder, temporarySuffix } from '@thaw/common/system/write-file.ts';
+import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
 import { type DownloadLimits, download, etagFile } from '../download.ts';
 import { sourcesFolder } from '../fetch-file.ts';
 import type { MayFetch } from '../fetching.ts';
@@ -30,6 +33,8 @@ export interface HubFilePlace extends MayFetch {
   readonly repository: string;
   readonly commit: string;
   readonly cacheDirectory: string;
+  /** False for a command that leaves no digests in the cache folder. */
+  readonly keepsDigests?: boolean | undefined;
   /** Cache folder of the hub's own client, which may have the file already. */
   readonly clientCache?: string | undefined;
   /** Folder of an image that has files as the cache folder has them. */
@@ -49,7 +54,8 @@ const announcedBytesMin = 1024 * 1024;
 export async function fetchHubFile(listed: ListedFile, place: HubFilePlace): Promise<SnapshotFile> {
   const { name, bytes, sha256, blob } = listed;
   const file = keptFilePath(place.cacheDirectory, listed);
-  const kept = await listedDigest(file, listed);
+  const findings = weightFindings(place);
+  const kept = await listedDigest(file, listed, findings);
   if (kept !== null) return { name, file, sha256: kept };
   const leftover = `${file}.begun`;
   const part = `${file}.${randomBytes(6).toString('hex')}${temporarySuffix}`;
@@ -69,6 +75,8 @@ export async function fetchHubFile(listed: ListedFile, place: HubFilePlace): Pro
       );
     }
     await rename(part, file);
+    // The new name has changed the file's look, by which the next run finds its digest.
+    await listedDigest(file, listed, findings);
     return { name, file, sha256: found };
   } catch (thrown) {
     await rename(part, leftover).catch(() => undefined);
@@ -111,16 +119,20 @@ async function bring({ name, bytes }: ListedFile, part: string, place: HubFilePl
 }
 
 /** The file's sha256 if its bytes are those that the hub lists; null otherwise. */
-async function listedDigest(file: string, { bytes, sha256, blob }: ListedFile): Promise<string | null> {
+async function listedDigest(
+  file: string,
+  { bytes, sha256, blob }: ListedFile,
+  findings: KeptFindings | null = null,
+): Promise<string | null> {
   if ((await sizeOnDisk(file)) !== bytes) return null;
+  if (sha256 !== null) return (await knownDigestOf(file, findings)) === `sha256:${sha256}` ? sha256 : null;
   const own = createHash('sha256');
   const ofGit = createHash('sha1').update(`blob ${bytes}\0`);
   for await (const chunk of createReadStream(file)) {
     own.update(chunk as Buffer);
-    if (sha256 === null) ofGit.update(chunk as Buffer);
+    ofGit.update(chunk as Buffer);
   }
-  const found = own.digest('hex');
-  return (sha256 === null ? ofGit.digest('hex') === blob : found === sha256) ? found : null;
+  return ofGit.digest('hex') === blob ? own.digest('hex') : null;
 }
 
 async function sizeOnDisk(file: string): Promise<number | null> {

@@ -14,7 +14,7 @@ import { sourcesFolder } from '../fetch-file.ts';
 import type { MayFetch } from '../fetching.ts';
 import { shippedFolder } from '../packages/shipped.ts';
 import { clientCommit } from './client-cache.ts';
-import { fetchHubFile, type SnapshotFile } from './fetch-hub-file.ts';
+import { fetchHubFile, type HubFilePlace, type SnapshotFile } from './fetch-hub-file.ts';
 import {
   type AskOptions,
   commitOf,
@@ -26,7 +26,7 @@ import {
 import { folderOf, type HubName, isCommit, parseHubName } from './hub-name.ts';
 import { type Hub, openHub } from './hub-server.ts';
 
-export interface SnapshotOptions extends MayFetch {
+export interface SnapshotOptions extends MayFetch, Pick<HubFilePlace, 'keepsDigests'> {
   readonly cacheDirectory: string;
   readonly hub?: HubEnvironment | undefined;
   /** Commit to take instead of the source's revision, so that a resumed run has the model that it began with. */

@@ -1,9 +1,6 @@
 // Opens `builtin:NAME`: a topology that Thaw knows, with weights from the user's file or random ones. No weights come
 // with Thaw.
 
-import { createHash } from 'node:crypto';
-import type { Digest } from '@thaw/common/data/digest.ts';
-import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { builtinNames } from '@thaw/common/job/builtin-networks.ts';
 import type { Graph, Weights } from '@thaw/common/model/graph.ts';
@@ -12,6 +9,7 @@ import { matchLayers } from '../keras/match-layers.ts';
 import { lastName, type StoredLayer } from '../keras/stored-layer.ts';
 import { classifierCut } from '../sources/classifier-cut.ts';
 import type { ModelSource, OpenOptions } from '../sources/model-source.ts';
+import { digestOfNetwork } from '../sources/network-digest.ts';
 import { readTorchWeights } from '../torch/torch-weights.ts';
 import { type Architecture, architectureOf } from './architectures.ts';
 import { readStoredWeights } from './builtin-weights.ts';
@@ -126,16 +124,4 @@ function withoutClassifier(stored: readonly StoredLayer[], { build, size }: Arch
   const kept = new Set(names(build(square)));
   const classifier = new Set(names(build({ ...square, classes: 1 })).filter((name) => !kept.has(name)));
   return stored.filter(({ name, kind }) => (name === null ? kind !== 'dense' : !classifier.has(lastName(name))));
-}
-
-/** Digest of a network's topology and of its weights' names, shapes and values. */
-export function digestOfNetwork({ layers }: Graph, weights: Weights): Digest {
-  const hash = createHash('sha256');
-  hash.update(JSON.stringify(layers.map(({ path, kind, config, inputs }) => [path, kind, config, inputs])));
-  for (const { name, shape } of layers.flatMap((layer) => layer.weights)) {
-    const { data } = weights.get(name) ?? {};
-    invariant(data !== undefined, `${name} has no value`);
-    hash.update(JSON.stringify([name, shape])).update(viewBytes(data));
-  }
-  return `sha256:${hash.digest('hex')}`;
 }

@@ -2,7 +2,7 @@
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor, WeightSpec, Weights } from '@thaw/common/model/graph.ts';
-import { transposed } from '../transformers/layouts.ts';
+import { transposed } from '@thaw/common/tensors/layouts.ts';
 import type { GgufSettings, GgufTensor } from './gguf-file.ts';
 
 export interface GgufLayout {

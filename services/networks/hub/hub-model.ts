@@ -46,7 +46,8 @@ export async function openHubModel(
   }
   const config = await required(snapshot, configName, what);
   const fetch = (name: string) => snapshot.fetch(name);
-  const wanted = { what, inputShape, frames, arePairs, isChat, cacheDirectory: options.cacheDirectory };
+  const { cacheDirectory, keepsDigests } = options;
+  const wanted = { what, inputShape, frames, arePairs, isChat, cacheDirectory, keepsDigests };
   const transformer = await openTransformer(fetch, wanted);
   const opened = transformer ? { ...transformer, kind: undefined } : await openTorchNetwork(config, fetch, wanted);
   const { kind, files, warnings: ofNetwork = [], ...model } = opened;

@@ -2,7 +2,8 @@
 // goes on like that as long as operations do not mind, so that a network of convolutions has no turns inside.
 
 import type { Tensor } from '@thaw/common/model/graph.ts';
-import { channelsFirst, transposed } from '../transformers/layouts.ts';
+import { transposed } from '@thaw/common/tensors/layouts.ts';
+import { channelsFirst } from '../transformers/layouts.ts';
 
 /** Where a value has its channels. Only values with height and width can have them first. */
 export type Layout = 'last' | 'first';

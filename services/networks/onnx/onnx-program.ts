@@ -4,13 +4,13 @@
 import { numberOf } from '@thaw/common/layers/layer-config.ts';
 import { kindOf } from '@thaw/common/layers/layers.ts';
 import type { Layer } from '@thaw/common/model/graph.ts';
+import { transposed } from '@thaw/common/tensors/layouts.ts';
 import { type Model, modelProgram } from '../program/model-program.ts';
 import type { OnnxOperation, Program, Result, Value } from '../program/program.ts';
 import { asTensor, asValue } from '../program/record-network.ts';
 import type { Recording } from '../program/recording.ts';
 import { opsForLayers, type RecordingOps } from '../program/recording-ops.ts';
 import { constantIn, constantValue } from '../program/values.ts';
-import { transposed } from '../transformers/layouts.ts';
 import { sourceInput, sourceNames } from './source-names.ts';
 
 export function onnxProgram(model: Model): Program {

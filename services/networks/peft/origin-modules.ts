@@ -1,9 +1,9 @@
 // Where PyTorch's network has the weights of a layer, and in which layout: what files of PEFT are written and read by.
 
 import type { Layer, Tensor } from '@thaw/common/model/graph.ts';
-import { channelsLast } from '@thaw/common/model/weights/channels-last.ts';
+import { channelsLast, transposed } from '@thaw/common/tensors/layouts.ts';
 import type { TransformerFacts } from '../transformers/family.ts';
-import { channelsFirst, transposed } from '../transformers/layouts.ts';
+import { channelsFirst } from '../transformers/layouts.ts';
 import { originName } from '../transformers/tensor-names.ts';
 import type { OriginModule, OriginModuleOf } from './peft-modules.ts';
 

@@ -4,8 +4,8 @@
 
 import { adapterKernels } from '@thaw/common/model/adapters/adapters.ts';
 import type { Adapter, Tensor, Weights } from '@thaw/common/model/graph.ts';
-import { channelsLast } from '@thaw/common/model/weights/channels-last.ts';
-import { channelsFirst, splitColumns, transposed } from '../transformers/layouts.ts';
+import { channelsLast, transposed } from '@thaw/common/tensors/layouts.ts';
+import { channelsFirst, splitColumns } from '../transformers/layouts.ts';
 
 /** The module of PyTorch's network that a layer is, or is a part of. */
 export interface OriginModule {

@@ -6,7 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
-import { channelsLast } from '@thaw/common/model/weights/channels-last.ts';
+import { channelsLast } from '@thaw/common/tensors/layouts.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { Fetching } from '@thaw/fetching/fetching.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';

@@ -57,6 +57,8 @@ export interface OpenOptions extends MayFetch, HubOptions {
   readonly baseDirectory: string;
   /** Examples, and what is fetched, are written here. */
   readonly cacheDirectory?: string | undefined;
+  /** False for a command that leaves no digests in the cache folder. */
+  readonly keepsDigests?: boolean | undefined;
   /** Credentials and place for s3: sources; without them public buckets of AWS can be read. */
   readonly s3?: S3Environment | undefined;
   /** Shape of one sample, where the model leaves it open; for a network of pictures its last three numbers count. */

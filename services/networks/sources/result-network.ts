@@ -10,10 +10,10 @@ import { kerasName } from '@thaw/common/model/keras-name.ts';
 import { matchWeights } from '@thaw/common/model/weights/match-weights.ts';
 import { readGraph } from '@thaw/common/results/read-graph.ts';
 import { floatsOf, readSafetensors } from '@thaw/common/tensors/safetensors.ts';
-import { digestOfNetwork } from '../builtin/builtin-model.ts';
 import { lastName } from '../keras/stored-layer.ts';
 import { parseModelJson, readModelFile } from './model-file.ts';
 import type { ModelSource } from './model-source.ts';
+import { digestOfNetwork } from './network-digest.ts';
 import { thawMetadata } from './thaw-metadata.ts';
 
 /** Opens the network in `folder`; `what` names it. Throws SourceNotFound, NotSupported or ModelInvalid. */

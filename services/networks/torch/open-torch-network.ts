@@ -1,10 +1,11 @@
 // Opens a network for pictures in the files that timm or transformers writes. They come from a folder or a hub.
 
 import type { Weights } from '@thaw/common/model/graph.ts';
-import { digestOfNetwork } from '../builtin/builtin-model.ts';
+import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
 import { readPictureProcessor, scaledOtherwise } from '../hub/picture-processor.ts';
 import { readModelJson } from '../sources/model-file.ts';
 import type { ModelSource } from '../sources/model-source.ts';
+import { digestOfNetwork } from '../sources/network-digest.ts';
 import type { FetchFile, TransformerOptions } from '../transformers/model-files.ts';
 import { readTensors } from '../transformers/read-tensors.ts';
 import { readTorchConfig } from './read-config.ts';
@@ -20,8 +21,9 @@ interface Opened<File> extends ModelSource {
 export async function openTorchNetwork<File extends { readonly file: string }>(
   config: File,
   fetch: FetchFile<File>,
-  { what, inputShape = [] }: TransformerOptions,
+  options: TransformerOptions,
 ): Promise<Opened<File>> {
+  const { what, inputShape = [] } = options;
   const { build, kind, classes, processor, prefix } = readTorchConfig(await readModelJson(config.file), what);
   const file = await fetch('preprocessor_config.json');
   const { size, preprocessing, interpolation } =
@@ -29,7 +31,7 @@ export async function openTorchNetwork<File extends { readonly file: string }>(
   const [height = size, width = size] = inputShape.slice(-3);
   // A size that the network cannot have is refused before its weights are fetched.
   const bare = build({ height, width });
-  const read = await readTensors(fetch, what, (name) => isTorchBuffer(name) || bare.unused?.test(name) === true);
+  const read = await readTensors(fetch, options, (name) => isTorchBuffer(name) || bare.unused?.test(name) === true);
   const tensors = prefix === undefined ? read.tensors : withPrefix(read.tensors, prefix);
   const isClassifier =
     prefix === undefined ? classes > 0 : [...tensors.keys()].some((name) => !name.startsWith(prefix));
@@ -40,7 +42,7 @@ export async function openTorchNetwork<File extends { readonly file: string }>(
   return {
     graph: built.graph,
     weights,
-    digest: digestOfNetwork(built.graph, weights),
+    digest: digestOfNetwork(built.graph, weights, weightFindings(options)),
     preprocessing,
     defaultCut: built.cut,
     torchModules: torchModules(whole),

@@ -1,24 +1,7 @@
-// Converts matrices between the layout of PyTorch and that of these graphs, in both directions.
+// Converts kernels into the layout of PyTorch, and divides and joins the matrices that it keeps as one.
 
 import type { Tensor } from '@thaw/common/model/graph.ts';
-import { rearranged } from '@thaw/common/tensors/large-tensor.ts';
-
-/** Rows that are turned together, so that what is read and what is written stay in the processor's cache. */
-const tile = 32;
-
-/** Turns [rows, columns] into [columns, rows]. */
-export function transposed(tensor: Tensor): Tensor {
-  const [rows = 0, columns = 0] = tensor.shape;
-  return rearranged(tensor, [columns, rows], (data) => {
-    const turned = new Float32Array(data.length);
-    for (let top = 0; top < rows; top += tile) {
-      const bottom = Math.min(rows, top + tile);
-      for (let column = 0; column < columns; column++)
-        for (let row = top; row < bottom; row++) turned[column * rows + row] = data[row * columns + column] as number;
-    }
-    return turned;
-  });
-}
+import { transposed } from '@thaw/common/tensors/layouts.ts';
 
 /** Turns [height, width, in, out] into [out, in, height, width]. */
 export function channelsFirst({ shape, data }: Tensor): Tensor {

@@ -7,7 +7,7 @@ import type { OpenOptions } from '../sources/model-source.ts';
 export type FetchFile<File> = (name: string) => Promise<File | null>;
 
 export interface TransformerOptions
-  extends Pick<OpenOptions, 'inputShape' | 'frames' | 'arePairs' | 'isChat' | 'cacheDirectory'> {
+  extends Pick<OpenOptions, 'inputShape' | 'frames' | 'arePairs' | 'isChat' | 'cacheDirectory' | 'keepsDigests'> {
   /** What error messages call the model. */
   readonly what: string;
 }

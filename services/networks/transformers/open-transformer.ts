@@ -4,11 +4,13 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
-import { digestOfNetwork } from '../builtin/builtin-model.ts';
+import { transposed } from '@thaw/common/tensors/layouts.ts';
+import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
 import { readPictureProcessor, scaledOtherwise } from '../hub/picture-processor.ts';
 import { lastName } from '../keras/stored-layer.ts';
 import { readModelJson } from '../sources/model-file.ts';
 import type { ModelSource } from '../sources/model-source.ts';
+import { digestOfNetwork } from '../sources/network-digest.ts';
 import { type ClipSize, clipGraph } from './clip-graph.ts';
 import { transformerFacts } from './families.ts';
 import {
@@ -19,7 +21,6 @@ import {
   type TextFacts,
   type TransformerFacts,
 } from './family.ts';
-import { transposed } from './layouts.ts';
 import type { FetchFile, TransformerOptions } from './model-files.ts';
 import { pictureGraph, requirePatches } from './picture-graph.ts';
 import { readTensors } from './read-tensors.ts';
@@ -67,6 +68,7 @@ function openFamily<File extends { readonly file: string }>(
 function networkOf(
   graph: Graph,
   file: OriginFile,
+  options: TransformerOptions,
 ): Pick<ModelSource, 'graph' | 'weights' | 'digest' | 'defaultCut' | 'labels'> {
   const weights = transformerWeights(graph, file);
   const { labels } = file.facts;
@@ -76,7 +78,7 @@ function networkOf(
   return {
     graph,
     weights,
-    digest: digestOfNetwork(graph, weights),
+    digest: digestOfNetwork(graph, weights, weightFindings(options)),
     defaultCut: lastName(kept?.path ?? graph.output),
     ...(labels.length > 0 && { labels }),
   };
@@ -85,17 +87,18 @@ function networkOf(
 async function openForTexts<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
   facts: TextFacts,
-  { what, inputShape = [], cacheDirectory, arePairs, isChat }: TransformerOptions,
+  options: TransformerOptions,
 ): Promise<Omit<Found<File>, 'origin'>> {
+  const { what, inputShape = [], cacheDirectory, arePairs, isChat } = options;
   const { tokenizer, files: ofTokenizer } = await tokenizerFiles(fetch, { what, cacheDirectory, isChat });
-  const { tensors, files } = await readTensors(fetch, what);
+  const { tensors, files } = await readTensors(fetch, options);
   const isPooled = hasPooler(facts, tensors.keys());
   const separator = arePairs && facts.hasSecondType ? await separatorOf(tokenizer) : undefined;
   const places = inputShape[0] ?? Math.min(usualPlaces, facts.places);
   const graph = textGraph(facts, { places, isPooled, separator });
   const { pooling: activation } = facts.family;
   return {
-    ...networkOf(graph, { facts, tensors, what }),
+    ...networkOf(graph, { facts, tensors, what }, options),
     ...tokenHeadOf(facts, tensors),
     preprocessing: { tokens: inputShapeOf(graph)[0] },
     ...(activation && !isPooled && { usualHead: [{ dense: { units: facts.width, activation, useBias: true } }] }),
@@ -114,18 +117,19 @@ function tokenHeadOf({ ofTokens }: TextFacts, tensors: ReadonlyMap<string, Tenso
 async function openForPictures<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
   facts: PictureFacts,
-  { what, inputShape = [] }: TransformerOptions,
+  options: TransformerOptions,
 ): Promise<Omit<Found<File>, 'origin'>> {
+  const { what, inputShape = [] } = options;
   const file = await fetch('preprocessor_config.json');
   // A folder of `model.save_pretrained` alone has none. Then the job says how pixels are prepared.
   const processor = file && readPictureProcessor(await readModelJson(file.file), `${what}: preprocessor_config.json`);
   const { size = facts.side, preprocessing, interpolation = 'bicubic' } = processor ?? {};
   const [height = size, width = size] = inputShape.slice(-3);
   requirePatches(facts.patch, { height, width });
-  const { tensors, files } = await readTensors(fetch, what);
+  const { tensors, files } = await readTensors(fetch, options);
   const warnings = scaledOtherwise(what.replace(/^spec\.model\.source: /, ''), interpolation);
   return {
-    ...networkOf(pictureGraph(facts, { height, width }), { facts, tensors, what }),
+    ...networkOf(pictureGraph(facts, { height, width }), { facts, tensors, what }, options),
     ...(preprocessing && { preprocessing }),
     files: [...(file ? [file] : []), ...files],
     ...(warnings.length > 0 && { warnings }),
@@ -135,8 +139,9 @@ async function openForPictures<File extends { readonly file: string }>(
 async function openForClips<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
   facts: ClipFacts,
-  { what, inputShape = [], ...options }: TransformerOptions,
+  options: TransformerOptions,
 ): Promise<Omit<Found<File>, 'origin'>> {
+  const { what, inputShape = [] } = options;
   const [name, older] = ['video_preprocessor_config.json', 'preprocessor_config.json'];
   const ofVideos = await fetch(name);
   const file = ofVideos ?? (await fetch(older));
@@ -150,10 +155,10 @@ async function openForClips<File extends { readonly file: string }>(
   const [height = side, width = side] = inputShape.slice(-3);
   const { frames = usualFrames } = options;
   requireClipPatches(facts, { frames, height, width });
-  const { tensors, files } = await readTensors(fetch, what);
+  const { tensors, files } = await readTensors(fetch, options);
   const warnings = scaledOtherwise(what.replace(/^spec\.model\.source: /, ''), interpolation);
   return {
-    ...networkOf(clipGraph(facts, { frames, height, width }), { facts, tensors, what }),
+    ...networkOf(clipGraph(facts, { frames, height, width }), { facts, tensors, what }, options),
     ...usual,
     preprocessing: { ...preprocessing, ...usual?.preprocessing },
     files: [...(file ? [file] : []), ...files],

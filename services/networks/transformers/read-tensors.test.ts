@@ -21,7 +21,7 @@ async function readFrom(context: TestContext, files: Readonly<Record<string, str
       () => null,
     );
   };
-  const { tensors, files: read } = await readTensors(fetch, 'the model');
+  const { tensors, files: read } = await readTensors(fetch, { what: 'the model' });
   const values = Object.fromEntries([...tensors].map(([name, { data }]) => [name, data[0]]));
   return { values, read: read.map(({ file }) => path.basename(file)) };
 }

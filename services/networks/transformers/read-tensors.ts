@@ -1,12 +1,15 @@
 // Reads the weights of a model of transformers from one file, or from several with a list of which tensor is in which.
 
+import { digestOf } from '@thaw/common/data/digest.ts';
+import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { requireFinite } from '@thaw/common/model/weights/finite-weights.ts';
 import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
+import { foundOnce, weightFindings } from '@thaw/common/tensors/weight-findings.ts';
 import { z } from 'zod';
 import { readModelJson } from '../sources/model-file.ts';
-import { type FetchFile, missing } from './model-files.ts';
+import { type FetchFile, missing, type TransformerOptions } from './model-files.ts';
 
 const listName = 'model.safetensors.index.json';
 const partsMax = 1000;
@@ -23,11 +26,13 @@ export interface ReadTensors<File> {
 /** Opens all weights that are not ignored; the large ones stay in their files. Throws NotSupported or ModelInvalid. */
 export async function readTensors<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
-  what: string,
+  options: TransformerOptions,
   isIgnored = isBuffer,
 ): Promise<ReadTensors<File>> {
+  const { what } = options;
+  const reading = { isIgnored, findings: weightFindings(options) };
   const whole = await fetch('model.safetensors');
-  if (whole) return { tensors: tensorsOf(whole, what, isIgnored), files: [whole] };
+  if (whole) return { tensors: tensorsOf(whole, what, reading), files: [whole] };
   const list = await fetch(listName);
   if (!list) throw missing(what, 'model.safetensors');
   const { success, data } = listSchema.safeParse(await readModelJson(list.file));
@@ -43,7 +48,7 @@ export async function readTensors<File extends { readonly file: string }>(
   for (const name of names) {
     const part = await fetch(name);
     if (!part) throw missing(what, name);
-    for (const [tensor, value] of tensorsOf(part, `${what}: ${name}`, isIgnored)) tensors.set(tensor, value);
+    for (const [tensor, value] of tensorsOf(part, `${what}: ${name}`, reading)) tensors.set(tensor, value);
     files.push(part);
   }
   return { tensors, files };
@@ -52,9 +57,12 @@ export async function readTensors<File extends { readonly file: string }>(
 function tensorsOf(
   { file }: { readonly file: string },
   what: string,
-  isIgnored: typeof isBuffer,
+  { isIgnored, findings }: { readonly isIgnored: typeof isBuffer; readonly findings: KeptFindings | null },
 ): ReadonlyMap<string, Tensor> {
   const tensors = openSafetensors(file, what, isIgnored);
-  for (const [name, { data }] of tensors) requireFinite(data, `${what}: ${name}`);
+  foundOnce({ findings, weights: tensors, asked: 'are finite' }, () => {
+    for (const [name, { data }] of tensors) requireFinite(data, `${what}: ${name}`);
+    return digestOf('yes');
+  });
   return tensors;
 }

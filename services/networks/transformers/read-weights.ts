@@ -2,9 +2,8 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor, WeightSpec, Weights } from '@thaw/common/model/graph.ts';
-import { channelsLast } from '@thaw/common/model/weights/channels-last.ts';
+import { channelsLast, transposed } from '@thaw/common/tensors/layouts.ts';
 import type { Family, Tensors, TransformerFacts } from './family.ts';
-import { transposed } from './layouts.ts';
 import { originName, usualName } from './tensor-names.ts';
 
 export interface OriginFile {

@@ -3,8 +3,9 @@
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import { transposed } from '@thaw/common/tensors/layouts.ts';
 import type { Family, Tensors, TransformerFacts } from './family.ts';
-import { channelsFirst, transposed } from './layouts.ts';
+import { channelsFirst } from './layouts.ts';
 import { originName } from './tensor-names.ts';
 
 /** Makes the tensors of the file. */

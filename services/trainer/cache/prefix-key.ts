@@ -3,10 +3,9 @@
 
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '@thaw/common/data/digest.ts';
-import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { numericsVersion } from '@thaw/common/job/result-facts.ts';
-import type { Graph, Partition, Tensor, Weights } from '@thaw/common/model/graph.ts';
-import { floatPieces } from '@thaw/common/tensors/large-tensor.ts';
+import type { Graph, Partition, Weights } from '@thaw/common/model/graph.ts';
+import { tensorDigest } from '@thaw/common/tensors/weight-findings.ts';
 import type { EngineClass } from '../engine/engine.ts';
 
 export interface PrefixFacts {
@@ -42,25 +41,12 @@ export function inputKey(reader: string, { cpuFeatures }: Pick<EngineClass, 'cpu
   return hexDigest({ numericsVersion, reader, cpuFeatures });
 }
 
-/** Digests of tensors whose values never change, each computed when it is first asked for. */
-const digests = new WeakMap<Tensor, string>();
-
 /** Digests of weights by name. */
 export function weightDigests(values: Weights): (weight: string) => string {
   return (weight) => {
     const tensor = values.get(weight);
-    if (!tensor) return '';
-    const digest = digests.get(tensor) ?? tensorDigest(tensor);
-    digests.set(tensor, digest);
-    return digest;
+    return tensor ? tensorDigest(tensor) : '';
   };
-}
-
-/** The digest of the values as float32, whatever numbers they are stored in. */
-function tensorDigest(tensor: Tensor): string {
-  const hash = createHash('sha256');
-  for (const piece of floatPieces(tensor)) hash.update(viewBytes(piece));
-  return hash.digest('hex');
 }
 
 function hexDigest(value: unknown): string {

@@ -7,6 +7,7 @@ import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-erro
 import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics-server.ts';
 import { heedNetwork } from '@thaw/common/network/outside-fetch.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
+import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
 import { digestInSlices, fetchBlob, keepBlob, type Patience } from '@thaw/common/wire/client/blob-client.ts';
 import { connectBlobs, connectFeatures, connectSamples, connectSession } from '@thaw/common/wire/client/connect.ts';
 import type { FetchedSample, WantedSamples } from '@thaw/common/wire/client/sample-client.ts';
@@ -148,7 +149,7 @@ function startBlobExchange(job: string): Promise<BlobExchange> {
     ...{ coordinator: blobs, incarnation, name, listen },
     access: { job, certificates, token },
     patienceSeconds,
-    cache: blobCache(`${options.cacheDirectory}/blobs`),
+    cache: blobCache(`${options.cacheDirectory}/blobs`, weightFindings(options)),
     observer: {
       received: (bytes, from) => metrics.received(bytes, from === null ? 'coordinator' : 'trainer'),
       served: metrics.served,

@@ -11,7 +11,7 @@ import type { Weights } from '@thaw/common/model/graph.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { withTargets } from '@thaw/common/tasks.ts';
 import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
-import { writeAsStored } from '@thaw/common/tensors/safetensors.ts';
+import { piecesAsStored } from '@thaw/common/tensors/safetensors.ts';
 import { transformerFacts } from '@thaw/networks/transformers/families.ts';
 import type { TextFacts } from '@thaw/networks/transformers/family.ts';
 import { textGraph } from '@thaw/networks/transformers/text-graph.ts';
@@ -54,7 +54,7 @@ for (const type of ['F32', 'F16', 'BF16'] as const) {
   test(`mapped weights of ${type} give the same features, gradients and logits`, { skip }, async (context) => {
     const file = path.join(await temporaryFolder(context), 'blob');
     const made = madeWeights(graph, type);
-    await writeFile(file, writeAsStored(made));
+    await writeFile(file, piecesAsStored(made));
     const source = sourceWeightsIn(file, { graph, job, log: { warn: () => assert.fail('the file is mapped') } });
     const mapped = [...source].filter(([, tensor]) => storedFormOf(tensor)?.type === type).map(([name]) => name);
     assert.equal(mapped.length, 6, 'the table, and five of the six wide matrices');
@@ -70,7 +70,7 @@ for (const type of ['F32', 'F16', 'BF16'] as const) {
 test('weights that cannot be mapped are read whole, and the log says why', async (context) => {
   const file = path.join(await temporaryFolder(context), 'blob');
   const made = madeWeights(graph, 'BF16');
-  await writeFile(file, writeAsStored(made));
+  await writeFile(file, piecesAsStored(made));
   const said: unknown[] = [];
   const log = { warn: (_: unknown, text?: unknown) => void said.push(text) };
   const source = sourceWeightsIn(file, { graph, job, log, map: () => assert.fail('mmap answers ENODEV') });

@@ -33,6 +33,7 @@ import type {
   ToInference,
   WrittenText,
 } from './messages.ts';
+import { asSent, descriptorsOf } from './sent-weights.ts';
 
 const stderrCharactersMax = 4000;
 const linesShown = 3;
@@ -72,8 +73,7 @@ export function withInference<T>(
   work: (inference: Inference) => Promise<T>,
   ending?: AbortSignal,
 ): Promise<T> {
-  const use = async ({ ask, sendAhead, stop, ended }: Asker): Promise<T> => {
-    await sendAhead(weights);
+  const use = async ({ ask, stop, ended }: Asker): Promise<T> => {
     const { engineClass } = await ask({ kind: 'open', model }, 'opened');
     return work({
       ...{ engineClass, ended },
@@ -91,12 +91,12 @@ export function withInference<T>(
       },
     });
   };
-  return withProcess(env, use, ending);
+  return withProcess({ env, weights, ending }, use);
 }
 
 /** Describes an engine. Throws SetupMissing or EngineUnavailable. */
 export function describeEngine(engine: EngineKind, env: NodeJS.ProcessEnv): Promise<EngineDescription> {
-  return withProcess(env, async ({ ask, stderr }) => {
+  return withProcess({ env, weights: new Map() }, async ({ ask, stderr }) => {
     const { description } = await ask({ kind: 'describe', engine }, 'described');
     return { ...description, oneDnn: /oneDNN custom operations are on/.test(stderr()) };
   });
@@ -108,8 +108,7 @@ export function testRange(
   env: NodeJS.ProcessEnv,
   tell: (notice: Notice) => void,
 ): Promise<RangeResult> {
-  return withProcess(env, async ({ ask, sendAhead }) => {
-    await sendAhead(weights);
+  return withProcess({ env, weights }, async ({ ask }) => {
     const { result } = await ask({ kind: 'testRange', subject }, 'rangeTested', tell);
     return result;
   });
@@ -122,17 +121,15 @@ export function computeFeatures(
   tell: (notice: Notice) => void,
   ending: AbortSignal,
 ): Promise<FrozenFeatures> {
-  const use = async ({ ask, sendAhead }: Asker): Promise<FrozenFeatures> => {
-    await sendAhead(weights);
+  const use = async ({ ask }: Asker): Promise<FrozenFeatures> => {
     return (await ask({ kind: 'computeFeatures', subject }, 'featuresComputed', tell)).features;
   };
-  return withProcess(env, use, ending);
+  return withProcess({ env, weights, ending }, use);
 }
 
 /** Measures how long a trainer on this machine takes for a job's samples and steps. */
 export function measureJob({ weights, ...job }: TimedJob, env: NodeJS.ProcessEnv): Promise<MeasuredTimes> {
-  return withProcess(env, async ({ ask, sendAhead }) => {
-    await sendAhead(weights);
+  return withProcess({ env, weights }, async ({ ask }) => {
     return (await ask({ kind: 'measure', job }, 'measured')).times;
   });
 }
@@ -143,29 +140,39 @@ interface Asker {
     expected: Kind,
     tell?: (notice: Notice) => void,
   ): Promise<Extract<Reply, { readonly kind: Kind }>>;
-  /** Sends the weights that belong to the next request, one after the other. */
-  sendAhead(weights: Weights): Promise<void>;
   readonly ended: Promise<never>;
   /** Ends the text that is being written. */
   stop(): void;
   stderr(): string;
 }
 
+interface ProcessOptions {
+  readonly env: NodeJS.ProcessEnv;
+  /** The weights that belong to the first request. */
+  readonly weights: Weights;
+  readonly ending?: AbortSignal | undefined;
+}
+
 async function withProcess<T>(
-  env: NodeJS.ProcessEnv,
+  { env, weights, ending }: ProcessOptions,
   work: (asker: Asker) => Promise<T>,
-  ending?: AbortSignal,
 ): Promise<T> {
+  const descriptors = descriptorsOf(weights);
   const child = fork(programFile('inference'), {
     env: { ...trainerMemory, ...withoutSourceSecrets(env) },
     serialization: 'advanced',
-    stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+    stdio: ['ignore', 'ignore', 'pipe', 'ipc', ...descriptors],
   });
   const closed = new Promise<void>((resolve) => child.once('close', () => resolve()));
   const kill = (): void => void child.kill('SIGKILL'); // it holds nothing that would be lost
   ending?.addEventListener('abort', kill);
   try {
-    return await work(asker(child));
+    const asking = asker(child);
+    for (const [name, tensor] of weights) {
+      const message: ToInference = { kind: 'weight', name, tensor: asSent(tensor, descriptors) };
+      await Promise.race([new Promise((resolve) => child.send(message, resolve)), asking.ended]);
+    }
+    return await work(asking);
   } finally {
     ending?.removeEventListener('abort', kill);
     kill();
@@ -206,12 +213,6 @@ function asker(child: ChildProcess): Asker {
     ended,
     stderr: () => stderr,
     stop: () => void child.send({ kind: 'stop' } satisfies ToInference, () => undefined),
-    async sendAhead(weights) {
-      for (const [name, { shape, data }] of weights) {
-        const message: ToInference = { kind: 'weight', name, tensor: { shape, data } };
-        await Promise.race([new Promise((resolve) => child.send(message, resolve)), ended]);
-      }
-    },
     async ask(request, expected, tell) {
       const reply = await Promise.race([replyTo(request, tell), ended]);
       invariant(reply.kind === expected, `asked ${request.kind}, answered ${reply.kind}`);

@@ -10,6 +10,7 @@ import { measureTimes } from './measure-times.ts';
 import type { FromInference, Notice, Reply, Request, ToInference } from './messages.ts';
 import { type ModelRunner, openModel } from './model-runner.ts';
 import { runRangeTest } from './range-test.ts';
+import { asReceived } from './sent-weights.ts';
 
 let runner: ModelRunner | null = null;
 /** Whether nobody wants the text that is being written any more. */
@@ -65,7 +66,7 @@ process.on('SIGINT', () => undefined);
 process.on('disconnect', () => process.exit(0));
 process.on('message', (message: ToInference) => {
   if (message.kind === 'weight') {
-    weights.set(message.name, message.tensor);
+    weights.set(message.name, asReceived(message.tensor));
     return;
   }
   if (message.kind === 'stop') {

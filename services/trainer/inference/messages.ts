@@ -10,6 +10,7 @@ import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import type { RangePoint, RateRange } from '@thaw/common/schedule/range-test.ts';
 import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
+import type { FilePlace, FloatType } from '@thaw/common/tensors/large-tensor.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { SampleRef } from '../cache/level.ts';
 import type { EngineClass } from '../engine/engine.ts';
@@ -115,10 +116,13 @@ export type Request =
   | { readonly kind: 'computeFeatures'; readonly subject: Omit<FeatureSubject, 'weights'> }
   | { readonly kind: 'measure'; readonly job: Omit<TimedJob, 'weights'> };
 
+/** The values of a tensor, or where they lie in a file that the inference process was started with. */
+export type SentTensor = Tensor | { readonly type: FloatType; readonly place: FilePlace };
+
 export type ToInference =
   | { readonly kind: 'request'; readonly number: number; readonly request: Request }
   /** A weight of the network that the next request names: one message could not hold all of a large one. */
-  | { readonly kind: 'weight'; readonly name: string; readonly tensor: Tensor }
+  | { readonly kind: 'weight'; readonly name: string; readonly tensor: SentTensor }
   /** Ends the text that is being written; this is not answered. */
   | { readonly kind: 'stop' };
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { channelsLast } from '../../tensors/layouts.ts';
 import { mergeAdapters } from '../adapters/merge-adapters.ts';
 import type { Graph, Layer, Tensor } from '../graph.ts';
 import { withChannelOrder } from './channel-order.ts';
-import { channelsLast } from './channels-last.ts';
 import { fedWeights } from './fed-weights.ts';
 import { requireFinite } from './finite-weights.ts';
 

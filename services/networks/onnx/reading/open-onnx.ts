@@ -2,9 +2,9 @@
 // is read, and before files with weights are fetched.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { digestOfNetwork } from '../../builtin/builtin-model.ts';
 import { readModelFile } from '../../sources/model-file.ts';
 import type { ModelSource } from '../../sources/model-source.ts';
+import { digestOfNetwork } from '../../sources/network-digest.ts';
 import { withFeatures } from './features.ts';
 import { decodeModel, type OnnxModel } from './onnx-model.ts';
 import { requireOperations } from './operations/operations.ts';

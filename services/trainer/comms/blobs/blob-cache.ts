@@ -1,12 +1,13 @@
 // The blobs that this host holds, by digest, under one folder. A blob is verified before it is used; a torn or changed file is
 // removed and counts as missing. A blob comes in under a name of its own and is renamed, so that two trainers may fill
-// the folder at once.
+// the folder at once. A large one is read again only if its file looks otherwise than when it was verified.
 
 import { randomBytes } from 'node:crypto';
 import { access, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { fileNameOf } from '@thaw/common/data/digest.ts';
-import { digestOfFile } from '@thaw/common/data/digest-of-file.ts';
+import { knownDigestOf } from '@thaw/common/data/digest-of-file.ts';
+import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 
 export interface BlobCache {
@@ -19,7 +20,7 @@ export interface BlobCache {
   partOf(digest: string): string;
 }
 
-export function blobCache(directory: string): BlobCache {
+export function blobCache(directory: string, findings: KeptFindings | null = null): BlobCache {
   const fileOf = (digest: string) => path.join(directory, fileNameOf(digest));
   return {
     fileOf,
@@ -31,9 +32,9 @@ export function blobCache(directory: string): BlobCache {
       ),
     async verify(digest) {
       const file = fileOf(digest);
-      const read = await digestOfFile(file).catch(missing);
-      if (read && read.found !== digest) await rm(file, { force: true });
-      return read?.found === digest;
+      const found = await knownDigestOf(file, findings).catch(missing);
+      if (found !== null && found !== digest) await rm(file, { force: true });
+      return found === digest;
     },
   };
 }

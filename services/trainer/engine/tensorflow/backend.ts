@@ -4,7 +4,7 @@
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
-import type { StoredForm } from '@thaw/common/tensors/large-tensor.ts';
+import type { StoredBytes } from '@thaw/common/tensors/large-tensor.ts';
 import { type Attributes, buildGraph, type GraphBuilder, type GraphSession, type Node } from './graph.ts';
 import type { Library, Pointer } from './library.ts';
 import { productInPieces } from './product-in-pieces.ts';
@@ -176,7 +176,7 @@ export class TensorflowBackend extends tf.KernelBackend {
   }
 
   /** Makes a float32 tensor that stays in its stored bytes, which never change. */
-  borrow(tensor: Tensor, form: Required<StoredForm>): tf.TensorInfo {
+  borrow(tensor: Tensor, form: StoredBytes): tf.TensorInfo {
     const { shape } = tensor;
     const fed = { pointer: tensorOver(this.library, shape, form), half: form.type === 'F32' ? undefined : form.type };
     const dataId = this.#hold({ kind: 'borrowed', fed, tensor, shape, dtype: 'float32' });

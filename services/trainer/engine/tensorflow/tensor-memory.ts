@@ -2,7 +2,7 @@
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { FloatType, StoredForm } from '@thaw/common/tensors/large-tensor.ts';
+import type { FloatType, StoredBytes } from '@thaw/common/tensors/large-tensor.ts';
 import type { Library, Pointer } from './library.ts';
 
 export type TensorValues = Float32Array | Int32Array | Uint8Array;
@@ -70,7 +70,7 @@ export function copyToMemory(library: Library, { shape, values }: Constant): Mem
 }
 
 /** Makes a tensor of bytes that never change, without a copy. They have to be kept for as long as it is. */
-export function tensorOver(library: Library, shape: readonly number[], { type, bytes }: Required<StoredForm>): Pointer {
+export function tensorOver(library: Library, shape: readonly number[], { type, bytes }: StoredBytes): Pointer {
   const number = floatTypeNumbers[type];
   return library.TF_NewTensor(number, longs(shape), shape.length, bytes, bytes.length, library.doNothing, null);
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { appendFile, mkdtemp, readFile, rm } from 'node:fs/promises';
+import { appendFile, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as after } from 'node:timers/promises';
+import { findingsFolder, type KeptFindings } from '@thaw/common/data/kept-findings.ts';
 import type { EngineClass } from '../../engine/engine.ts';
-import { KeptProofs, proofFolder } from './kept-proofs.ts';
+import { keptProofs } from './kept-proofs.ts';
 
 const engine: EngineClass = {
   engine: 'tensorflow',
@@ -20,20 +20,18 @@ const [one, other] = ['a'.repeat(64), 'b'.repeat(64)];
 test('a proof is found again by the same facts on the same engine alone, and not on a graphics card', async (t) => {
   const cache = await mkdtemp(path.join(tmpdir(), 'thaw-proofs-'));
   t.after(() => rm(cache, { recursive: true }));
-  const open = async (changes: Partial<EngineClass> = {}): Promise<KeptProofs> =>
-    (await KeptProofs.open(cache, { ...engine, ...changes })) as KeptProofs;
-  const first = await open();
+  const open = (changes: Partial<EngineClass> = {}) => keptProofs(cache, { ...engine, ...changes }) as KeptFindings;
+  const first = open();
   const key = first.keyOf({ graph: 1, weights: ['x'] });
   assert.equal(first.find(key), undefined);
   first.keep(key, one);
-  const file = path.join(cache, proofFolder, 'probe-1');
-  while (!(await readFile(file, 'utf8').catch(() => '')).endsWith('\n')) await after(5);
+  const file = path.join(cache, findingsFolder, 'probe-1');
   await appendFile(file, `${first.keyOf({ graph: 2 })} ${other.slice(1)}`);
-  const again = await open();
+  const again = open();
   assert.equal(again.find(again.keyOf({ weights: ['x'], graph: 1 })), one);
   assert.equal(again.find(again.keyOf({ weights: ['y'], graph: 1 })), undefined);
   assert.equal(again.find(again.keyOf({ graph: 2 })), undefined, 'its line was cut off');
-  const newer = await open({ version: '3' });
+  const newer = open({ version: '3' });
   assert.equal(newer.find(newer.keyOf({ weights: ['x'], graph: 1 })), undefined);
-  assert.equal(await KeptProofs.open(cache, { ...engine, gpu: 'NVIDIA H200' }), null);
+  assert.equal(keptProofs(cache, { ...engine, gpu: 'NVIDIA H200' }), null);
 });

@@ -8,6 +8,7 @@ import { serialize } from 'node:v8';
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
+import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import { type StageStatistics, stageStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
@@ -23,7 +24,6 @@ import { labelsOf } from '../../data/labels.ts';
 import type { EngineModel, MicroBatch, StageProgram } from '../../engine/engine.ts';
 import { type JobContext, programOptions } from '../stage/job-context.ts';
 import { microBatchOf } from '../stage/micro-batch.ts';
-import type { KeptProofs } from './kept-proofs.ts';
 import { prefixFeatures } from './probe-prefix.ts';
 import { twice } from './same-bits.ts';
 
@@ -34,7 +34,7 @@ export interface ProbeOptions {
   /** Whether a sample's features may depend on the block that they are computed in, as in some engines. */
   readonly hasFixedBlocks?: boolean;
   /** What this machine has proved before; absent where all is proved anew. */
-  readonly kept?: Pick<KeptProofs, 'keyOf' | 'find' | 'keep'> | null;
+  readonly kept?: Pick<KeptFindings, 'keyOf' | 'find' | 'keep'> | null;
   /** Called after each block, which may take a minute on a slow machine. */
   readonly tick: () => void;
 }
@@ -105,7 +105,7 @@ export async function runProbe(options: ProbeOptions): Promise<Probe> {
 
 /** Gives the key of a stage's proof, by the stage's name among shapes. */
 function proofKeys(
-  kept: Pick<KeptProofs, 'keyOf'>,
+  kept: Pick<KeptFindings, 'keyOf'>,
   { context, hasFixedBlocks = false }: ProbeOptions,
   { refs, input }: { readonly refs: readonly SampleRef[]; readonly input: Uint8Array },
 ): (name: string) => string {

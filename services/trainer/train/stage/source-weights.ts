@@ -1,4 +1,4 @@
-// The weights that a job begins with, from the blobs in this machine's cache. Large matrices that no stage trains are
+// The weights that a job begins with, from the blobs in this machine's cache. Large tensors that no stage trains are
 // never copied: they stay in their file, in its numbers, and the file is mapped to memory. All trainers of a machine
 // share its pages, and where memory is short the system drops them and reads them again when their layer comes.
 
@@ -10,8 +10,10 @@ import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { settledLook } from '@thaw/common/system/file-look.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
-import { floatsOfBytes, largeTensor } from '@thaw/common/tensors/large-tensor.ts';
+import { floatsOfBytes, largeTensor, smallFloatsMax } from '@thaw/common/tensors/large-tensor.ts';
 import { floatEntries } from '@thaw/common/tensors/safetensors.ts';
 
 interface SourceOptions {
@@ -24,23 +26,34 @@ interface SourceOptions {
 
 /** The weights of one blob, which has been verified. Throws ModelInvalid. */
 export function sourceWeightsIn(file: string, { job, graph, ...reading }: SourceOptions): Weights {
-  const mapped = mappedWeights(graph, job.stages);
+  const [fed, trained] = [fedWeights(graph), trainedWeights(graph, job.stages)];
   const whole = bytesOf(file, reading);
+  const look = whole.length > smallFloatsMax ? lookAt(file) : null;
   return new Map(
     floatEntries(whole, whole.length, { what: file }).map(({ name, type, shape, range }): [string, Tensor] => {
       const bytes = whole.subarray(...range);
-      if (mapped.has(name)) return [name, largeTensor(shape, { type, bytes }, () => floatsOfBytes(bytes, type))];
-      return [name, { shape, data: floatsOfBytes(new Uint8Array(bytes), type) }];
+      // Only what is fed is computed with in 16 bits.
+      const isMapped = fed.has(name) || (type === 'F32' && elementsOf(shape) > smallFloatsMax);
+      if (!isMapped || trained.has(name)) return [name, { shape, data: floatsOfBytes(new Uint8Array(bytes), type) }];
+      const origin = look === null ? undefined : `${look} ${name}`;
+      return [name, largeTensor(shape, { type, bytes, origin }, () => floatsOfBytes(bytes, type))];
     }),
   );
 }
 
-/** Names of the fed weights that none of the stages can train. */
-function mappedWeights(graph: Graph, stages: readonly ResolvedStage[]): ReadonlySet<string> {
+/** Names of the weights that one of the stages can train. */
+function trainedWeights(graph: Graph, stages: readonly ResolvedStage[]): ReadonlySet<string> {
   const trained = stages.flatMap((stage) => selectTrainable(graph, withEveryBlock(stage, graph).select).tensors);
-  const mapped = new Set(fedWeights(graph));
-  for (const { name } of trained) mapped.delete(name);
-  return mapped;
+  return new Set(trained.map(({ name }) => name));
+}
+
+function lookAt(file: string): string | null {
+  const descriptor = openSync(file, 'r');
+  try {
+    return settledLook(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
 }
 
 /** The bytes of a file: mapped, or else read whole, which is said in the log. */

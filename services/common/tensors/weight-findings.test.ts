@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { readdir, stat, utimes, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { digestOf } from '../data/digest.ts';
+import { knownDigestOf } from '../data/digest-of-file.ts';
+import { KeptFindings } from '../data/kept-findings.ts';
+import type { Weights } from '../model/graph.ts';
+import { writeSafetensors } from './safetensors.ts';
+import { openSafetensors } from './safetensors-file.ts';
+import { foundOnce, weightFindings } from './weight-findings.ts';
+
+const length = 2 ** 21;
+const bytesOf = (value: number): Uint8Array =>
+  writeSafetensors(new Map([['large', { shape: [length], data: new Float32Array(length).fill(value) }]]));
+
+/** Writes other bytes of the same length into the file, and gives it its time of modification back. */
+async function changeUnseen(file: string, bytes: Uint8Array): Promise<void> {
+  const { atime, mtime } = await stat(file);
+  await writeFile(file, bytes);
+  await utimes(file, atime, mtime);
+}
+
+test('a finding is made once for the same weights and question, and again where anything differs', async (context) => {
+  const cacheDirectory = await temporaryFolder(context);
+  const file = path.join(cacheDirectory, 'model.safetensors');
+  await writeFile(file, bytesOf(1));
+  await utimes(file, 1000, 1000);
+  let made = 0;
+  const find = (asked: string, bias = 0): string => {
+    const weights: Weights = new Map([
+      ...openSafetensors(file, file),
+      ['bias', { shape: [1], data: Float32Array.of(bias) }],
+    ]);
+    return foundOnce({ findings: weightFindings({ cacheDirectory }), weights, asked }, () => digestOf(`${++made}`));
+  };
+  assert.deepEqual([find('a'), find('a'), find('b'), find('a', 1)], ['1', '1', '2', '3'].map(digestOf));
+  await changeUnseen(file, bytesOf(2));
+  assert.deepEqual([find('a'), find('a')], ['4', '4'].map(digestOf));
+});
+
+test('a command that writes nothing keeps no finding', async (context) => {
+  const cacheDirectory = await temporaryFolder(context);
+  weightFindings({ cacheDirectory, keepsDigests: false })?.once({}, () => digestOf('found'));
+  assert.deepEqual(await readdir(cacheDirectory), []);
+});
+
+test('a large file is read again once it has changed, and not before', async (context) => {
+  const cacheDirectory = await temporaryFolder(context);
+  const file = path.join(cacheDirectory, 'blob');
+  await writeFile(file, bytesOf(1));
+  await utimes(file, 1000, 1000);
+  const keep = context.mock.method(KeptFindings.prototype, 'keep');
+  const digest = () => knownDigestOf(file, weightFindings({ cacheDirectory }));
+  assert.deepEqual(
+    [await digest(), await digest(), keep.mock.callCount()],
+    [digestOf(bytesOf(1)), digestOf(bytesOf(1)), 1],
+  );
+  await changeUnseen(file, bytesOf(2));
+  assert.equal(await digest(), digestOf(bytesOf(2)));
+});

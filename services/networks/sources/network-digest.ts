@@ -1,0 +1,24 @@
+// The digest by which a pretrained network is known, whatever files it was read from.
+
+import { createHash } from 'node:crypto';
+import type { Digest } from '@thaw/common/data/digest.ts';
+import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
+import type { Graph, Weights } from '@thaw/common/model/graph.ts';
+import { foundOnce } from '@thaw/common/tensors/weight-findings.ts';
+
+/** Digest of a network's topology and of its weights' names, shapes and values. */
+export function digestOfNetwork({ layers }: Graph, weights: Weights, findings: KeptFindings | null = null): Digest {
+  const topology = JSON.stringify(layers.map(({ path, kind, config, inputs }) => [path, kind, config, inputs]));
+  const specs = layers.flatMap((layer) => layer.weights);
+  return foundOnce({ findings, weights, asked: ['network', topology, specs] }, (): Digest => {
+    const hash = createHash('sha256').update(topology);
+    for (const { name, shape } of specs) {
+      const { data } = weights.get(name) ?? {};
+      invariant(data !== undefined, `${name} has no value`);
+      hash.update(JSON.stringify([name, shape])).update(viewBytes(data));
+    }
+    return `sha256:${hash.digest('hex')}`;
+  });
+}

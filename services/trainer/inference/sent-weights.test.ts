@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import type { Tensor } from '@thaw/common/model/graph.ts';
+import { smallFloatsMax } from '@thaw/common/tensors/large-tensor.ts';
+import { transposed } from '@thaw/common/tensors/layouts.ts';
+import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { asReceived, asSent, descriptorsOf } from './sent-weights.ts';
+
+test('a large tensor travels as its place in an open file, also one that is gone, and a small one as it is', async (context) => {
+  const file = path.join(await temporaryFolder(context), 'model.safetensors');
+  const large = { shape: [2, smallFloatsMax], data: Float32Array.from({ length: 2 * smallFloatsMax }, (_, i) => i) };
+  const small = { shape: [1], data: Float32Array.of(7) };
+  await writeFile(file, writeSafetensors(new Map(Object.entries({ large, small }))));
+  const weights = openSafetensors(file, file);
+  await rm(file);
+  const descriptors = descriptorsOf(weights);
+  const sent = structuredClone(asSent(transposed(weights.get('large') as Tensor), descriptors));
+  assert.ok('place' in sent);
+  assert.deepEqual([descriptors.length, sent.place.file.descriptor], [1, 4]);
+  // This process has the file under its first number.
+  const here = { ...sent.place.file, descriptor: descriptors[0] as number };
+  const { shape, data } = asReceived({ ...sent, place: { ...sent.place, file: here } });
+  assert.deepEqual({ shape, data }, transposed(large));
+  assert.deepEqual(asReceived(asSent(weights.get('small') as Tensor, descriptors)), small);
+});

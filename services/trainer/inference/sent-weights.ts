@@ -1,0 +1,27 @@
+// How weights reach an inference process. Large ones are not sent: the process inherits their open files and reads them
+// itself, also where a file has been removed or replaced since.
+
+import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
+import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
+import { tensorAt } from '@thaw/common/tensors/safetensors-file.ts';
+import type { SentTensor } from './messages.ts';
+
+/** The number that the first file has in the inference process, after stdin, stdout, stderr and its channel. */
+const firstDescriptor = 4;
+
+/** The open files that weights lie in. */
+export function descriptorsOf(weights: Weights): number[] {
+  return [...new Set([...weights.values()].flatMap((tensor) => storedFormOf(tensor)?.place?.file.descriptor ?? []))];
+}
+
+/** A tensor as it is sent to a process that has inherited these files. */
+export function asSent(tensor: Tensor, descriptors: readonly number[]): SentTensor {
+  const { type, place } = storedFormOf(tensor) ?? {};
+  if (!type || !place) return { shape: tensor.shape, data: tensor.data };
+  const descriptor = firstDescriptor + descriptors.indexOf(place.file.descriptor);
+  return { type, place: { ...place, file: { ...place.file, descriptor } } };
+}
+
+export function asReceived(sent: SentTensor): Tensor {
+  return 'place' in sent ? tensorAt(sent.place, sent.type) : sent;
+}
