@@ -7,7 +7,8 @@ import { parse } from 'yaml';
 import { writeVideo } from '../../../support/fixtures/small-video.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../../support/fixtures/tiny-job.ts';
 
-const videos = 24;
+/** The first pass, and each trial, have to last for several scrapes, also on an idle machine. */
+const videos = 72;
 const stretchesOfLabel = 50;
 const requests = { cpu: '50m', memory: '256Mi', 'ephemeral-storage': '100Mi' };
 const onCluster = { trainers: { resources: { requests } }, output: { uri: undefined } };
@@ -20,7 +21,7 @@ const videoJob = aJob('clips', {
   task: 'videoClassification',
   model: { input: { frames: 4, framesPerSecond: 10 } },
   data: { source: 'file:videos/stretches.csv' },
-  train: { microBatch: 2, optimizer: { adam: { learningRate: 0.001 } }, schedule: head(45) },
+  train: { microBatch: 2, optimizer: { adam: { learningRate: 0.001 } }, schedule: head(15) },
   trainers: { ...onCluster.trainers, replicas: 2 },
 });
 
@@ -36,9 +37,9 @@ export const sweep = {
   kind: 'FineTuneSweep',
   metadata: { name: 'rates' },
   spec: {
-    job: parse(aJob('rates', { train: { microBatch: 2, schedule: head(30) } })).spec,
+    job: parse(aJob('rates', { train: { microBatch: 2, schedule: head(60) } })).spec,
     parameters: { 'train.schedule.stages[0].learningRate': { values: [1e-5, 1e-4, 1e-2] } },
-    halving: { factor: 3, epochs: 20 },
+    halving: { factor: 3, epochs: 50 },
   },
 };
 
@@ -49,7 +50,10 @@ export async function writeData(folder: string): Promise<void> {
   await mkdir(place, { recursive: true });
   const rows = ['path,start,end,label'];
   for (let i = 0; i < videos; i++) {
-    await writeVideo(place, { name: `${i}.mp4`, filter: `drawbox=x=${2 * i}:w=9:color=red:t=fill` });
+    await writeVideo(place, {
+      name: `${i}.mp4`,
+      filter: `drawbox=x=${2 * (i % 24)}:w=${9 + 2 * Math.floor(i / 24)}:color=red:t=fill`,
+    });
     for (let k = 0; k < stretchesOfLabel; k++) {
       const stretch = (start: number) => `${(start + k / 125).toFixed(3)},${(start + k / 125 + 0.4).toFixed(3)}`;
       rows.push(`${i}.mp4,${stretch(0)},early`, `${i}.mp4,${stretch(1.2)},late`);
