@@ -17,6 +17,7 @@ import type { LargeSetResult } from '../../test/bench/large-set.ts';
 import type { OutageResult } from '../../test/bench/outage.ts';
 import type { ServingResult } from '../../test/bench/serving.ts';
 import { spreadOf } from '../../test/bench/spread.ts';
+import type { Start } from '../../test/bench/start.ts';
 import type { StepResult } from '../../test/bench/step.ts';
 import type { SweepTime } from '../../test/bench/sweep.ts';
 import type { SwitchResult } from '../../test/bench/switch.ts';
@@ -49,6 +50,9 @@ const range = (values: readonly number[]): string => {
   return `${percent(mean)} (${[low, high].map((one) => Math.round(100 * one)).join(' to ')})`;
 };
 
+const besidePeer = ({ thawSeconds, peerSeconds, ratio }: Start['step']): string =>
+  `${seconds(thawSeconds)}, ${seconds(peerSeconds)}, ${two(ratio)}`;
+
 function each<Result>(header: readonly string[], row: (result: Result) => Row): Table<Result> {
   return { header, rows: (results) => results.map(row) };
 }
@@ -78,6 +82,16 @@ const tables = {
       seconds(thawSeconds),
       seconds(peerSeconds),
       two(ratio),
+    ],
+  ),
+  start: each<Start>(
+    ['Thaw, Python, ratio', 'first step', 'in the first run', 'one answer', 'peak of trainer and coordinator'],
+    ({ network, step, answer, peaks }) => [
+      network,
+      besidePeer(step),
+      seconds(step.thawFirstSeconds),
+      besidePeer(answer),
+      `${peaks.trainer} MB, ${peaks.coordinator} MB`,
     ],
   ),
   step: each<StepResult>(

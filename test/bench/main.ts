@@ -13,6 +13,7 @@
 //   large-set       --images 1000000
 //   outage          --passes 5
 //   serving         --networks resnet18,mobilenetV2 --seconds 3 --passes 3
+//   start           --networks mobilenetV2,resnet50,vjepa2,distilbert,distilgpt2
 //   sweep           --images 500 (of each digit) --networks halving,grid,alone,Optuna (ways; halving always)
 //   switch          --megabytes 1,500 (of state) --passes 3
 //   step            --networks vgg16,mobilenetV2 --sizes 96,224 --steps 10
@@ -36,6 +37,7 @@ import { benchGoodput } from './goodput.ts';
 import { benchLargeSet } from './large-set.ts';
 import { benchOutage } from './outage.ts';
 import { benchServing } from './serving.ts';
+import { benchStart } from './start.ts';
 import { benchStep } from './step.ts';
 import { benchSweep } from './sweep.ts';
 import { benchSwitch } from './switch.ts';
@@ -58,6 +60,7 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ['large-set', benchLargeSet],
   ['outage', benchOutage],
   ['serving', benchServing],
+  ['start', benchStart],
   ['step', benchStep],
   ['sweep', benchSweep],
   ['switch', benchSwitch],

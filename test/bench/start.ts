@@ -1,0 +1,122 @@
+// Seconds from the command to the first trained step and to the first answer, beside the shortest program with timm or
+// transformers, imports included; and the peak memory of Thaw's processes. Both sides are measured in their second run,
+// when all files are in memory, and have all cores: on a machine with more than two, start it under `taskset -c 0,1`.
+// The peer opens a folder with the network's files, while `thaw run` asks the hub for the newest commit.
+
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { hubFolder } from '../support/hub-logits.ts';
+import { ownCache } from '../support/own-cache.ts';
+import { runThaw, startThaw } from '../support/thaw-process.ts';
+import { peftPython, videoPython } from '../support/torch.ts';
+import { type BenchmarkOptions, chosenCases, type Print } from './benchmark.ts';
+import { runPeer } from './peer.ts';
+import { type StartCase, startCases, writeStartJob } from './start-cases.ts';
+
+interface Times {
+  /** The first time on a machine, when nothing is kept yet. */
+  readonly thawFirstSeconds: number;
+  readonly thawSeconds: number;
+  readonly peerSeconds: number;
+  readonly ratio: number;
+}
+
+/** Megabytes at most, mapped files included, of the coordinator and of the larger trainer. */
+interface Peaks {
+  readonly coordinator: number;
+  readonly trainer: number;
+}
+
+export interface Start {
+  readonly network: string;
+  readonly step: Times;
+  readonly answer: Times;
+  readonly firstPeaks: Peaks;
+  readonly peaks: Peaks;
+  readonly weightsDigest: string;
+}
+
+export async function benchStart(options: BenchmarkOptions, print: Print): Promise<Start[]> {
+  const results: Start[] = [];
+  for (const one of chosenCases(startCases, options)) {
+    const folder = await mkdtemp(path.join(tmpdir(), 'thaw-bench-start-'));
+    const result = await measure(folder, one).finally(() => rm(folder, { recursive: true, force: true }));
+    for (const what of ['step', 'answer'] as const) {
+      const { thawFirstSeconds: first, thawSeconds, peerSeconds, ratio } = result[what];
+      const seconds = `${thawSeconds.toFixed(1)} s (at first ${first.toFixed(1)}) beside ${peerSeconds.toFixed(1)} s`;
+      print(`${one.network}, first ${what}: ${seconds}, ratio ${ratio.toFixed(2)}`);
+    }
+    print(
+      `${one.network}, peaks in MB: ${JSON.stringify(result.peaks)}, at first ${JSON.stringify(result.firstPeaks)}`,
+    );
+    results.push(result);
+  }
+  return results;
+}
+
+interface Place {
+  readonly cwd: string;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+async function measure(folder: string, one: StartCase): Promise<Start> {
+  const samples = await writeStartJob(folder, one);
+  const place = { cwd: folder, env: { THAW_CACHE: await ownCache(path.join(folder, 'cache')) } };
+  const [first, second] = [await trained(place), await trained(place)];
+  const asked = samples.slice(0, 1);
+  const answers = [await answered(place, one, asked), await answered(place, one, asked)] as const;
+  const times = (thawFirstSeconds: number, thawSeconds: number, peerSeconds: number): Times => {
+    return { thawFirstSeconds, thawSeconds, peerSeconds, ratio: thawSeconds / peerSeconds };
+  };
+  const { weightsDigest } = JSON.parse(await readFile(resultFiles(path.join(folder, 'out')).report, 'utf8'));
+  const ofPeer = { ...one, model: await hubFolder(one.model, folder) };
+  await peerSeconds(folder, { ...ofPeer, work: 'answer', samples: asked });
+  return {
+    network: one.network,
+    step: times(first.seconds, second.seconds, await peerSeconds(folder, { ...ofPeer, work: 'step', samples })),
+    answer: times(...answers, await peerSeconds(folder, { ...ofPeer, work: 'answer', samples: asked })),
+    ...{ firstPeaks: first.peaks, peaks: second.peaks, weightsDigest },
+  };
+}
+
+/** Runs the job to its end. Trainers note each step in their logs. */
+async function trained({ cwd, env }: Place): Promise<{ readonly seconds: number; readonly peaks: Peaks }> {
+  const args = ['run', 'job.yaml', '--trainers', '2', '--out', 'out', '--overwrite', '--fresh'];
+  await rm(path.join(cwd, 'out'), { recursive: true, force: true });
+  const thaw = await startThaw(args, { cwd, env: { ...env, THAW_LOG_LEVEL: 'debug' } });
+  const began = Date.now();
+  const peaks = { coordinator: 0, trainer: 0 };
+  while (!(await Promise.race([thaw.ended, delay(250)]))) {
+    for (const { pid, role } of await thaw.family()) {
+      const status = await readFile(`/proc/${pid}/status`, 'latin1').catch(() => '');
+      const megabytes = Math.round(Number(/^VmHWM:\s+(\d+)/m.exec(status)?.[1] ?? 0) / 1000);
+      if (role === 'coordinator' || role === 'trainer') peaks[role] = Math.max(peaks[role], megabytes);
+    }
+  }
+  const { status, said } = await thaw.ended;
+  if (status !== 0) throw new Error(`thaw run ended with ${status}:\n${said}`);
+  const log = await readFile(path.join(resultFiles(path.join(cwd, 'out')).logs, 'trainer-0.jsonl'), 'utf8');
+  const step = log.split('\n').find((line) => line.includes('"msg":"step"'));
+  return { seconds: (new Date(JSON.parse(step ?? '').time).getTime() - began) / 1000, peaks };
+}
+
+/** Seconds until the command has ended. A language model writes one token. */
+async function answered(place: Place, { kind }: StartCase, asked: readonly string[]): Promise<number> {
+  if (kind === 'texts') await writeFile(path.join(place.cwd, 'asked.txt'), asked.join());
+  const files = kind === 'texts' ? ['asked.txt'] : asked;
+  const args = kind === 'language' ? ['generate', 'out', ...asked, '--tokens', '1'] : ['predict', 'out', ...files];
+  const { status, said, seconds } = await runThaw(args, place);
+  if (status !== 0) throw new Error(`thaw ${args[0]} ended with ${status}:\n${said}`);
+  return seconds;
+}
+
+async function peerSeconds(folder: string, options: StartCase & { work: string; samples: readonly string[] }) {
+  const python = await (options.kind === 'clips' ? videoPython() : peftPython());
+  if (typeof python === 'string') throw new Error(python);
+  const began = Date.now();
+  const { doneAt } = await runPeer<{ doneAt: number }>(python, 'torch/start.py', folder, options);
+  return (doneAt - began) / 1000;
+}
