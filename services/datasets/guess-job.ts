@@ -122,6 +122,12 @@ async function ofPictures(place: ListedPlace, files: readonly string[], count: n
     if (found && format === masks)
       return { task: 'semanticSegmentation', model: pictureModel, found: `${samples} with masks` };
     const labels = `labels as ${format.title} has them`;
+    if (found?.hasPoints)
+      return {
+        task: 'keypointDetection',
+        model: pictureModel,
+        found: `${samples} with points as ${format.title} has them`,
+      };
     if (found) return { task: 'objectDetection', model: detectorModel, found: `${samples} with ${labels}` };
   }
   if (lacking !== undefined && areNoClasses) throw lacking;

@@ -9,6 +9,7 @@ import { mayRepeat } from '@thaw/common/text/text-key.ts';
 import { findData, fitColumns } from './formats/formats.ts';
 import { ListedPlace } from './formats/listed-place.ts';
 import { joinNames } from './formats/regions/classes/region-names.ts';
+import { requireSamePoints } from './formats/regions/points/settle-skeleton.ts';
 import type { SampleWishes } from './formats/sample-format.ts';
 import { tarsAt } from './formats/tars/tar-shards.ts';
 import { type IndexOptions, locate } from './locate-source.ts';
@@ -94,6 +95,10 @@ async function listExplicit(
     if (listed.arePairs) paired.push(set);
     // Sets with the same columns have the same to say of them.
     warnings.push(...listed.warnings.filter((one) => !warnings.includes(one)));
+    const { skeleton } = listed.samples;
+    samples.skeleton ??= skeleton;
+    if (skeleton && samples.skeleton)
+      requireSamePoints(skeleton, samples.skeleton, { place: field, of: 'the training set' });
     const joined = joinNames(samples, listed.samples.regionNames);
     for (const sample of listed.samples) samples.push({ ...joined(sample), id: `${set}/${sample.id}`, set });
     samples.lists.push(...listed.samples.lists);

@@ -36,7 +36,8 @@ export function makeManifest(parts: ManifestParts): DataManifest {
   const toldLabel = (label: string): string =>
     classes.length > 0 || Number(label) === labelOf(label) ? label : String(labelOf(label));
   const order = listed.ids.order();
-  const hash = createHash('sha256').update(JSON.stringify(classes));
+  const { skeleton } = listed;
+  const hash = createHash('sha256').update(JSON.stringify(skeleton ? [classes, skeleton] : classes));
   let text = '';
   for (const place of order) {
     const { id, label, stretch } = listed.at(place) as ListedSample;
@@ -56,7 +57,13 @@ export function makeManifest(parts: ManifestParts): DataManifest {
     SampleColumns
   >;
   const digest = `sha256:${hash.update(text).digest('hex')}`;
-  return { classes, sets: columns, digest, ...('looks' in files && { looksDigest: looksDigest(digest, columns) }) };
+  return {
+    classes,
+    ...(skeleton && { skeleton }),
+    sets: columns,
+    digest,
+    ...('looks' in files && { looksDigest: looksDigest(digest, columns) }),
+  };
 }
 
 /** A fact of a sample's file that is the same wherever the data lies. */

@@ -4,6 +4,7 @@
 import path from 'node:path';
 import { type Column, CountList, eachOf, PieceList, TextList } from '@thaw/common/data/columns.ts';
 import { type SplitName, type Stretch, stretchOf, stretchTimes } from '@thaw/common/data/manifest.ts';
+import type { Skeleton } from '@thaw/common/data/skeleton.ts';
 import { oneSpelling } from '@thaw/common/text/same-name.ts';
 
 export interface Listed {
@@ -106,6 +107,8 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
   readonly lengths: number[] = [];
   /** Names of the classes in regions, by the numbers that regions use. */
   regionNames: readonly string[] = [];
+  /** The points of each object; absent where objects have none. */
+  skeleton: Skeleton | undefined;
   readonly #regions = new PieceList();
 
   /** `root`: the folder that contains most of the files. */

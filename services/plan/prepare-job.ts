@@ -131,7 +131,7 @@ function factsOf(
   { data: { manifest, format }, samples }: CutData,
 ): Omit<JobFacts, 'hasTensorflow'> {
   return {
-    labels: { names: manifest.classes, values: manifest.sets.train.labels },
+    labels: { names: manifest.classes, values: manifest.sets.train.labels, skeleton: manifest.skeleton },
     defaultCut: source.defaultCut,
     features: outputShapeOf(trunk),
     usualFeatures: source.usualFeatures,

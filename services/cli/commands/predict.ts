@@ -59,7 +59,7 @@ export function predictCommand(world: World): Command {
       '--draw <folder>',
       'of objects and regions: pictures with what was found marked on them; of moments: a page that plays them',
     )
-    .option('--masks <folder>', 'of regions: masks as PNG, with the number of a class for each pixel')
+    .option('--masks <folder>', 'masks as PNG, with the number of a class or an object for each pixel')
     .option('--score <min>', 'of objects: the lowest score, from 0 to 1', scoreNumber)
     .option('--json', 'one JSON object a line, with everything that the model answers', false)
     .addOption(engineOption())
@@ -177,7 +177,8 @@ async function predictAll(world: World, work: Work): Promise<void> {
   const lines = answerLines(predicted, takesColour(world.stdout));
   if (lines) return writeLines(world.stdout, lines);
   writeText(world.stdout, predictionTable(predicted, { ...rule, top: options.top, columns: columnsOf(world.stdout) }));
-  if (objectiveOf(result.task).labels === 'boxes') writeText(world.stderr, lessSureHint(predicted, options.score));
+  if (['boxes', 'points', 'outlines'].includes(objectiveOf(result.task).labels))
+    writeText(world.stderr, lessSureHint(predicted, options.score));
 }
 
 interface CutSample extends CutText {

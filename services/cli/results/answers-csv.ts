@@ -45,8 +45,15 @@ function cellsOf(fields: Fields): (readonly [string, Cell])[] {
   return Object.entries(fields).flatMap(([name, value]): (readonly [string, Cell])[] => {
     // Several labels stand in one cell, as Thaw reads them again.
     if (Array.isArray(value) && name === 'labels') return [[name, value.join('|')]];
+    if (Array.isArray(value) && name === 'points') return value.flatMap(cellsOfPoint);
+    // The runs of a mask are too long for a cell.
+    if (name === 'segmentation') return [];
     if (Array.isArray(value)) return value.map((one, i) => [sidesOfBox[i] ?? `${name} ${i}`, one as Cell]);
     if (value === null || typeof value !== 'object') return [[name, value as Cell]];
     return Object.entries(value).map(([inner, one]) => [`${name}: ${inner}`, one as Cell]);
   });
+}
+
+function cellsOfPoint({ name, ...numbers }: Fields): (readonly [string, Cell])[] {
+  return Object.entries(numbers).map(([which, number]) => [`${name}: ${which}`, number as Cell]);
 }

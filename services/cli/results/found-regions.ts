@@ -6,6 +6,7 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { networkOutput } from '@thaw/common/model/network-output.ts';
 import type { Objective, Seen } from '@thaw/common/objectives/objective.ts';
+import { objectMask } from '@thaw/common/objectives/outlines/object-mask.ts';
 import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { NamedFile } from './list-files.ts';
@@ -15,7 +16,7 @@ import { seenTimes } from './seen-times.ts';
 export interface RegionOptions {
   /** Folder for pictures with what was found marked on them, or for the page of moments in videos. */
   readonly draw?: string | undefined;
-  /** Folder for masks, which have the number of a class for each pixel. */
+  /** Folder for masks, which have for each pixel the number of a class, or of an object. */
   readonly masks?: string | undefined;
   /** The lowest score of an object that is reported. */
   readonly score?: number | undefined;
@@ -60,12 +61,16 @@ export async function foundRegions(result: Result, options: RegionOptions, cwd: 
       if (!regions) return;
       const name = nameOf(sample.name);
       if (folders.draw && modality.drawn) {
-        const drawn = await modality.drawn(await readFile(sample.file), [{ regions }], result.labels);
+        const drawn = await modality.drawn(
+          await readFile(sample.file),
+          [{ regions, skeleton: network.skeleton }],
+          result.labels,
+        );
         await writeFile(path.resolve(cwd, folders.draw, name), drawn);
       }
-      if (folders.masks && regions.kind === 'mask') {
+      if (folders.masks && (regions.kind === 'mask' || regions.kind === 'boxes')) {
         const { default: sharp } = await import('sharp');
-        const { width, height, classes } = regions.mask;
+        const { width, height, classes } = regions.kind === 'mask' ? regions.mask : objectMask(regions);
         const png = sharp(classes, { raw: { width, height, channels: 1 } })
           .toColourspace('b-w')
           .png();
@@ -77,16 +82,16 @@ export async function foundRegions(result: Result, options: RegionOptions, cwd: 
 
 /** The options, each with what data sets say of samples where answers of the same kind fit it. */
 const fitting: Readonly<Record<keyof RegionOptions, readonly Objective['labels'][]>> = {
-  draw: ['boxes', 'masks', 'moments'],
-  masks: ['masks'],
-  score: ['boxes', 'moments'],
+  draw: ['boxes', 'points', 'outlines', 'masks', 'moments'],
+  masks: ['masks', 'outlines'],
+  score: ['boxes', 'points', 'outlines', 'moments'],
 };
 
 function requireFitting(options: RegionOptions, task: TaskName): void {
   for (const option of ['draw', 'masks', 'score'] as const) {
     const fits = (name: TaskName): boolean => fitting[option].includes(objectiveOf(name).labels);
     if (options[option] === undefined || fits(task)) continue;
-    const expected = `expected one of ${taskNames.filter(fits).join(' or ')}`;
+    const expected = `expected one of ${new Intl.ListFormat('en', { type: 'disjunction' }).format(taskNames.filter(fits))}`;
     throw new ThawError('ModelInvalid', `--${option}: found a model of ${task}; ${expected}`);
   }
 }

@@ -1,6 +1,7 @@
 // Reads the argument DATA of `thaw evaluate`: a folder, a list or an example of what the model learned from, with the
 // classes that it knows and no other. Every sample is listed; a split column is ignored.
 
+import type { Skeleton } from '@thaw/common/data/skeleton.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
@@ -13,6 +14,7 @@ import { indexByName } from '@thaw/common/text/same-name.ts';
 import { misplacedWarnings, missingWarnings } from '@thaw/datasets/formats/lists/missing.ts';
 import { readNumbers } from '@thaw/datasets/formats/lists/number-labels.ts';
 import { renumbered } from '@thaw/datasets/formats/regions/classes/region-names.ts';
+import { requireSamePoints } from '@thaw/datasets/formats/regions/points/settle-skeleton.ts';
 import { type LabelColumn, stretchesOf } from '@thaw/datasets/sample-list.ts';
 import type { MayFetch } from '@thaw/fetching/fetching.ts';
 import type { LabelledSamples } from '@thaw/trainer/inference/messages.ts';
@@ -33,6 +35,8 @@ export interface DataOptions extends MayFetch {
   readonly endMark?: string | undefined;
   /** Whether the model judges two texts together. */
   readonly hasPairs?: boolean;
+  /** The points that the model finds, where it finds some. */
+  readonly skeleton?: Skeleton | undefined;
 }
 
 const namesShownMax = 8;
@@ -56,6 +60,8 @@ export async function readLabelledData(data: string, options: DataOptions): Prom
   const left = [...missingWarnings(column), ...misplacedWarnings(column, { missingMax: 1, labels: kind })];
   for (const warning of [...warnings, ...left]) warn?.(warning);
   if (kind === 'classes') requireKnownClasses(new Set(column.labels), labels, location);
+  if (column.skeleton && options.skeleton)
+    requireSamePoints(column.skeleton, options.skeleton, { place: `DATA: ${location}`, of: 'the model' });
   const sorted = [...samples].sort((a, b) => compareNames(a.id, b.id));
   const numbers = numbersOf(column, { kind, labels });
   for (const warning of numbers.warnings) warn?.(warning);

@@ -91,7 +91,13 @@ async function cardsOf(prepared: Previewed, set: keyof typeof shown, spelling: S
         const { seen, text } = learnedTokens(row, label as Mask, spelling);
         return card(seen, { id, text });
       }
-      const seen = await seenOf(row, { modality, settings, label, names: manifest.classes });
+      const seen = await seenOf(row, {
+        modality,
+        settings,
+        label,
+        names: manifest.classes,
+        skeleton: manifest.skeleton,
+      });
       return card(seen, { id, text: isLabelled ? textOf(label, manifest.classes) : '' });
     }),
   );
@@ -111,14 +117,15 @@ interface Seen {
   readonly settings: object;
   readonly label: Label;
   readonly names: readonly string[];
+  readonly skeleton: Marked['skeleton'];
 }
 
-async function seenOf(row: Uint8Array, { modality, settings, label, names }: Seen): Promise<Markup> {
+async function seenOf(row: Uint8Array, { modality, settings, label, names, skeleton }: Seen): Promise<Markup> {
   if (modality.quote) return markup`<blockquote>${await modality.quote(row, settings)}</blockquote>`;
   const picture = await modality.picture?.(row, settings);
   if (!picture) return markup`<div class="picture"><span>no picture</span></div>`;
   const marked = markedBy(label);
-  const drawn = marked ? await modality.drawn?.(picture, [marked], names) : picture;
+  const drawn = marked ? await modality.drawn?.(picture, [{ ...marked, skeleton }], names) : picture;
   const { data, info } = await sharp(drawn ?? picture)
     .jpeg({ quality: 80 })
     .toBuffer({ resolveWithObject: true });

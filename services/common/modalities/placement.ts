@@ -2,7 +2,6 @@
 // can follow it without a pixel: a flip, a crop, a turn and how a picture is fitted into the network's input are one
 // map.
 
-import { type Boxes, type LabelledBox, type Mask, unlabelled } from '../objectives/label.ts';
 import type { RandomStream } from '../random/stream.ts';
 
 /** Size of an upright sample, in pixels. */
@@ -50,61 +49,6 @@ export function inverse({ xx, xy, yx, yy, left, top }: Affine): Affine {
   return { xx: ix, xy: iy, yx: jx, yy: jy, left: -(ix * left + iy * top), top: -(jx * left + jy * top) };
 }
 
-/** Smallest share of a box's area that must be left in the row. With less, the box counts as no object. */
-const keptMin = 0.25;
-
-/** Moves boxes to the row: the result is the smallest upright box around each moved one, within the row. */
-export function movedBoxes(boxes: readonly LabelledBox[], { map, width, height }: Placement): Boxes {
-  const moved = boxes.flatMap(({ edges: [left, top, right, bottom], ...box }): LabelledBox[] => {
-    const corners = [left, right].flatMap((x) => [top, bottom].map((y) => pointOf(map, x, y)));
-    const [xs, ys] = [corners.map(([x]) => x), corners.map(([, y]) => y)];
-    const whole = [Math.min(...xs), Math.min(...ys), Math.max(...xs), Math.max(...ys)] as const;
-    const within = (value: number, size: number): number => Math.min(size, Math.max(0, value));
-    const edges = [
-      within(whole[0], width),
-      within(whole[1], height),
-      within(whole[2], width),
-      within(whole[3], height),
-    ] as const;
-    return areaOf(edges) >= keptMin * areaOf(whole) && areaOf(edges) > 0 ? [{ ...box, edges }] : [];
-  });
-  return { kind: 'boxes', width, height, boxes: moved };
-}
-
-function areaOf([left, top, right, bottom]: readonly [number, number, number, number]): number {
-  return Math.max(0, right - left) * Math.max(0, bottom - top);
-}
-
-function pointOf({ xx, xy, yx, yy, left, top }: Affine, x: number, y: number): readonly [number, number] {
+export function pointOf({ xx, xy, yx, yy, left, top }: Affine, x: number, y: number): readonly [number, number] {
   return [xx * x + xy * y + left, yx * x + yy * y + top];
-}
-
-/** The edges of a box of the row, in places of the sample. */
-export function edgesBack(edges: LabelledBox['edges'], { map }: Placement): LabelledBox['edges'] {
-  const back = inverse(map);
-  const [one, other] = [pointOf(back, edges[0], edges[1]), pointOf(back, edges[2], edges[3])];
-  return [
-    Math.min(one[0], other[0]),
-    Math.min(one[1], other[1]),
-    Math.max(one[0], other[0]),
-    Math.max(one[1], other[1]),
-  ];
-}
-
-/**
- * Moves a mask to the row. Each place of the row gets the class from where its middle was; places outside the sample
- * get `fill`.
- */
-export function movedMask({ classes, ...from }: Mask, { map, width, height }: Placement, fill = unlabelled): Mask {
-  const back = inverse(map);
-  const moved = new Uint8Array(width * height).fill(fill);
-  for (let y = 0; y < height; y++) {
-    for (let x = 0; x < width; x++) {
-      const [sourceX, sourceY] = pointOf(back, x + 0.5, y + 0.5);
-      const [column, row] = [Math.floor(sourceX), Math.floor(sourceY)];
-      if (column < 0 || row < 0 || column >= from.width || row >= from.height) continue;
-      moved[y * width + x] = classes[row * from.width + column] as number;
-    }
-  }
-  return { kind: 'mask', width, height, classes: moved };
 }

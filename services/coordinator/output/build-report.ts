@@ -2,6 +2,7 @@
 
 import type { Column } from '@thaw/common/data/columns.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
+import type { Skeleton } from '@thaw/common/data/skeleton.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Loss } from '@thaw/common/job/resolved-job.ts';
 import { calibrationFigures, calibrationOf } from '@thaw/common/objectives/one-class/calibration-and-mistakes.ts';
@@ -33,6 +34,8 @@ export interface ReportFacts {
   /** Ids of the test set's samples, by their row. */
   readonly testIds: Column<string>;
   readonly testRegions?: Column<Uint8Array>;
+  /** The points of each object, where the network finds some. */
+  readonly skeleton?: Skeleton | undefined;
   readonly classes: readonly string[];
   /** Number of samples of each class, by set. */
   readonly classSamples?: Readonly<Record<SplitName, readonly number[]>>;
@@ -50,6 +53,7 @@ export function buildReport(state: JobState, facts: ReportFacts): Report {
     endedAt,
     testIds: _ids,
     testRegions: _regions,
+    skeleton: _skeleton,
     classes: _classes,
     classSamples: _samples,
     ...digestsAndSeed
@@ -121,7 +125,7 @@ function stageSeconds({ startedAt, endedAt }: StageRecord): number {
 }
 
 function testReport(state: JobState, facts: ReportFacts): TestReport {
-  const { testIds: ids, testRegions: regions, classes: names, classSamples: samples } = facts;
+  const { testIds: ids, testRegions: regions, classes: names, classSamples: samples, skeleton } = facts;
   const { test, pending, plan, thresholds } = state;
   const { testSums: sums } = pending;
   invariant(test !== null && sums !== null, 'the test set was evaluated');
@@ -130,7 +134,7 @@ function testReport(state: JobState, facts: ReportFacts): TestReport {
   return {
     ...figures,
     ...objective.evaluation.details(sums, {
-      ...{ ...network, names, ids, thresholds },
+      ...{ ...network, names, ids, thresholds, skeleton },
       ...(regions && { regions }),
       ...(samples && { samples }),
     }),

@@ -72,6 +72,7 @@ export function resultExporter({ out, prepared, blobs, clock, lookalikes }: Expo
         testIds: prepared.manifest.sets.test.ids,
         ...(prepared.manifest.sets.test.regions && { testRegions: prepared.manifest.sets.test.regions }),
         classes: prepared.manifest.classes,
+        skeleton: prepared.manifest.skeleton,
         classSamples: countsByClass(prepared.manifest),
         ...(nearDuplicates && { nearDuplicates }),
         ...missingSamples(prepared),

@@ -10,6 +10,7 @@ import { exampleCountries } from './countries.ts';
 import { exampleCountryChat } from './country-chat.ts';
 import { exampleDefinitions } from './definitions.ts';
 import { exampleDigits } from './digits.ts';
+import { exampleDolls } from './dolls.ts';
 import { exampleEmoji } from './emoji.ts';
 import { exampleLicences } from './licences.ts';
 import { exampleNames } from './names.ts';
@@ -33,6 +34,7 @@ const examples: ReadonlyMap<string, MakeExample> = new Map<string, MakeExample>(
   ['country-questions', exampleCountries],
   ['country-chat', exampleCountryChat],
   ['scenes', exampleScenes],
+  ['dolls', exampleDolls],
 ]);
 
 interface ExamplePlace extends MayFetch {

@@ -1,5 +1,7 @@
-// Writes made scenes as a COCO list, with a box and a mask of run lengths for each object.
+// Writes made scenes as a COCO list, with a box and a mask of run lengths for each object, and its points if it has some.
 
+import type { Skeleton } from '@thaw/common/data/skeleton.ts';
+import { movedPose } from '@thaw/common/modalities/moved-labels.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
 import { type Scene, seenPixels } from './scene.ts';
 
@@ -17,6 +19,9 @@ interface CocoList {
       readonly counts: readonly number[];
     };
     readonly iscrowd: 0;
+    /** For each point x, y, and 0 outside of the picture, 1 behind another object or 2 where it is seen. */
+    readonly keypoints?: readonly number[];
+    readonly num_keypoints?: number;
   }[];
   readonly categories: readonly { readonly id: number; readonly name: string; readonly supercategory: string }[];
 }
@@ -26,15 +31,21 @@ export interface SceneList {
   add(file: string, scene: Scene): void;
 }
 
-export function sceneList(classes: readonly string[]): SceneList {
+export function sceneList(classes: readonly string[], skeleton?: Skeleton): SceneList {
+  const ofPoints = skeleton && {
+    keypoints: skeleton.names,
+    skeleton: skeleton.links.map(([from, to]) => [from + 1, to + 1]),
+  };
   const coco: CocoList = {
     images: [],
     annotations: [],
-    categories: classes.map((name, i) => ({ id: i + 1, name, supercategory: 'none' })),
+    categories: classes.map((name, i) => ({ id: i + 1, name, supercategory: 'none', ...ofPoints })),
   };
   return {
     coco,
-    add(file, { picture: { width, height }, labels, owners }) {
+    add(file, scene) {
+      const { labels, owners } = scene;
+      const { width, height } = scene.picture;
       const image = coco.images.length + 1;
       coco.images.push({ id: image, file_name: file, width, height });
       const areas = seenPixels(owners, labels.length);
@@ -47,10 +58,21 @@ export function sceneList(classes: readonly string[]): SceneList {
           area: areas[object] as number,
           segmentation: { size: [height, width], counts: runsOf(owners, object, { width, height }) },
           iscrowd: 0,
+          ...(skeleton && pointsOf(scene, object, skeleton)),
         });
       }
     },
   };
+}
+
+function pointsOf({ picture: { width, height }, owners, sources }: Scene, object: number, skeleton: Skeleton) {
+  const { picture, map } = sources[object] as Scene['sources'][number];
+  const { points } = movedPose({ points: picture.points ?? [], area: 0 }, { width, height, map }, skeleton);
+  const keypoints = points.flatMap(([x, y, sureness]) => {
+    const isSeen = owners[Math.floor(y) * width + Math.floor(x)] === object;
+    return sureness === 0 ? [0, 0, 0] : [Math.round(10 * x) / 10, Math.round(10 * y) / 10, isSeen ? 2 : 1];
+  });
+  return { keypoints, num_keypoints: points.filter(([, , sureness]) => sureness > 0).length };
 }
 
 function boxOf(owners: Int8Array, object: number, width: number): number[] {

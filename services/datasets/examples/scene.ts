@@ -3,11 +3,14 @@
 
 import { between } from '@thaw/common/modalities/pictures/variation/draw-view.ts';
 import { type Affine, inverse, type SampleSize } from '@thaw/common/modalities/placement.ts';
+import type { Point } from '@thaw/common/objectives/label.ts';
 import type { RandomStream } from '@thaw/common/random/stream.ts';
 
 export interface Picture extends SampleSize {
   /** Red, green, blue and opacity, of shape [height, width, 4]. */
   readonly pixels: Uint8Array;
+  /** The points of the object that the picture shows, where it has some. */
+  readonly points?: readonly Point[];
 }
 
 export interface SceneParts {
@@ -15,6 +18,8 @@ export interface SceneParts {
   readonly objects: ReadonlyMap<string, readonly Picture[]>;
   readonly photographs: readonly Picture[];
   readonly size: SampleSize;
+  /** Range of an object's side, as a share of the scene's height. */
+  readonly side?: readonly [number, number];
 }
 
 export interface Scene {
@@ -23,11 +28,12 @@ export interface Scene {
   readonly labels: readonly string[];
   /** The object that is visible at each pixel: its index in `labels`, or -1 for the photograph. */
   readonly owners: Int8Array;
+  /** The picture of each object, and how it was moved into the scene. */
+  readonly sources: readonly { readonly picture: Picture; readonly map: Affine }[];
 }
 
 const triesPerScene = [2, 6] as const;
-/** Range of an object's side, as a share of the scene's height. */
-const side = [0.2, 0.6] as const;
+const usualSide = [0.2, 0.6] as const;
 /** Largest angle by which an object is turned either way, in degrees. */
 const turnMax = 20;
 /** Largest share of an object that may lie outside of the scene on each side. */
@@ -41,15 +47,17 @@ const light = [0.75, 1.25] as const;
 /** Opacity from which a pixel belongs to the object. */
 const solidMin = 128;
 
-export function drawScene({ objects, photographs, size }: SceneParts, stream: RandomStream): Scene {
+export function drawScene({ objects, photographs, size, side = usualSide }: SceneParts, stream: RandomStream): Scene {
   const picture = groundOf(oneOf(photographs, stream), size, stream);
   const labels: string[] = [];
   const areas: number[] = [];
+  const sources: Scene['sources'][number][] = [];
   let owners = new Int8Array(size.width * size.height).fill(-1);
   const tries = triesPerScene[0] + stream.below(triesPerScene[1] - triesPerScene[0] + 1);
   for (let i = 0; i < tries; i++) {
     const label = oneOf([...objects.keys()], stream);
-    const object = objectOf(oneOf(objects.get(label) ?? [], stream), size, stream);
+    const source = oneOf(objects.get(label) ?? [], stream);
+    const object = objectOf(source, { size, side }, stream);
     const after = owners.slice();
     forCommon(object, size, (from, to) => {
       if ((object.picture.pixels[from * 4 + 3] as number) >= solidMin) after[to] = labels.length;
@@ -61,8 +69,9 @@ export function drawScene({ objects, photographs, size }: SceneParts, stream: Ra
     owners = after;
     labels.push(label);
     areas.push(whole);
+    sources.push({ picture: source, map: object.map });
   }
-  return { picture, labels, owners };
+  return { picture, labels, owners, sources };
 }
 
 /** Number of visible pixels of each object. */
@@ -95,10 +104,16 @@ interface Laid {
   readonly picture: Picture;
   readonly left: number;
   readonly top: number;
+  /** Takes places of the object's own picture to those of the scene. */
+  readonly map: Affine;
 }
 
 /** An object that is scaled, turned and perhaps mirrored, with its place in the scene. */
-function objectOf(object: Picture, size: SampleSize, stream: RandomStream): Laid {
+function objectOf(
+  object: Picture,
+  { size, side }: Required<Pick<SceneParts, 'size' | 'side'>>,
+  stream: RandomStream,
+): Laid {
   const scale = (size.height * between(stream, side)) / object.height;
   const mirror = stream.uniform() < 0.5 ? -1 : 1;
   const angle = (between(stream, [-turnMax, turnMax]) * Math.PI) / 180;
@@ -114,7 +129,8 @@ function objectOf(object: Picture, size: SampleSize, stream: RandomStream): Laid
   const place = (room: number): number =>
     Math.round(between(stream, [-outsideMax * width, room - (1 - outsideMax) * width]));
   const [left, top] = [place(size.width), place(size.height)];
-  return { picture: resampled(object, inverse(placed), { width, height: width }), left, top };
+  const map = { ...placed, left: placed.left + left, top: placed.top + top };
+  return { picture: resampled(object, inverse(placed), { width, height: width }), left, top, map };
 }
 
 /**

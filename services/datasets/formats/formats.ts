@@ -34,6 +34,8 @@ export const formats = {
   tags: [sampleList],
   numbers: [tarShards, classFolder, sampleList],
   boxes: [coco, voc, yolo, labelme, masks, cvat],
+  points: [coco, yolo],
+  outlines: [coco, labelme, yolo, cvat],
   moments: [segmentDatabase, labelStudio, boris, momentList],
   masks: [coco, masks, labelme, yolo, voc, cvat],
   replies: [conversations],

@@ -166,7 +166,7 @@ function areInSets(samples: SampleList): boolean {
   return true;
 }
 
-const objects = ['boxes', 'masks', 'entities'] as const;
+const objects = ['boxes', 'points', 'outlines', 'masks', 'entities'] as const;
 
 interface Labelled {
   readonly labels: Objective['labels'];

@@ -3,8 +3,10 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { activationOf } from '@thaw/common/layers/layer-config.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
-import { outputLayer } from '@thaw/common/model/network-output.ts';
+import { networkOutput, outputLayer } from '@thaw/common/model/network-output.ts';
 import { scoreShift, usualDistance } from '@thaw/common/objectives/boxes/places.ts';
+import { cellNumbers } from '@thaw/common/objectives/outlines/cells.ts';
+import { pointNumbers } from '@thaw/common/objectives/points/point-places.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import type { FinishedNetwork } from '../finished-network.ts';
 import type { Program, Value } from './program.ts';
@@ -32,6 +34,10 @@ export function modelAnswers(
     }
     case 'boxes':
       return foundBoxes(ops, output);
+    case 'points':
+      return { ...foundBoxes(ops, output, pointNumbers(networkOutput(graph).skeleton).outputs), output };
+    case 'outlines':
+      return { ...foundBoxes(ops, output, cellNumbers.outputs), output };
     case 'moments':
       throw new ThawError('NotSupported', 'a network that sees videos in windows');
     case 'classes':
@@ -52,11 +58,12 @@ export function endsInSigmoid(graph: Graph): boolean {
 
 /**
  * Turns the answer for a grid of places into `scores`, [samples, places, classes], and `boxes`, [samples, places, 4]:
- * left, top, right and bottom edge in shares of the picture. One object is found by several places.
+ * left, top, right and bottom edge in shares of the picture. One object is found by several places. `more`: how many
+ * numbers a place has after those of its box.
  */
-function foundBoxes(ops: RecordingOps, output: Value): Program['outputs'] {
+function foundBoxes(ops: RecordingOps, output: Value, more = 0): Program['outputs'] {
   const [samples = 0, height = 0, width = 0, numbers = 0] = output.shape;
-  const [places, classes] = [height * width, numbers - 4];
+  const [places, classes] = [height * width, numbers - more - 4];
   const flat = ops.reshape(output, [samples, places, numbers]);
   const part = (first: number, count: number): Value => ops.slice(flat, [0, 0, first], [samples, places, count]);
   const middles = Array.from({ length: places }, (_, place) => {

@@ -1,10 +1,13 @@
-// Draws on a picture what it shows, for people: boxes with the names of their classes, and regions in their colours.
+// Draws on a picture what it shows, for people: boxes with the names of their classes and with their points, and
+// regions in their colours. Objects with outlines each have a colour of their own, so that two of a class differ.
 // Names are drawn with the machine's fonts; where it has none, colours and the table beside the picture say which is
 // which.
 
 import type { Sharp } from 'sharp';
+import { formOf } from '../../data/packed-objects.ts';
 import type { Regions } from '../../data/regions.ts';
-import { type Mask, unlabelled } from '../../objectives/label.ts';
+import { type Mask, type Pose, unlabelled } from '../../objectives/label.ts';
+import { objectMask, objectNumber } from '../../objectives/outlines/object-mask.ts';
 import type { Marked } from '../modality.ts';
 import { openPicture } from './decoding/open-picture.ts';
 
@@ -21,9 +24,12 @@ export async function drawnPicture(
 ): Promise<Uint8Array> {
   const { data, info } = await (await openPicture(bytes)).png().toBuffer({ resolveWithObject: true });
   const { default: sharp } = await import('sharp');
-  const layers = marked.map((one) =>
-    one.regions.kind === 'mask' ? maskLayer(one as MarkedMask, info, sharp) : boxLayer(one, info, names),
-  );
+  const layers = marked.flatMap((one) => {
+    const { regions, isTruth = false } = one;
+    const mask = maskIn(regions);
+    const ofMask = mask ? [maskLayer({ mask, isTruth }, info, sharp)] : [];
+    return regions.kind === 'mask' ? ofMask : [...ofMask, boxLayer(one, info, names)];
+  });
   return sharp(data)
     .composite((await Promise.all(layers)).map((input) => ({ input })))
     .png()
@@ -35,14 +41,21 @@ interface Size {
   readonly height: number;
 }
 
-function boxLayer({ regions, captions, isTruth }: Marked, { width, height }: Size, names: readonly string[]): Buffer {
+function maskIn(regions: Regions): Mask | null {
+  if (regions.kind === 'mask') return regions.mask;
+  return regions.kind === 'boxes' && formOf(regions.boxes) === 'outlines' ? objectMask(regions) : null;
+}
+
+function boxLayer(marked: Marked, { width, height }: Size, names: readonly string[]): Buffer {
+  const { regions, captions, isTruth } = marked;
   const line = Math.max(1, Math.round(Math.max(width, height) / 250));
-  const shapes = (regions.kind === 'boxes' ? regions.boxes : []).map(({ label, edges }, i) => {
+  const boxes = regions.kind === 'boxes' ? regions.boxes : [];
+  const shapes = boxes.map(({ label, edges, outline }, i) => {
     const [left, top, right, bottom] = edges;
     const place = `x="${left}" y="${top}" width="${right - left}" height="${bottom - top}"`;
     if (isTruth)
       return `<rect ${place} fill="none" stroke="#fff" stroke-width="${line}" stroke-dasharray="${3 * line}"/>`;
-    const colour = colourOf(label);
+    const colour = colourOf(outline ? objectNumber(i) : label);
     const size = 6 * line + 6;
     const caption = escaped((captions?.[i] ?? names[label] ?? '').slice(0, captionCharactersMax));
     const text = `x="${left + 2 * line}" y="${Math.max(size, top - 2 * line)}" font-family="sans-serif" font-size="${size}"`;
@@ -51,14 +64,34 @@ function boxLayer({ regions, captions, isTruth }: Marked, { width, height }: Siz
       `<text ${text} fill="${colour}" stroke="#000" stroke-width="${line / 2}" paint-order="stroke">${caption}</text>`
     );
   });
+  const poses = boxes.map(({ pose }) => (pose ? poseShapes(pose, marked, line) : ''));
   const size = `width="${width}" height="${height}"`;
-  return Buffer.from(`<svg xmlns="http://www.w3.org/2000/svg" ${size}>${shapes.join('')}</svg>`);
+  return Buffer.from(`<svg xmlns="http://www.w3.org/2000/svg" ${size}>${[...shapes, ...poses].join('')}</svg>`);
 }
 
-type MarkedMask = Marked & { readonly regions: Extract<Regions, { kind: 'mask' }> };
+/** The lowest score of a point that is drawn; one below it is hidden or outside of the picture. */
+const pointScoreMin = 0.2;
+/** Colours of a point without a partner, of the first one of a pair, and of the second one. */
+const sideColours = ['#fff', '#ff8c00', '#00bfff'];
+
+function poseShapes({ points }: Pose, { skeleton, isTruth }: Marked, line: number): string {
+  const shown = points.map(([x, y, score]) => (score >= pointScoreMin ? { x, y } : null));
+  const stroke = isTruth ? `stroke="#fff" stroke-width="${line / 2}"` : `stroke="#7cfc00" stroke-width="${line}"`;
+  const lines = (skeleton?.links ?? []).map(([first, second]) => {
+    const [from, to] = [shown[first], shown[second]];
+    return from && to ? `<path d="M${from.x} ${from.y}L${to.x} ${to.y}" ${stroke}/>` : '';
+  });
+  const dots = shown.map((at, point) => {
+    const partner = skeleton?.mirrored[point] ?? point;
+    const fill = sideColours[partner === point ? 0 : partner > point ? 1 : 2];
+    const look = isTruth ? `fill="none" ${stroke}` : `fill="${fill}" stroke="#000" stroke-width="${line / 2}"`;
+    return at ? `<circle cx="${at.x}" cy="${at.y}" r="${1.5 * line}" ${look}/>` : '';
+  });
+  return [...lines, ...dots].join('');
+}
 
 function maskLayer(
-  { regions: { mask }, isTruth }: MarkedMask,
+  { mask, isTruth }: { readonly mask: Mask; readonly isTruth: boolean },
   { width, height }: Size,
   open: (pixels: Uint8Array, options: object) => Sharp,
 ): Promise<Buffer> {

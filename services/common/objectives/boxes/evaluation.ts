@@ -6,13 +6,12 @@ import type { EvaluationSums } from '../../evaluation/evaluation-sums.ts';
 import { sparseProblem } from '../../evaluation/sparse-counts.ts';
 import { keptProblem } from '../../evaluation/totals.ts';
 import type { Metrics } from '../../results/figures.ts';
-import { gridOf } from '../grid-of.ts';
 import { aboutRegions } from '../kept-regions.ts';
 import type { Boxes } from '../label.ts';
-import type { Answered, Asked, Counting, Evaluation, Expected, Outputs } from '../objective.ts';
+import type { Asked, Counting, Evaluation, Expected, Outputs } from '../objective.ts';
 import { averagePrecisions, countBoxes, foundIn } from './average-precision.ts';
 import type { Detection } from './detection.ts';
-import { foundMax, type Judged, judged } from './match-boxes.ts';
+import { foundMax, type Judged } from './match-boxes.ts';
 import { detectionDetails } from './test-details.ts';
 
 export function detectionEvaluation(detection: Detection): Evaluation<Boxes> {
@@ -24,35 +23,19 @@ export function detectionEvaluation(detection: Detection): Evaluation<Boxes> {
   };
 }
 
-function countingOf(detection: Detection, { outputs, grid, isTest }: Asked): Counting<Boxes> {
-  const { edges, overlaps, objectsIn } = detection;
+function countingOf(detection: Detection, asked: Asked): Counting<Boxes> {
   return {
     add(part, answered) {
-      const { label: truth, outputs: answer } = answered;
-      const { boxes: truths, width, height } = truth;
-      const found = objectsIn(answer, gridOf(grid)).map(({ label, score, box: [x, y, across, down] }) => {
-        return { label, score, box: [x * width, y * height, across * width, down * height] as const };
-      });
+      const { classes, shown } = detection.judge(answered, asked, part);
       let wrong = 0;
-      for (let label = 0; label < outputs - edges; label++) {
-        const own = truths
-          .filter((one) => one.label === label)
-          .map(({ isIgnored, edges: [left, top, right, bottom] }) => ({
-            isIgnored,
-            box: [left, top, right - left, bottom - top] as const,
-          }));
-        const ofClass = judged(
-          found.filter((one) => one.label === label),
-          own,
-          overlaps,
-        );
-        const objects = own.filter(({ isIgnored }) => !isIgnored).length;
-        countBoxes(part, label, { found: ofClass, objects });
-        wrong += mistakesIn(detection, ofClass, objects);
+      for (const [label, ofClass] of classes.entries()) {
+        countBoxes(part, label, ofClass);
+        wrong += mistakesIn(detection, ofClass.found, ofClass.objects);
       }
-      if (isTest && wrong > 0) {
-        part.keep('mistakes', { sample: answered.sample, rank: wrong, about: aboutFound(detection, answered, grid) });
-      }
+      if (!asked.isTest || wrong === 0) return;
+      const { width, height } = answered.label;
+      const about = aboutRegions({ kind: 'boxes', width, height, boxes: shown(detection.shownMin) });
+      part.keep('mistakes', { sample: answered.sample, rank: wrong, about });
     },
     counts: () => ({}),
   };
@@ -68,20 +51,6 @@ function mistakesIn({ half, shownMin }: Detection, found: readonly Judged[], obj
   const right = sure.filter((one) => one.right & bit).length;
   const ignored = sure.filter((one) => one.ignored & bit).length;
   return objects - right + (sure.length - right - ignored);
-}
-
-function aboutFound(
-  { objectsIn, shownMin }: Detection,
-  { label: { width, height }, outputs: answer }: Answered<Boxes>,
-  grid: Asked['grid'],
-) {
-  const boxes = objectsIn(answer, gridOf(grid), true)
-    .filter(({ score }) => score >= shownMin)
-    .map(({ label, box: [x, y, across, down] }) => {
-      const edges = [x * width, y * height, (x + across) * width, (y + down) * height] as const;
-      return { label, edges, isIgnored: false };
-    });
-  return aboutRegions({ kind: 'boxes', width, height, boxes });
 }
 
 /** How many cells there are: scores are float32 numbers from 0 to 1, whose bits are the cells. */

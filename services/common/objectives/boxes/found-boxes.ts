@@ -1,10 +1,11 @@
 // Turns a network's answer into boxes for people: in the picture's own pixels, and each object once.
 
-import { edgesBack } from '../../modalities/placement.ts';
+import { ThawError } from '../../errors/thaw-error.ts';
+import { edgesBack } from '../../modalities/moved-labels.ts';
 import { gridOf } from '../grid-of.ts';
 import type { LabelledBox } from '../label.ts';
-import type { Seen } from '../objective.ts';
-import { objectsIn } from './places.ts';
+import type { Answers, Seen } from '../objective.ts';
+import { type FoundObject, objectsIn } from './places.ts';
 
 /** The lowest score that people are shown; evaluations count boxes with lower ones too. */
 export const shownMin = 0.4;
@@ -15,22 +16,55 @@ export interface FoundBox extends LabelledBox {
 }
 
 /** The found boxes, the surest first. `scoreMin`: the lowest score of a box. */
-export function foundBoxes(outputs: Float32Array, { grid, placement, size }: Seen, scoreMin: number): FoundBox[] {
-  const { width, height } = placement;
-  return objectsIn(outputs, gridOf(grid), true)
+export function foundBoxes(outputs: Float32Array, seen: Seen, scoreMin: number): FoundBox[] {
+  return objectsIn(outputs, gridOf(seen.grid), true)
     .filter(({ score }) => score >= scoreMin)
-    .map(({ label, score, box: [x, y, across, down] }) => {
-      const row = [x * width, y * height, (x + across) * width, (y + down) * height] as const;
-      const [left, top, right, bottom] = edgesBack(row, placement);
-      const within = (value: number, side: number): number => Math.min(side, Math.max(0, value));
-      const edges = [
-        within(left, size.width),
-        within(top, size.height),
-        within(right, size.width),
-        within(bottom, size.height),
-      ] as const;
-      return { label, score, edges, isIgnored: false };
-    });
+    .map((object) => inPicture(object, seen));
+}
+
+/** An object of the row, in the picture's own pixels. */
+export function inPicture(
+  { label, score, box: [x, y, across, down] }: FoundObject,
+  { placement, size }: Seen,
+): FoundBox {
+  const { width, height } = placement;
+  const row = [x * width, y * height, (x + across) * width, (y + down) * height] as const;
+  const [left, top, right, bottom] = edgesBack(row, placement);
+  const within = (value: number, side: number): number => Math.min(side, Math.max(0, value));
+  const edges = [
+    within(left, size.width),
+    within(top, size.height),
+    within(right, size.width),
+    within(bottom, size.height),
+  ] as const;
+  return { label, score, edges, isIgnored: false };
+}
+
+/** Finds the objects of at least some score in a network's answer, the surest first. */
+export type Finder = (outputs: Float32Array, seen: Seen, scoreMin: number) => FoundBox[];
+
+/** The answers of a network that finds objects. `fieldsOf`: what `--json` tells of one beside class, score and box. */
+export function objectAnswers(
+  find: Finder,
+  fieldsOf: (object: FoundBox, seen: Seen) => object = () => ({}),
+): Pick<Answers, 'headings' | 'answer' | 'found'> {
+  const shownIn = (outputs: Float32Array, seen: Seen): FoundBox[] => find(outputs, seen, seen.scoreMin ?? shownMin);
+  return {
+    headings: [
+      ['object', ''],
+      ['score', ''],
+    ],
+    answer(sample, outputs, names, seen) {
+      if (!outputs.every(Number.isFinite)) throw new ThawError('NonFinite', `${sample}: the answer is no number`);
+      const objects = shownIn(outputs, seen as Seen).map((one) => {
+        const [left, top, right, bottom] = one.edges;
+        const box = [left, top, right - left, bottom - top].map(hundredths);
+        return { class: names[one.label] as string, score: one.score, box, ...fieldsOf(one, seen as Seen) };
+      });
+      return { fields: { objects }, shown: objects.map((one) => [one.class, one.score.toFixed(2)]) };
+    },
+    found: (outputs, seen) => ({ kind: 'boxes', ...seen.size, boxes: shownIn(outputs, seen) }),
+  };
 }
 
 /** Rounds a place to hundredths of a pixel; finer places mean nothing. */

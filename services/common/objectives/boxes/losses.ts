@@ -1,9 +1,15 @@
 // The losses of a detector, for two things that it learns: which class each place is of, and which box lies around it.
 
 import type * as tf from '@tensorflow/tfjs-core';
+import { z } from 'zod';
+import { notNegative } from '../../job/schema/fields.ts';
 import type { Ops } from '../../layers/layer-kind.ts';
 import type { Batch } from '../objective.ts';
 import { scoreShift, usualDistance } from './places.ts';
+
+export const focalBoxes = z
+  .strictObject({ gamma: notNegative('Focus on places that are told wrongly.').default(2) })
+  .describe('Focal loss of the classes of each place, and generalised IoU of the boxes.');
 
 /**
  * The focal loss of classes (Lin et al., ICCV 2017) and the generalised IoU of boxes (Rezatofighi et al., CVPR 2019),
@@ -15,20 +21,35 @@ export function lossesOfBoxes(ops: Ops, { outputs, targets: flat }: Batch, gamma
   const targets = ops.reshape(flat, [samples, height, width, classes + 6]);
   const part = (of: tf.Tensor, from: number, size: number) =>
     ops.slice(of, [0, 0, 0, from], [samples, height, width, size]);
-  const logits = ops.sub(part(outputs, 0, classes), scoreShift);
-  const wanted = part(targets, 0, classes);
+  const focal = focalLosses(ops, { outputs: part(outputs, 0, classes), wanted: part(targets, 0, classes), gamma });
+  const ofClasses = ops.mul(ops.sum(focal, -1, true), part(targets, classes + 5, 1));
+  const errors = boxErrors(ops, part(outputs, classes, 4), part(targets, classes, 4));
+  return ops.sum(ops.add(ofClasses, ops.mul(errors, part(targets, classes + 4, 1))), [1, 2, 3]);
+}
+
+interface Told {
+  readonly outputs: tf.Tensor;
+  /** 1 where the score should be high, and 0 elsewhere. */
+  readonly wanted: tf.Tensor;
+  readonly gamma: number;
+}
+
+/** The focal loss of each output that stands for a score. */
+export function focalLosses(ops: Ops, { outputs, wanted, gamma }: Told): tf.Tensor {
+  const logits = ops.sub(outputs, scoreShift);
   const entropy = ops.sub(ops.softplus(logits), ops.mul(logits, wanted));
   const scores = ops.sigmoid(logits);
   const wrong = ops.add(ops.mul(scores, ops.sub(1, wanted)), ops.mul(ops.sub(1, scores), wanted));
   const focus = ops.mul(ops.pow(ops.maximum(wrong, 1e-7), gamma), ops.sub(0.75, ops.mul(0.5, wanted)));
-  const ofClasses = ops.mul(ops.sum(ops.mul(entropy, focus), -1, true), part(targets, classes + 5, 1));
-  const found = ops.mul(usualDistance, ops.exp(ops.clipByValue(part(outputs, classes, 4), -6, 6)));
-  const ofBoxes = ops.mul(boxErrors(ops, found, part(targets, classes, 4)), part(targets, classes + 4, 1));
-  return ops.sum(ops.add(ofClasses, ofBoxes), [1, 2, 3]);
+  return ops.mul(entropy, focus);
 }
 
-/** 1 less the generalised IoU of boxes around one place: distances to the left, top, right and bottom edge. */
-function boxErrors(ops: Ops, found: tf.Tensor, wanted: tf.Tensor): tf.Tensor {
+/**
+ * 1 less the generalised IoU of boxes around one place. `outputs` stand for the distances to the left, top, right and
+ * bottom edge, and `wanted` has the true ones: [samples, height, width, 4].
+ */
+export function boxErrors(ops: Ops, outputs: tf.Tensor, wanted: tf.Tensor): tf.Tensor {
+  const found = ops.mul(usualDistance, ops.exp(ops.clipByValue(outputs, -6, 6)));
   const [samples = 0, height = 0, width = 0] = found.shape;
   const areaOf = (distances: tf.Tensor): tf.Tensor => {
     const [left, top, right, bottom] = [0, 1, 2, 3].map((edge) =>

@@ -1,7 +1,8 @@
 // Turns a network's answer for a picture into a class for each of the picture's own pixels.
 
 import type { Regions } from '../../data/regions.ts';
-import { inverse, movedMask } from '../../modalities/placement.ts';
+import { movedMask } from '../../modalities/moved-labels.ts';
+import { inverse } from '../../modalities/placement.ts';
 import { gridOf } from '../grid-of.ts';
 import type { Seen } from '../objective.ts';
 import { enlarged } from './enlarge.ts';

@@ -6,6 +6,7 @@ import { notNegative } from '../../job/schema/fields.ts';
 import type { HeadChoice } from '../../job/schema/head-layer.ts';
 import { timeText } from '../../text/number-text.ts';
 import { meanPrecision } from '../boxes/average-precision.ts';
+import { byBoxes } from '../boxes/detection.ts';
 import { detectionEvaluation } from '../boxes/evaluation.ts';
 import { gridOf } from '../grid-of.ts';
 import type { Boxes } from '../label.ts';
@@ -52,10 +53,7 @@ export const moments: Objective<Boxes> = {
   },
   evaluation: detectionEvaluation({
     noun: 'action',
-    edges: 2,
-    objectsIn: momentsIn,
-    overlaps,
-    half: overlaps.indexOf(0.5),
+    ...byBoxes({ edges: 2, objectsIn: momentsIn, overlaps }),
     shownMin,
     figures: (precisions) => ({
       momentMap: meanPrecision(precisions.flatMap((one) => one.filter((_, place) => place % 2 === 0))),

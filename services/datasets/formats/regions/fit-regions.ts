@@ -1,22 +1,25 @@
-// Converts listed objects to labels: numbers for classes, places within the picture, and boxes or a mask. Mistakes are
+// Converts listed objects to labels: numbers for classes, places within the picture, and boxes, which may have
+// points or outlines, or a mask. Mistakes are
 // counted.
 
+import { isDeepStrictEqual } from 'node:util';
 import type { Regions } from '@thaw/common/data/regions.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
 import { type LabelledBox, unlabelled } from '@thaw/common/objectives/label.ts';
 import type { ClassNumbers } from './classes/class-numbers.ts';
 import { background, meantName } from './classes/class-words.ts';
 import type { LabelMistakes } from './label-mistakes.ts';
-import type { Listed, ListedObject, ListedPicture } from './listed-picture.ts';
+import type { Listed, ListedObject, ListedPicture, Wanted } from './listed-picture.ts';
 import { drawMask } from './masks/draw-mask.ts';
 import { numberedMask, regionsOf } from './masks/mask-regions.ts';
+import { objectOutline } from './outlines/object-outline.ts';
 import { areaOf, isWithin, type PlacedObject, placed, scaled } from './place-objects.ts';
 import { labelledSize, requireShape } from './require-size.ts';
 
 export interface Fitting {
   readonly classes: ClassNumbers;
   readonly mistakes: LabelMistakes;
-  readonly wanted: 'boxes' | 'masks';
+  readonly wanted: Wanted;
 }
 
 /** Converts the labels of one picture. `size`: of the upright picture. Throws DataInvalid. */
@@ -32,7 +35,7 @@ export function fitRegions(
     return {
       kind: 'boxes',
       ...size,
-      boxes: boxesOf(regionsOf(listed, size).map(placed), { ...fitting, id: picture.id }),
+      boxes: boxesOf(regionsOf(listed, size).map(placed), size, { ...fitting, id: picture.id }),
     };
   }
   const from = labelledSize(picture, size, { listed, mistakes });
@@ -40,7 +43,7 @@ export function fitRegions(
   const kept = withinPicture(objects, size, (kind) => mistakes.count(kind, picture.id));
   return wanted === 'masks'
     ? maskOf(kept, size, { ...fitting, id: picture.id })
-    : { kind: 'boxes', ...size, boxes: boxesOf(kept, { ...fitting, id: picture.id }) };
+    : { kind: 'boxes', ...size, boxes: boxesOf(kept, size, { ...fitting, id: picture.id }) };
 }
 
 function named(object: ListedObject): ListedObject {
@@ -52,12 +55,18 @@ interface OfPicture extends Fitting {
   readonly id: string;
 }
 
-function boxesOf(objects: readonly PlacedObject[], { id, classes, mistakes }: OfPicture): LabelledBox[] {
+function boxesOf(objects: readonly PlacedObject[], size: SampleSize, picture: OfPicture): LabelledBox[] {
+  const { id, classes, mistakes, wanted } = picture;
   const boxes: LabelledBox[] = [];
   const byLeft = new Map<number, LabelledBox[]>();
-  for (const { name, edges, isIgnored = false } of objects) {
+  for (const object of objects) {
+    const { name, edges, isIgnored = false } = object;
     if (meantName(name) === null || name === background) continue;
-    const box = { label: classes.of(name), edges, isIgnored };
+    if (wanted === 'points' && !object.points) {
+      mistakes.count('otherClass', id);
+      continue;
+    }
+    const box = { label: classes.of(name), edges, isIgnored, ...besideBox(object, size, picture) };
     const near = byLeft.get(edges[0]) ?? [];
     if (near.some((other) => isSame(other, box))) mistakes.count('repeated', id);
     else {
@@ -69,11 +78,28 @@ function boxesOf(objects: readonly PlacedObject[], { id, classes, mistakes }: Of
   return boxes;
 }
 
+/** The share of its box that an object is taken to cover where no list says more, as in Ultralytics and MMPose. */
+const usualCover = 0.53;
+
+/** What is wanted of an object beside its box. One without an outline is ignored, with all pixels of its box. */
+function besideBox(object: PlacedObject, size: SampleSize, { id, mistakes, wanted }: OfPicture): Partial<LabelledBox> {
+  const { points = [], area, edges, polygons, runs, isIgnored } = object;
+  if (wanted === 'points') {
+    if (!isIgnored && !points.some(([, , sureness]) => sureness > 0)) mistakes.count('noPoints', id);
+    return { pose: { points, area: area ?? usualCover * areaOf(edges) } };
+  }
+  if (wanted !== 'outlines') return {};
+  const hasOutline = polygons !== undefined || runs !== undefined;
+  if (!hasOutline && !isIgnored) mistakes.count('noOutline', id);
+  return { outline: objectOutline(object, size), ...(!hasOutline && { isIgnored: true }) };
+}
+
 /**
  * Whether two boxes are the same, because two people have labelled the picture, or a tool has written the box twice.
  */
 function isSame(one: LabelledBox, other: LabelledBox): boolean {
-  return one.label === other.label && one.edges.every((edge, i) => edge === other.edges[i]);
+  const isSameBox = one.label === other.label && one.edges.every((edge, i) => edge === other.edges[i]);
+  return isSameBox && isDeepStrictEqual([one.pose, one.outline], [other.pose, other.outline]);
 }
 
 function maskOf(objects: readonly PlacedObject[], size: SampleSize, { id, classes, mistakes }: OfPicture): Regions {

@@ -11,6 +11,8 @@ const kinds = {
   repeated: ['object', 'listed twice in the same place and taken once'],
   ignored: ['object', 'marked as a crowd or as difficult, and neither learned nor judged'],
   noOutline: ['object', 'with a box and no outline, so that the places of the box count as unlabelled'],
+  noPoints: ['object', 'without a labelled point, and neither learned nor judged'],
+  otherClass: ['object', 'of a class that has no points, and left out'],
   scaled: ['picture', 'listed with another size than it has, so that labels are scaled to it'],
   otherSize: ['picture', 'listed with another size than it has, which labels do not seem to be meant in'],
 } as const;

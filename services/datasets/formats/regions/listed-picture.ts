@@ -3,7 +3,10 @@
 
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
+import type { Point } from '@thaw/common/objectives/label.ts';
 import type { SampleWishes } from '../sample-format.ts';
+
+export type Wanted = 'boxes' | 'points' | 'outlines' | 'masks';
 
 /** The files in which labels are searched for. */
 export interface RegionSource extends Pick<SampleWishes, 'of'> {
@@ -11,9 +14,9 @@ export interface RegionSource extends Pick<SampleWishes, 'of'> {
   readonly field: string;
   /**
    * What labels are converted to. Masks come from masks, polygons or runs; boxes from boxes, or from the bounds of a
-   * polygon, a run or a region of a mask.
+   * polygon, a run or a region of a mask; outlines from polygons or runs.
    */
-  readonly wanted: 'boxes' | 'masks';
+  readonly wanted: Wanted;
   /** Whether labels and sets are read as the last release read them, for a run that it began. */
   readonly isAsBefore: boolean;
   /** Folder of the source; ids of pictures are paths below it. */
@@ -39,6 +42,20 @@ export interface ListedPictures {
   readonly atOnce?: number;
   /** Why there may be no object at all, as a part of a sentence. */
   readonly whyEmpty?: string;
+  /** The points that objects have, for each class or list that says it. */
+  readonly skeletons?: readonly ListedSkeleton[];
+}
+
+/** The points of objects as a file describes them; what it leaves open is absent. */
+export interface ListedSkeleton {
+  /** The file and the part of it, for messages. */
+  readonly place: string;
+  readonly count: number;
+  readonly names?: readonly string[] | undefined;
+  /** Numbers of points, from 0. */
+  readonly mirrored?: readonly number[] | undefined;
+  readonly links?: readonly (readonly [number, number])[] | undefined;
+  readonly sigmas?: readonly number[] | undefined;
 }
 
 export interface ListedPicture {
@@ -82,6 +99,10 @@ export interface ListedObject {
   /** Polygons as flat lists of x and y, each closed by itself. */
   readonly polygons?: readonly (readonly number[])[];
   readonly runs?: Runs;
+  /** The object's points, where they are wanted and its class has some. */
+  readonly points?: readonly Point[];
+  /** How many pixels an object with points covers, where its list says it. */
+  readonly area?: number;
   /** True for a crowd, or for an object that is too hard to judge. */
   readonly isIgnored?: boolean;
 }

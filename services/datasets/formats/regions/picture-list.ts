@@ -7,7 +7,7 @@ import type { Listed, ListedPicture, ListedPictures, RegionSource } from './list
 import { type Pairs, setOfPath } from './pair-files.ts';
 import { setWarnings } from './sets/own-sets.ts';
 
-interface OwnFiles {
+interface OwnFiles extends Pick<ListedPictures, 'skeletons'> {
   readonly pairs: Pairs;
   /** Reads the labels in a file, given by its absolute path. */
   readonly read: (file: string, size: SampleSize) => Promise<Listed>;

@@ -5,11 +5,13 @@ import type { Edges, ListedObject, Runs } from './listed-picture.ts';
 
 export type PlacedObject = ListedObject & { readonly edges: Edges };
 
-/** The object with its edges. If its box has no area, they are taken from the outline. */
+/** The object with its edges. If its box has no area, they are taken from the outline, or from the points. */
 export function placed(object: ListedObject): PlacedObject {
-  const { edges, polygons, runs } = object;
+  const { edges, polygons, runs, points = [] } = object;
   if (edges && areaOf(edges) > 0) return { ...object, edges };
-  const around = polygons ? aroundPolygons(polygons) : runs ? aroundRuns(runs) : edges;
+  const labelled = points.flatMap(([x, y, sureness]) => (sureness > 0 ? [x, y] : []));
+  const ofPoints = labelled.length > 0 ? aroundPolygons([labelled]) : edges;
+  const around = polygons ? aroundPolygons(polygons) : runs ? aroundRuns(runs) : ofPoints;
   return { ...object, edges: around ?? [0, 0, 0, 0] };
 }
 
@@ -19,7 +21,14 @@ export function scaled(object: PlacedObject, from: SampleSize, to: SampleSize): 
   if (x === 1 && y === 1) return object;
   const [left, top, right, bottom] = object.edges;
   const polygons = object.polygons?.map((points) => points.map((value, i) => value * (i % 2 === 0 ? x : y)));
-  return { ...object, edges: [left * x, top * y, right * x, bottom * y], ...(polygons && { polygons }) };
+  const points = object.points?.map(([across, down, sureness]) => [across * x, down * y, sureness] as const);
+  return {
+    ...object,
+    edges: [left * x, top * y, right * x, bottom * y],
+    ...(polygons && { polygons }),
+    ...(points && { points }),
+    ...(object.area !== undefined && { area: object.area * x * y }),
+  };
 }
 
 /** The box around a box that was turned about its centre. */

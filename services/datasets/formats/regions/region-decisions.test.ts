@@ -157,7 +157,7 @@ test('names of classes stand in the file that is most likely meant', async (cont
   assert.deepEqual(Array.from((await listIn('labels/_classes.csv')) ?? []), ['background', undefined, 'road']);
   await writeFiles(root, { 'data.yaml': 'names: {1: dog, 0: 7}\nkpt_shape: [17, 3]\n' });
   const list = await findClassList({ root, files: ['classes.txt', 'data.yaml'] });
-  assert.deepEqual([list?.names, list?.keyPointNumbers], [['7', 'dog'], 51]);
+  assert.deepEqual([list?.names, list?.points?.count, list?.points?.numbers], [['7', 'dog'], 17, 3]);
   assert.deepEqual(['x/obj.names', 'x/classes.txt', 'train.json', 'a.txt'].map(isClassList), [
     true,
     true,

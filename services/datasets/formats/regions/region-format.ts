@@ -1,4 +1,4 @@
-// Makes formats of the readers of annotation tools' files: pictures with boxes, outlines or masks.
+// Makes formats of the readers of annotation tools' files: pictures with boxes, points, outlines or masks.
 
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
@@ -29,7 +29,8 @@ export function regionFormat(
       if (!listed) return null;
       if (listed.pictures.length === 0) throw noPictures(listed, place);
       const read = () => readRegions(listed, source);
-      return { read, files: async () => filesOf(source, (await read()).samples.files) };
+      const files = async () => filesOf(source, (await read()).samples.files);
+      return { read, files, ...(listed.skeletons?.length && { hasPoints: true }) };
     },
   };
 }
@@ -41,7 +42,7 @@ function isOfFolder(file: string): boolean {
 
 async function sourceAt(place: ListedPlace, { labels, of, dataRules }: SampleWishes): Promise<RegionSource> {
   const { field, location, isFile } = place;
-  const wanted = labels === 'masks' ? labels : 'boxes';
+  const wanted = labels === 'masks' || labels === 'points' || labels === 'outlines' ? labels : 'boxes';
   const wishes = { field, of, wanted, isAsBefore: isReadBy(3, dataRules) } as const;
   if (isFile && !isOfFolder(location))
     return { ...wishes, root: path.dirname(location), only: path.basename(location), files: [], pictures: [] };

@@ -5,14 +5,8 @@ import { unpackRegions } from '@thaw/common/data/regions.ts';
 import type { KeptSample } from '@thaw/common/evaluation/totals.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { Marked } from '@thaw/common/modalities/modality.ts';
-import {
-  type Affine,
-  chained,
-  inverse,
-  movedBoxes,
-  movedMask,
-  type Placement,
-} from '@thaw/common/modalities/placement.ts';
+import { movedBoxes, movedMask } from '@thaw/common/modalities/moved-labels.ts';
+import { type Affine, chained, inverse, type Placement } from '@thaw/common/modalities/placement.ts';
 import { regionsAbout } from '@thaw/common/objectives/kept-regions.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 
@@ -24,13 +18,14 @@ interface Tested {
 /** The marks of each kept sample of the test set; empty where labels have no places. */
 export function markedMistakes(samples: readonly KeptSample[], { job, manifest }: Tested): readonly Marked[][] {
   const { regions } = columnsOf(manifest, 'test');
+  const { skeleton } = manifest;
   const placing = modalityOf(job.task).placing?.({ settings: job.model.preprocessing, augment: [] });
   if (!regions || !placing || objectiveOf(job.task).labels === 'tags') return [];
   return samples.map(({ sample, about }) => {
     const truth = unpackRegions(regions.at(sample) as Uint8Array);
     const found = regionsAbout(about);
     const marks = found ? [{ regions: movedBack(found, placing(truth, null), truth) }] : [];
-    return [...marks, { regions: truth, isTruth: true }];
+    return [...marks, { regions: truth, isTruth: true }].map((one) => ({ ...one, ...(skeleton && { skeleton }) }));
   });
 }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import sharp from 'sharp';
 import { keyedStream } from '../../../random/stream.ts';
-import { movedBoxes, movedMask } from '../../placement.ts';
+import { movedBoxes, movedMask } from '../../moved-labels.ts';
 import { decodePicture } from '../decoding/decode-picture.ts';
 import { augmentedPicture } from './augment.ts';
 import type { Augmentation } from './augmentation.ts';

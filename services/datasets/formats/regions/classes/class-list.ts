@@ -7,20 +7,27 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import type { RegionSource } from '../listed-picture.ts';
+import type { ListedSkeleton, RegionSource } from '../listed-picture.ts';
 
 export interface ClassList {
   readonly file: string;
   /** Names by number; some numbers may have none. */
   readonly names: readonly (string | undefined)[];
-  /** How many numbers of a pose follow each box. */
-  readonly keyPointNumbers: number;
+  /** The points that follow each box, and how many numbers each has; absent where none follow. */
+  readonly points?: ListedSkeleton & { readonly numbers: number };
 }
 
 const nameSchema = z.union([z.string(), z.number(), z.boolean()]).transform(String);
 const yamlSchema = z.object({
   names: z.union([z.array(nameSchema), z.record(z.string(), nameSchema)]),
   kpt_shape: z.array(z.number()).optional(),
+  flip_idx: z.array(z.number()).optional().catch(undefined),
+  kpt_oks_sigmas: z.array(z.number()).optional().catch(undefined),
+  // Ultralytics has a list of names for each class.
+  kpt_names: z
+    .union([z.array(nameSchema), z.record(z.string(), z.array(nameSchema)).transform((all) => Object.values(all)[0])])
+    .optional()
+    .catch(undefined),
 });
 
 /** Files that may list the classes, the most likely first. */
@@ -75,9 +82,9 @@ export function classListIn(bytes: Uint8Array, file: string): ClassList | null {
   }
   if (/\.ya?ml$/.test(file)) return yamlList(text, file);
   const lines = text.split(/\r\n?|\n/).map((line) => line.trim());
-  if (file.endsWith('.csv')) return { file, names: numberedNames(lines), keyPointNumbers: 0 };
+  if (file.endsWith('.csv')) return { file, names: numberedNames(lines) };
   while (lines.at(-1) === '') lines.pop();
-  return lines.length === 0 ? null : { file, names: lines, keyPointNumbers: 0 };
+  return lines.length === 0 ? null : { file, names: lines };
 }
 
 function yamlList(text: string, file: string): ClassList | null {
@@ -92,11 +99,12 @@ function yamlList(text: string, file: string): ClassList | null {
   if (!data) return null;
   const names: (string | undefined)[] = [];
   for (const [number, name] of Object.entries(data.names)) names[Number(number)] = name;
-  return {
-    file,
-    names,
-    keyPointNumbers: (data.kpt_shape ?? []).reduce((product, one) => product * one, data.kpt_shape ? 1 : 0),
-  };
+  if (!data.kpt_shape) return { file, names };
+  const [count = 1, numbers = 1] = data.kpt_shape;
+  // Roboflow writes an empty list where nobody has paired the points.
+  const mirrored = data.flip_idx?.length ? data.flip_idx : undefined;
+  const points = { place: file, count, numbers, names: data.kpt_names, mirrored, sigmas: data.kpt_oks_sigmas };
+  return { file, names, ...(count * numbers > 0 && { points }) };
 }
 
 /** Names from Roboflow's list for masks, which has the heading "Pixel Value, Class" and a line for each class. */

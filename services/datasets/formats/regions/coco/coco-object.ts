@@ -1,11 +1,12 @@
-// Reads one annotation of COCO: a box, and an outline as polygons or as run lengths.
+// Reads one annotation of COCO: a box, an outline as polygons or as run lengths, and points.
 
+import { runsIn } from '@thaw/common/data/coco-runs.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { z } from 'zod';
 import type { ListedObject } from '../listed-picture.ts';
 import { parsedBy } from '../parse-labels.ts';
 import { turnedBox } from '../place-objects.ts';
-import { runsIn } from './coco-runs.ts';
+import { pointsIn } from './coco-points.ts';
 
 const numbers = z.array(z.number());
 const runsSchema = z.object({ size: z.tuple([z.number(), z.number()]), counts: z.union([z.string(), numbers]) });
@@ -20,6 +21,8 @@ const annotationSchema = z.object({
 interface Around {
   /** Names of classes by id. */
   readonly classes: ReadonlyMap<string, string>;
+  /** How many points the objects of a class have, by its id; absent where points are not wanted. */
+  readonly pointCounts?: ReadonlyMap<string, number> | undefined;
   /** The annotation's place, for errors. */
   readonly place: string;
   /** Whether labels are read as the last release read them. */
@@ -27,7 +30,7 @@ interface Around {
 }
 
 /** Converts an annotation. Throws DataInvalid. */
-export function objectOf(value: unknown, { classes, place, isAsBefore }: Around): ListedObject {
+export function objectOf(value: unknown, { classes, pointCounts, place, isAsBefore }: Around): ListedObject {
   const { category_id: id, bbox, segmentation, iscrowd, attributes } = parsedBy(annotationSchema, value, () => place);
   const name = classes.get(String(id));
   if (name === undefined) {
@@ -37,12 +40,14 @@ export function objectOf(value: unknown, { classes, place, isAsBefore }: Around)
   const [x = 0, y = 0, width = 0, height = 0] = bbox ?? [];
   const edges = [x, y, x + width, y + height] as const;
   const outline = outlineOf(segmentation);
+  const count = pointCounts?.get(String(id));
   const isAsWritten = isAsBefore || outline.polygons || outline.runs;
   return {
     name,
     isIgnored: Boolean(iscrowd),
     ...(bbox?.length === 4 && { edges: isAsWritten ? edges : turnedBox(edges, rotationIn(attributes)) }),
     ...outline,
+    ...(count !== undefined && pointsIn(value, count, place)),
   };
 }
 

@@ -9,11 +9,12 @@ import type { SampleSize } from '@thaw/common/modalities/placement.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { z } from 'zod';
 import { FileFinder, type SearchedPlaces } from '../../find-file.ts';
-import type { Listed, ListedObject, ListedPicture, ListedPictures } from '../listed-picture.ts';
+import type { Listed, ListedObject, ListedPicture, ListedPictures, ListedSkeleton } from '../listed-picture.ts';
 import { parsedBy } from '../parse-labels.ts';
 import { groupOf } from '../picture-list.ts';
 import { placed, scaled } from '../place-objects.ts';
 import { objectOf } from './coco-object.ts';
+import { skeletonFields, skeletonOfCategory } from './coco-points.ts';
 import type { JsonPieces } from './json-pieces.ts';
 import { idIn, parseWithId } from './whole-ids.ts';
 
@@ -23,6 +24,7 @@ export interface CocoList extends SearchedPlaces {
   readonly set?: SplitName | undefined;
   /** Whether labels are read as the last release read them. */
   readonly isAsBefore: boolean;
+  readonly wantsPoints?: boolean;
 }
 
 const idSchema = z.union([z.number(), z.string()]);
@@ -39,6 +41,7 @@ const categorySchema = z.object({
   id: idSchema,
   name: z.union([z.string(), z.number()]).transform(String),
   supercategory: z.unknown().optional(),
+  ...skeletonFields,
 });
 
 /** Reads lists of COCO. `root`: ids of pictures are paths below it. Throws SourceNotFound or DataInvalid. */
@@ -63,7 +66,8 @@ export function readCoco(lists: readonly CocoList[], root: string): ListedPictur
       : [`${plural(strays.length, 'annotation')} left out, of pictures that are not listed, such as ${stray}`];
   const whyEmpty =
     'expected annotations: those of a brush are in "Brush labels to COCO" of Label Studio, and not in "COCO"';
-  return { names, pictures: [...pictures.values()], missing, warnings, whyEmpty };
+  const skeletons = indices.flatMap((index) => [...index.skeletons.values()]);
+  return { names, pictures: [...pictures.values()], missing, warnings, whyEmpty, skeletons };
 }
 
 type Span = readonly [start: number, end: number];
@@ -72,6 +76,8 @@ interface CocoIndex {
   readonly images: readonly z.infer<typeof imageSchema>[];
   /** Names of classes by id. */
   readonly classes: ReadonlyMap<string, string>;
+  /** The points of those classes that have some, by id. */
+  readonly skeletons: ReadonlyMap<string, ListedSkeleton>;
   /** Places of a picture's annotations in the file, by the picture's id: start and end in turn. */
   readonly annotations: ReadonlyMap<string, readonly number[]>;
   /** Annotations whose picture is not listed. */
@@ -110,8 +116,13 @@ function indexOf({ file, json, isAsBefore }: CocoList): CocoIndex {
   });
   const [start, end] = fields.get('info') ?? [0, 0];
   const isOfLabelStudio = /"contributor":\s*"Label Studio"/.test(json.slice(start, end));
-  const classes = classesOf(elements('categories', categorySchema), used);
-  return { images, annotations, strays, classes, isOfLabelStudio };
+  const categories = elements('categories', categorySchema);
+  const skeletons = new Map<string, ListedSkeleton>();
+  for (const category of categories.filter(({ id }) => used.has(String(id)))) {
+    const skeleton = skeletonOfCategory(category, `${file}: category "${category.name}"`);
+    if (skeleton) skeletons.set(String(category.id), skeleton);
+  }
+  return { images, annotations, strays, classes: classesOf(categories, used), skeletons, isOfLabelStudio };
 }
 
 function listIn(fields: ReadonlyMap<string, Span>, key: string, file: string): Span {
@@ -155,6 +166,8 @@ interface Around {
 function* picturesOf(list: CocoList, { index, root, missing }: Around): Generator<ListedPicture> {
   const { file: place, json, set, isAsBefore } = list;
   const finder = new FileFinder(list);
+  const counts = Array.from(index.skeletons, ([id, { count }]) => [id, count] as const);
+  const pointCounts = list.wantsPoints ? new Map(counts) : undefined;
   for (const image of index.images) {
     const { id, width, height } = image;
     const name = image.file_name ?? (image.coco_url as string);
@@ -169,7 +182,7 @@ function* picturesOf(list: CocoList, { index, root, missing }: Around): Generato
         const what = `annotation ${i + 1} of ${name}`;
         const [start, end] = [places[2 * i] as number, places[2 * i + 1] as number];
         const value = parseWithId(json, start, end, { key: 'category_id', what, isAsBefore });
-        return objectOf(value, { classes: index.classes, place: `${place}: ${what}`, isAsBefore });
+        return objectOf(value, { classes: index.classes, pointCounts, place: `${place}: ${what}`, isAsBefore });
       });
       const size = width && height ? { width, height } : undefined;
       return index.isOfLabelStudio && size && isTurned(size, shown)

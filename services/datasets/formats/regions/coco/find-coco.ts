@@ -10,8 +10,9 @@ import { type CocoList, readCoco } from './coco.ts';
 import { openJson } from './json-pieces.ts';
 import { cocoWriter } from './write-coco.ts';
 
-/** Usual names of lists with objects. COCO also has lists of captions and key points. */
+/** Usual names of lists with objects. COCO also has lists of captions, and of points. */
 const knownName = /(^|\/)(instances_[^/]*|_annotations\.coco|result)\.json$/;
+const nameWithPoints = /(^|\/)person_keypoints_[^/]*\.json$/;
 const openedMax = 16;
 
 export const coco = regionFormat('COCO', [cocoWriter, boxTasks], async (source) => {
@@ -24,7 +25,7 @@ export const coco = regionFormat('COCO', [cocoWriter, boxTasks], async (source) 
     const isCoco = json.fields().has('images') && json.fields().has('annotations');
     if (isCoco || source.only !== undefined)
       lists.push({
-        ...{ file, json, isAsBefore: source.isAsBefore },
+        ...{ file, json, isAsBefore: source.isAsBefore, wantsPoints: source.wanted === 'points' },
         set: setOfPath(`${name.replace(/\.json$/, '')}/-`),
         ...pictureFolders(name, source),
       });
@@ -35,9 +36,10 @@ export const coco = regionFormat('COCO', [cocoWriter, boxTasks], async (source) 
 });
 
 /** Files that may be lists of COCO. A JSON beside each picture is LabelMe's. */
-function listsIn({ files, pictures }: RegionSource): readonly string[] {
+function listsIn({ files, pictures, wanted }: RegionSource): readonly string[] {
   const all = files.filter((file) => file.endsWith('.json'));
-  const known = all.filter((file) => knownName.test(file));
+  const withPoints = wanted === 'points' ? all.filter((file) => nameWithPoints.test(file)) : [];
+  const known = withPoints.length > 0 ? withPoints : all.filter((file) => knownName.test(file));
   return known.length > 0 ? known : pairFiles(pictures, all).lost.slice(0, openedMax);
 }
 
@@ -45,7 +47,7 @@ function listsIn({ files, pictures }: RegionSource): readonly string[] {
 function pictureFolders(name: string, { root, pictures }: RegionSource): Pick<CocoList, 'folders' | 'others'> {
   const folder = path.dirname(path.join(root, name));
   const above = /^(annotations|labels)$/i.test(path.basename(folder)) ? path.dirname(folder) : folder;
-  const subset = path.basename(name, '.json').replace(/^instances_/, '');
+  const subset = path.basename(name, '.json').replace(/^(instances|person_keypoints)_/, '');
   const folders = [
     folder,
     path.join(above, 'images', subset),

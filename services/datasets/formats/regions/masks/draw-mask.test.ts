@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { runsIn } from '@thaw/common/data/coco-runs.ts';
 import fc from 'fast-check';
-import { runsIn } from '../coco/coco-runs.ts';
 import { drawMask, maskSize } from './draw-mask.ts';
 
 const size = { width: 64, height: 48 };

@@ -7,6 +7,7 @@ import type { SampleSize } from '@thaw/common/modalities/placement.ts';
 import sharp from 'sharp';
 import { listPlace } from '../../../list-samples.ts';
 import type { ListedSample } from '../../../sample-list.ts';
+import type { Wanted } from '../listed-picture.ts';
 
 interface Taken {
   readonly taken: readonly (Pick<ListedSample, 'id' | 'set' | 'group'> & { readonly regions: Regions })[];
@@ -18,7 +19,7 @@ interface Taken {
 
 export async function takePictures(
   location: string,
-  labels: 'boxes' | 'masks' = 'boxes',
+  labels: Wanted = 'boxes',
   dataRules?: EarlierRules,
 ): Promise<Taken> {
   const wishes = { of: pictures, labels, dataRules };

@@ -1,0 +1,32 @@
+// pycocotools' text for run lengths. Each character has six bits: five of a number, and one that says whether
+// more follow. From the third count on, the text has the difference to the count two places earlier.
+
+export function runsIn(text: string): number[] {
+  const counts: number[] = [];
+  for (let at = 0; at < text.length; ) {
+    let [value, factor, sign] = [0, 1, 32];
+    while (sign & 32) {
+      sign = text.charCodeAt(at++) - 48;
+      value += (sign & 31) * factor;
+      factor *= 32;
+    }
+    if (sign & 16) value -= factor;
+    counts.push(counts.length > 2 ? value + (counts.at(-2) as number) : value);
+  }
+  return counts;
+}
+
+export function runsText(counts: readonly number[]): string {
+  let text = '';
+  for (const [i, count] of counts.entries()) {
+    let rest = i > 2 ? count - (counts[i - 2] as number) : count;
+    for (let hasMore = true; hasMore; ) {
+      const higher = Math.floor(rest / 32);
+      const bits = rest - 32 * higher;
+      rest = higher;
+      hasMore = rest !== (bits & 16 ? -1 : 0);
+      text += String.fromCharCode(48 + bits + (hasMore ? 32 : 0));
+    }
+  }
+  return text;
+}

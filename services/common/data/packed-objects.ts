@@ -1,0 +1,74 @@
+// Packs boxes, and the points or the outline that each may have. Places are float32.
+
+import type { LabelledBox, Point } from '../objectives/label.ts';
+import { countsOf, type Outline, outlineOfCounts } from './outline.ts';
+import { PackedReader, pushNumber } from './packed-numbers.ts';
+
+/** What all objects of a sample have beside their boxes. */
+export type ObjectForm = 'boxes' | 'points' | 'outlines';
+
+export function formOf([first]: readonly LabelledBox[]): ObjectForm {
+  return first?.pose ? 'points' : first?.outline ? 'outlines' : 'boxes';
+}
+
+/** `width`: of the sample. */
+export function packObjects(boxes: readonly LabelledBox[], width: number): Uint8Array {
+  const bytes: number[] = [];
+  for (const { label, isIgnored, edges, pose, outline } of boxes) {
+    bytes.push(label & 255, (label >> 8) & 255, Number(isIgnored));
+    pushFloats(bytes, edges);
+    if (pose) {
+      pushNumber(bytes, pose.points.length);
+      pushFloats(bytes, [pose.area, ...pose.points.flat()]);
+    } else if (outline) {
+      const counts = countsOf(outline, width);
+      pushNumber(bytes, counts.length);
+      for (const count of counts) pushNumber(bytes, count);
+    }
+  }
+  return Uint8Array.from(bytes);
+}
+
+/** `height`: of the sample. */
+export function objectsPacked(bytes: Uint8Array, form: ObjectForm, height: number): LabelledBox[] {
+  const reader = new PackedReader(bytes);
+  const boxes: LabelledBox[] = [];
+  while (!reader.isAtEnd) {
+    const label = reader.byte() + 256 * reader.byte();
+    const isIgnored = reader.byte() === 1;
+    const box = { label, isIgnored, edges: floatsIn(reader, 4) as [number, number, number, number] };
+    if (form === 'points') boxes.push({ ...box, pose: poseIn(reader) });
+    else if (form === 'outlines') boxes.push({ ...box, outline: outlineIn(reader, height) });
+    else boxes.push(box);
+  }
+  return boxes;
+}
+
+function poseIn(reader: PackedReader): NonNullable<LabelledBox['pose']> {
+  const count = reader.number();
+  const [area = 0] = floatsIn(reader, 1);
+  return { area, points: Array.from({ length: count }, (): Point => floatsIn(reader, 3) as [number, number, number]) };
+}
+
+function outlineIn(reader: PackedReader, height: number): Outline {
+  const counts = Array.from({ length: reader.number() }, () => reader.number());
+  return outlineOfCounts(counts, height);
+}
+
+const float = new DataView(new ArrayBuffer(4));
+
+function pushFloats(bytes: number[], values: readonly number[]): void {
+  for (const value of values) {
+    float.setFloat32(0, value, true);
+    for (let i = 0; i < 4; i++) bytes.push(float.getUint8(i));
+  }
+}
+
+function floatsIn(reader: PackedReader, count: number): number[] {
+  const values: number[] = [];
+  while (values.length < count) {
+    for (let i = 0; i < 4; i++) float.setUint8(i, reader.byte());
+    values.push(float.getFloat32(0, true));
+  }
+  return values;
+}

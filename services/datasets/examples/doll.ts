@@ -1,0 +1,127 @@
+// Draws a jointed doll from the front, in some pose and some clothes, with the 17 points that COCO has of a body. Pure:
+// the same random stream gives the same bytes on every machine.
+
+import { between } from '@thaw/common/modalities/pictures/variation/draw-view.ts';
+import type { Point } from '@thaw/common/objectives/label.ts';
+import type { RandomStream } from '@thaw/common/random/stream.ts';
+import { cocoPerson } from '../formats/regions/points/coco-person.ts';
+import type { Picture } from './scene.ts';
+
+/** Height and width of the picture, in whose pixels all lengths below are given. */
+const side = 256;
+
+type Place = readonly [x: number, y: number];
+type Colour = readonly [red: number, green: number, blue: number];
+
+/** A line with round ends. */
+interface Stroke {
+  readonly from: Place;
+  readonly to: Place;
+  readonly radius: number;
+  readonly colour: Colour;
+}
+
+const dark: Colour = [30, 25, 25];
+
+export function drawDoll(stream: RandomStream): Picture {
+  const joints = jointsOf(stream);
+  const at = (name: string): Place => joints.get(name) as Place;
+  const pixels = new Uint8Array(side * side * 4);
+  for (const part of partsOf(at, stream)) {
+    for (const stroke of part) paint(pixels, { ...stroke, radius: stroke.radius + 1.2, colour: dark });
+    for (const stroke of part) paint(pixels, stroke);
+  }
+  return { width: side, height: side, pixels, points: cocoPerson.names.map((name): Point => [...at(name), 1]) };
+}
+
+/** The place at some length from another. An angle of 0 degrees points down, and one of 90 to the picture's right. */
+function step([x, y]: Place, length: number, degrees: number): Place {
+  return [x + length * Math.sin((degrees * Math.PI) / 180), y + length * Math.cos((degrees * Math.PI) / 180)];
+}
+
+/** The joints by name. The doll faces the viewer, so that its left side is on the picture's right. */
+function jointsOf(stream: RandomStream): ReadonlyMap<string, Place> {
+  const some = (low: number, high: number): number => between(stream, [low, high]);
+  const pelvis: Place = [side / 2, 142];
+  const lean = some(-15, 15);
+  const neck = step(pelvis, some(54, 62), 180 + lean);
+  const nod = lean + some(-20, 20);
+  const head = step(neck, 28, 180 + nod);
+  const joints = new Map(Object.entries({ pelvis, neck, head, nose: step(head, 4, nod) }));
+  for (const [name, out] of Object.entries({ left: 1, right: -1 })) {
+    const [arm, leg] = [out * some(10, 140), out * some(-5, 50)];
+    const [shoulder, hip] = [step(neck, 23, lean + out * 82), step(pelvis, 13, lean + out * 90)];
+    const [elbow, knee] = [step(shoulder, some(34, 40), lean + arm), step(hip, some(46, 52), leg)];
+    const wrist = step(elbow, some(30, 36), lean + arm + some(-100, 100));
+    const ankle = step(knee, some(42, 48), leg + out * some(-55, 20));
+    const [eye, ear] = [step(head, 9, nod + out * 120), step(head, 19, nod + out * 90)];
+    for (const [part, place] of Object.entries({ eye, ear, shoulder, elbow, wrist, hip, knee, ankle }))
+      joints.set(`${name}_${part}`, place);
+  }
+  return joints;
+}
+
+/** The parts of the body from back to front. Each has one dark line around all of its strokes. */
+function partsOf(at: (name: string) => Place, stream: RandomStream): Stroke[][] {
+  const cloth = (): Colour => [40 + stream.below(216), 40 + stream.below(216), 40 + stream.below(216)];
+  const tone = between(stream, [0.45, 1]);
+  const skin: Colour = [255 * tone, 205 * tone, 165 * tone];
+  const [shirt, trousers, shoes] = [cloth(), cloth(), cloth()];
+  const [forearm, shin] = [stream.uniform() < 0.5 ? shirt : skin, stream.uniform() < 0.7 ? trousers : skin];
+  const build = between(stream, [0.8, 1.25]);
+  const line = (from: string, to: string, radius: number, colour: Colour): Stroke => ({
+    from: at(from),
+    to: at(to),
+    radius,
+    colour,
+  });
+  const dot = (place: string, radius: number, colour: Colour): Stroke => line(place, place, radius, colour);
+  const both = (part: (of: (joint: string) => string) => Stroke[]): Stroke[][] =>
+    ['left', 'right'].map((name) => part((joint) => `${name}_${joint}`));
+  return [
+    ...both((of) => [
+      line(of('knee'), of('ankle'), 6.5 * build, shin),
+      line(of('hip'), of('knee'), 9 * build, trousers),
+    ]),
+    ...both((of) => [dot(of('ankle'), 8.5, shoes)]),
+    [
+      line('neck', 'head', 6, skin),
+      line('left_hip', 'right_hip', 10 * build, trousers),
+      ...both((of) => [line(of('shoulder'), of('hip'), 7, shirt), line(of('shoulder'), 'pelvis', 9, shirt)]).flat(),
+      line('left_shoulder', 'right_shoulder', 8, shirt),
+      line('neck', 'pelvis', 8, shirt),
+    ],
+    [dot('left_ear', 4.5, skin), dot('right_ear', 4.5, skin), dot('head', 18, skin)],
+    [dot('left_eye', 1.8, dark), dot('right_eye', 1.8, dark), dot('nose', 1.8, [200 * tone, 110 * tone, 90 * tone])],
+    ...both((of) => [
+      line(of('elbow'), of('wrist'), 5 * build, forearm),
+      line(of('shoulder'), of('elbow'), 6.5 * build, shirt),
+      dot(of('wrist'), 6.5, skin),
+    ]),
+  ];
+}
+
+/** Paints a stroke with a soft edge over what is there. */
+function paint(pixels: Uint8Array, { from, to, radius, colour }: Stroke): void {
+  const range = (axis: 0 | 1): readonly [number, number] => [
+    Math.max(0, Math.floor(Math.min(from[axis], to[axis]) - radius - 1)),
+    Math.min(side, Math.ceil(Math.max(from[axis], to[axis]) + radius + 1)),
+  ];
+  const [[left, right], [top, bottom]] = [range(0), range(1)];
+  const [across, down] = [to[0] - from[0], to[1] - from[1]];
+  for (let row = top; row < bottom; row++) {
+    for (let column = left; column < right; column++) {
+      const [x, y] = [column + 0.5 - from[0], row + 0.5 - from[1]];
+      const along = Math.min(1, Math.max(0, (x * across + y * down) / (across ** 2 + down ** 2 || 1)));
+      const cover = Math.min(1, radius + 0.5 - Math.sqrt((x - along * across) ** 2 + (y - along * down) ** 2));
+      if (cover <= 0) continue;
+      const at = 4 * (row * side + column);
+      const behind = ((1 - cover) * (pixels[at + 3] as number)) / 255;
+      for (let c = 0; c < 3; c++)
+        pixels[at + c] = Math.round(
+          (cover * (colour[c] as number) + behind * (pixels[at + c] as number)) / (cover + behind),
+        );
+      pixels[at + 3] = Math.round(255 * (cover + behind));
+    }
+  }
+}

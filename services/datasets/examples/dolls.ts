@@ -1,0 +1,36 @@
+// `example:dolls`: 330 pictures of jointed dolls with the 17 points that COCO has of a body. Nobody took or labelled
+// them: drawn dolls are laid over photographs, so that each point is exact. No doll is in two sets.
+
+import { keyedStream } from '@thaw/common/random/stream.ts';
+import type { Fetching } from '@thaw/fetching/fetching.ts';
+import { madeExample } from '@thaw/fetching/packages/made-example.ts';
+import { cocoPerson } from '../formats/regions/points/coco-person.ts';
+import { settleSkeleton } from '../formats/regions/points/settle-skeleton.ts';
+import { drawDoll } from './doll.ts';
+import { sceneList } from './scene-list.ts';
+import { openPhotographs, sceneFolders, sceneSeed, writeSet } from './scene-sets.ts';
+
+const what = 'example:dolls';
+const pictureCounts = { train: 240, valid: 30, test: 60 } as const;
+/** How many dolls there are to choose from, for each picture of a set. */
+const dollsOfPicture = 3;
+const side = [0.45, 0.9] as const;
+
+/**
+ * Makes the example and returns its folder, with one for each set. Throws SourceNotFound where a package cannot be
+ * fetched.
+ */
+export function exampleDolls(cacheDirectory: string, fetching?: Fetching): Promise<string> {
+  return madeExample('dolls-v1', cacheDirectory, async (work) => {
+    const photographsOf = await openPhotographs({ what, fetching });
+    const skeleton = settleSkeleton([{ place: what, count: cocoPerson.names.length, names: cocoPerson.names }]);
+    for (const folder of sceneFolders) {
+      const pictures = pictureCounts[folder];
+      const dolls = Array.from({ length: dollsOfPicture * pictures }, (_, doll) =>
+        drawDoll(keyedStream(sceneSeed, 'example', 'doll', folder, doll)),
+      );
+      const set = { folder, pictures, side, objects: new Map([['doll', dolls]]), photographs: photographsOf(folder) };
+      await writeSet(work, set, sceneList(['doll'], skeleton));
+    }
+  });
+}

@@ -1,0 +1,83 @@
+// What examples of made scenes share: photographs of scikit-image and scikit-learn, of which none is in two sets, and
+// COCO JSON beside the pictures of each set, as Roboflow exports it.
+
+import { mkdir, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { keyedStream } from '@thaw/common/random/stream.ts';
+import type { Fetching } from '@thaw/fetching/fetching.ts';
+import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
+import { type PinnedPackage, scikitImagePackage, scikitLearnPackage } from '@thaw/fetching/packages/package-pins.ts';
+import { drawScene, type Picture, type SceneParts } from './scene.ts';
+import type { SceneList } from './scene-list.ts';
+
+export const sceneSeed = 1;
+const size = { width: 480, height: 360 };
+
+export const sceneFolders = ['train', 'valid', 'test'] as const;
+export type SceneFolder = (typeof sceneFolders)[number];
+
+const image = (name: string) => [scikitImagePackage, `skimage/data/${name}`] as const;
+const learn = (name: string) => [scikitLearnPackage, `sklearn/datasets/images/${name}`] as const;
+
+/** The photographs of each set, which has some in colour and some in grey. */
+const photographs: Readonly<Record<SceneFolder, readonly (readonly [from: PinnedPackage, file: string])[]>> = {
+  train: [
+    image('astronaut.png'),
+    image('coins.png'),
+    image('grass.png'),
+    image('gravel.png'),
+    image('hubble_deep_field.jpg'),
+    image('ihc.png'),
+    image('rocket.jpg'),
+    learn('china.jpg'),
+  ],
+  valid: [image('camera.png'), image('retina.jpg')],
+  test: [image('brick.png'), image('coffee.png'), image('moon.png'), learn('flower.jpg')],
+};
+
+/** Fetches the photographs, and gives those of a set. Throws SourceNotFound where a package cannot be fetched. */
+export async function openPhotographs(use: {
+  readonly what: string;
+  readonly fetching: Fetching | undefined;
+}): Promise<(folder: SceneFolder) => Picture[]> {
+  const opened = new Map<string, Picture>();
+  for (const from of [scikitImagePackage, scikitLearnPackage]) {
+    const files = Object.values(photographs)
+      .flat()
+      .flatMap(([owner, file]) => (owner === from ? [file] : []));
+    await withPackage(from, use, async (unpacked) => {
+      for (const file of files) opened.set(file, await pictureIn(path.join(unpacked, file)));
+    });
+  }
+  return (folder) => photographs[folder].map(([, file]) => opened.get(file) as Picture);
+}
+
+export async function pictureIn(file: string): Promise<Picture> {
+  const { default: sharp } = await import('sharp'); // native, so only when it is needed: `thaw doctor` starts without it
+  const decoded = sharp(file).toColourspace('srgb').ensureAlpha().raw();
+  const { data, info } = await decoded.toBuffer({ resolveWithObject: true });
+  return { width: info.width, height: info.height, pixels: data };
+}
+
+interface SceneSet extends Omit<SceneParts, 'size'> {
+  readonly folder: SceneFolder;
+  readonly pictures: number;
+}
+
+/** Draws the pictures of a set into its folder below `work`, and writes their list. */
+export async function writeSet(work: string, { folder, pictures, ...parts }: SceneSet, list: SceneList): Promise<void> {
+  const { default: sharp } = await import('sharp');
+  const target = path.join(work, folder);
+  await mkdir(target);
+  for (let number = 1; number <= pictures; number++) {
+    const scene = drawScene({ ...parts, size }, keyedStream(sceneSeed, 'example', folder, number));
+    const file = `${String(number).padStart(4, '0')}.jpg`;
+    const { pixels, ...raw } = scene.picture;
+    await sharp(pixels, { raw: { ...raw, channels: 4 } })
+      .removeAlpha()
+      .jpeg({ quality: 90 })
+      .toFile(path.join(target, file));
+    list.add(file, scene);
+  }
+  await writeFile(path.join(target, '_annotations.coco.json'), JSON.stringify(list.coco));
+}

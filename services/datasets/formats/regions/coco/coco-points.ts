@@ -1,0 +1,50 @@
+// Reads what COCO says of points: a category names them, and an annotation has x, y and visibility of each. Points that
+// are hidden, but labelled, are learned and judged like visible ones.
+
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Point } from '@thaw/common/objectives/label.ts';
+import { z } from 'zod';
+import type { ListedObject, ListedSkeleton } from '../listed-picture.ts';
+import { parsedBy } from '../parse-labels.ts';
+
+/** The fields of a category. Those that cannot be read are no reason to refuse a list of which boxes are wanted. */
+export const skeletonFields = {
+  keypoints: z
+    .array(z.union([z.string(), z.number()]).transform(String))
+    .optional()
+    .catch(undefined),
+  skeleton: z
+    .array(z.tuple([z.number(), z.number()]))
+    .optional()
+    .catch(undefined),
+  sigmas: z.array(z.number()).optional().catch(undefined),
+};
+
+type Category = z.infer<z.ZodObject<typeof skeletonFields>>;
+
+/** The points of a category; null where it has none. COCO counts the ends of lines from 1, and some tools from 0. */
+export function skeletonOfCategory(
+  { keypoints: names, skeleton = [], sigmas }: Category,
+  place: string,
+): ListedSkeleton | null {
+  if (!names?.length) return null;
+  const first = skeleton.flat().includes(0) ? 0 : 1;
+  return { place, count: names.length, names, sigmas, links: skeleton.map(([from, to]) => [from - first, to - first]) };
+}
+
+const pointsSchema = z.object({ keypoints: z.array(z.number()).nullish(), area: z.number().nullish() });
+
+/** The points of an annotation, of which its category has `count`. Throws DataInvalid. */
+export function pointsIn(annotation: unknown, count: number, place: string): Pick<ListedObject, 'points' | 'area'> {
+  const { keypoints, area } = parsedBy(pointsSchema, annotation, () => place);
+  const numbers = keypoints ?? [];
+  if (numbers.length > 0 && numbers.length !== 3 * count) {
+    const expected = `expected ${3 * count}: x, y and visibility of the ${count} points of its category`;
+    throw new ThawError('DataInvalid', `${place}: found ${numbers.length} numbers in keypoints; ${expected}`);
+  }
+  const points = Array.from({ length: count }, (_, point): Point => {
+    const [x = 0, y = 0, visibility = 0] = numbers.slice(3 * point);
+    return visibility > 0 ? [x, y, 1] : [0, 0, 0];
+  });
+  return { points, ...(area && area > 0 && { area }) };
+}

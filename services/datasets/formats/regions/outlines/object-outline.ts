@@ -1,0 +1,77 @@
+// Finds the pixels of a listed object. A polygon has the very pixels that pycocotools gives it, so that figures can be
+// compared with published ones; masks of classes (masks/draw-mask.ts) go by the middles of pixels.
+
+import {
+  isInOutline,
+  type Outline,
+  outlineOf,
+  outlineOfCounts,
+  outlineWithin,
+  type Run,
+} from '@thaw/common/data/outline.ts';
+import type { SampleSize } from '@thaw/common/modalities/placement.ts';
+import type { Edges, Runs } from '../listed-picture.ts';
+import type { PlacedObject } from '../place-objects.ts';
+
+/** The pixels of an object; those of its box where it has no outline. `size`: of the picture. */
+export function objectOutline({ polygons, runs, edges }: Omit<PlacedObject, 'name'>, size: SampleSize): Outline {
+  if (runs && !polygons) return stretched(runs, edges, size);
+  const [left, top, right, bottom] = edges;
+  const all = polygons ?? [[left, top, right, top, right, bottom, left, bottom]];
+  return outlineOf(
+    all.flatMap((corners) => runsWithin(corners, size)),
+    size.height,
+  );
+}
+
+function stretched(runs: Runs, edges: Edges, { width, height }: SampleSize): Outline {
+  const own = outlineOfCounts(runs.counts, runs.height);
+  const fits = (own.borders.at(-1) ?? 0) <= width * height;
+  if (runs.width === width && runs.height === height && fits) return own;
+  const [across, down] = [runs.width / width, runs.height / height];
+  return outlineWithin(edges, height, (x, y) => isInOutline(own, (x + 0.5) * across, (y + 0.5) * down));
+}
+
+/** Sides are followed on a lattice that is so many times as fine as the pixels. */
+const fine = 5;
+/** The step of that lattice, within a pixel, after which a side has passed the pixel's middle. */
+const middle = 2;
+
+/** Each side that passes the middle of a column switches all pixels below it between outside and inside. */
+function runsWithin(corners: readonly number[], { width, height }: SampleSize): Run[] {
+  const lattice = corners.map((value) => Math.trunc(fine * value + 0.5));
+  const switches: number[] = [];
+  for (let i = 0; i < lattice.length; i += 2) {
+    const next = (i + 2) % lattice.length;
+    const side = [lattice[i], lattice[i + 1], lattice[next], lattice[next + 1]] as Side;
+    const first = Math.max(0, Math.ceil((Math.min(side[0], side[2]) - middle) / fine));
+    for (let column = first; column < width && fine * column + middle < Math.max(side[0], side[2]); column++) {
+      const row = (heightAt(side, fine * column + middle) + 0.5) / fine - 0.5;
+      switches.push(column * height + Math.ceil(Math.min(height, Math.max(0, row))));
+    }
+  }
+  switches.sort((a, b) => a - b);
+  return Array.from({ length: switches.length >> 1 }, (_, i) => [switches[2 * i], switches[2 * i + 1]] as Run);
+}
+
+type Side = [x: number, y: number, toX: number, toY: number];
+
+/** The upper one of the two lattice points at which a side, drawn along its longer axis, goes from `x` to `x + 1`. */
+function heightAt([x0, y0, x1, y1]: Side, x: number): number {
+  if (Math.abs(x1 - x0) >= Math.abs(y1 - y0)) {
+    const [fromX, fromY] = x0 < x1 ? [x0, y0] : [x1, y1];
+    const at = (place: number): number => Math.trunc(fromY + ((y1 - y0) / (x1 - x0)) * (place - fromX) + 0.5);
+    return Math.min(at(x), at(x + 1));
+  }
+  const [fromX, fromY] = y0 < y1 ? [x0, y0] : [x1, y1];
+  const isBefore = (steps: number): boolean =>
+    Math.trunc(fromX + ((x1 - x0) / (y1 - y0)) * steps + 0.5) > x === fromX > x;
+  let [low, high] = [0, Math.abs(y1 - y0)];
+  while (high - low > 1) {
+    const half = Math.floor((low + high) / 2);
+    if (half === low || half === high) break;
+    if (isBefore(half)) low = half;
+    else high = half;
+  }
+  return fromY + low;
+}
