@@ -15,6 +15,7 @@ import { completionCommand } from './commands/completion.ts';
 import { dataCommand } from './commands/data.ts';
 import { debugCommand } from './commands/debug.ts';
 import { doctorCommand } from './commands/doctor.ts';
+import { embedCommand } from './commands/embed.ts';
 import { evaluateCommand } from './commands/evaluate.ts';
 import { generateCommand } from './commands/generate.ts';
 import { initCommand } from './commands/init.ts';
@@ -24,6 +25,7 @@ import { labelCommand } from './commands/label.ts';
 import { logsCommand } from './commands/logs.ts';
 import { lrFindCommand } from './commands/lr-find.ts';
 import { modelCommand } from './commands/model.ts';
+import { nearestCommand } from './commands/nearest.ts';
 import { planCommand } from './commands/plan.ts';
 import { predictCommand } from './commands/predict.ts';
 import { resultsCommand } from './commands/results.ts';
@@ -130,6 +132,8 @@ for (const command of [
   schemaCommand,
   predictCommand,
   labelCommand,
+  embedCommand,
+  nearestCommand,
   generateCommand,
   evaluateCommand,
   serveCommand,
@@ -154,6 +158,8 @@ const namesElsewhere: ReadonlyMap<string, string> = new Map([
   ...['test', 'eval', 'val', 'score'].map((name) => [name, 'evaluate'] as const),
   ...['infer', 'inference', 'classify', 'detect'].map((name) => [name, 'predict'] as const),
   ...['annotate', 'autolabel', 'auto-annotate', 'prelabel'].map((name) => [name, 'label'] as const),
+  ...['encode', 'features', 'embeddings', 'vectorize'].map((name) => [name, 'embed'] as const),
+  ...['search', 'similar', 'knn', 'query'].map((name) => [name, 'nearest'] as const),
   ...['new', 'create'].map((name) => [name, 'init'] as const),
 ]);
 

@@ -31,6 +31,8 @@ export interface SnapshotOptions extends MayFetch, Pick<HubFilePlace, 'keepsDige
   readonly hub?: HubEnvironment | undefined;
   /** Commit to take instead of the source's revision, so that a resumed run has the model that it began with. */
   readonly commit?: string | undefined;
+  /** The path of a file below the top folder; the files of its folder are listed too. */
+  readonly below?: string;
   /** Folder of an image that has models as a cache folder has them; by default this one's. */
   readonly shipped?: string;
   readonly limits?: Partial<DownloadLimits>;
@@ -64,7 +66,8 @@ type Kept = z.infer<typeof keptSchema>;
 /** Opens hf:OWNER/NAME[@REVISION]. Throws JobInvalid, SetupMissing, SourceNotFound or StorageFailed. */
 export async function openSnapshot(source: string, options: SnapshotOptions): Promise<Snapshot> {
   const named = parseHubName(source);
-  const name = { ...named, revision: options.commit ?? named.revision };
+  const { below } = options;
+  const name = { ...named, ...(below !== undefined && { file: below }), revision: options.commit ?? named.revision };
   const hub = await openHub(name, options.hub);
   const { commit, licence, files, warning } = await findCommit(hub, name, options);
   const { repository } = name;

@@ -85,7 +85,8 @@ export function diskBudget({
   );
 }
 
-function diskDefault(root: string, log: Pick<Logger, 'warn'>): number {
+/** Bytes of disk for the feature folder `root` where nobody names a number. */
+export function diskDefault(root: string, log: Pick<Logger, 'warn'>): number {
   try {
     mkdirSync(root, { recursive: true });
     const { bavail, bsize } = statfsSync(root);

@@ -34,11 +34,20 @@ export function sampleKeys({ manifest, data: { augment }, seed }: Sampled): Samp
     const found = known.get(name);
     if (found !== undefined) return found;
     const variation = isVaried ? { augment, seed, view: ref.view, id: columns.ids.at(ref.index) } : null;
-    const key = createHash('sha256')
-      .update(canonicalJson([content, variation, ...(stretch ? [stretch] : []), ...(framing ? [{ framing }] : [])]))
-      .digest('hex')
-      .slice(0, 2 * sampleKeyBytes);
+    const key = keyOf([content, variation, ...(stretch ? [stretch] : []), ...(framing ? [{ framing }] : [])]);
     known.set(name, key);
     return key;
   };
+}
+
+/** The key of a whole sample as it is. `content`: the digest of its bytes, as manifests list it. */
+export function plainSampleKey(content: string): string {
+  return keyOf([content, null]);
+}
+
+function keyOf(facts: readonly unknown[]): string {
+  return createHash('sha256')
+    .update(canonicalJson(facts))
+    .digest('hex')
+    .slice(0, 2 * sampleKeyBytes);
 }

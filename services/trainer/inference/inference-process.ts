@@ -17,6 +17,7 @@ import type { Likeliest, WrittenAnswer } from '../writing/likeliest-tokens.ts';
 import type { TimedJob } from './measure-times.ts';
 import type {
   DescribedEngine,
+  Embedded,
   FeatureSubject,
   FromInference,
   FrozenFeatures,
@@ -31,6 +32,7 @@ import type {
   Request,
   TextRequest,
   ToInference,
+  VectorModel,
   WrittenText,
 } from './messages.ts';
 import { asSent, descriptorsOf } from './sent-weights.ts';
@@ -92,6 +94,22 @@ export function withInference<T>(
     });
   };
   return withProcess({ env, weights, ending }, use);
+}
+
+/** Gives the vectors of samples in their order. Calls may overlap. */
+export type Embed = (samples: readonly PlacedSample[]) => Promise<readonly Embedded[]>;
+
+/** Opens a network for the vectors of samples, as withInference() opens one for their answers. */
+export function withVectors<T>(
+  { weights, ...model }: VectorModel,
+  env: NodeJS.ProcessEnv,
+  work: (embed: Embed) => Promise<T>,
+  ending?: AbortSignal,
+): Promise<T> {
+  return withProcess({ env, weights, ending }, async ({ ask }) => {
+    await ask({ kind: 'openVectors', model }, 'opened');
+    return work(async (samples) => (await ask({ kind: 'embed', samples }, 'embedded')).embedded);
+  });
 }
 
 /** Describes an engine. Throws SetupMissing or EngineUnavailable. */

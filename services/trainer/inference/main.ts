@@ -1,6 +1,6 @@
 // The inference process: holds one model and answers requests, until its parent hangs up; it also trains for a range
-// test, and computes frozen features. It is a process of its own, because the TensorFlow library writes to stderr as it
-// likes and takes down the process that loads it when it dies.
+// test, and computes frozen features and vectors. It is a process of its own, because the TensorFlow library writes to
+// stderr as it likes and takes down the process that loads it when it dies.
 
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
@@ -11,8 +11,10 @@ import type { FromInference, Notice, Reply, Request, ToInference } from './messa
 import { type ModelRunner, openModel } from './model-runner.ts';
 import { runRangeTest } from './range-test.ts';
 import { asReceived } from './sent-weights.ts';
+import { openVectors, type VectorRunner } from './vector-runner.ts';
 
 let runner: ModelRunner | null = null;
+let vectors: VectorRunner | null = null;
 /** Whether nobody wants the text that is being written any more. */
 let isStopped = false;
 
@@ -39,6 +41,12 @@ async function answer(request: Request, tell: (notice: Notice) => void): Promise
       return { kind: 'opened', engineClass: runner.engineClass };
     case 'predict':
       return { kind: 'predicted', predictions: await opened().predict(request.samples, request.isSoon, tell) };
+    case 'openVectors':
+      vectors = await openVectors(withWeights(request.model));
+      return { kind: 'opened', engineClass: vectors.engineClass };
+    case 'embed':
+      invariant(vectors !== null, 'a model is opened first');
+      return { kind: 'embedded', embedded: await vectors.embed(request.samples) };
     case 'prepare':
       return { kind: 'prepared', samplesAtOnce: await opened().prepare() };
     case 'evaluate':

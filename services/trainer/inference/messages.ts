@@ -7,6 +7,7 @@ import type { CutText } from '@thaw/common/modalities/modality.ts';
 import type { TestViews } from '@thaw/common/modalities/test-views.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import type { VectorPlace } from '@thaw/common/model/vector-place.ts';
 import type { RangePoint, RateRange } from '@thaw/common/schedule/range-test.ts';
 import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
@@ -55,6 +56,22 @@ export type Prediction =
    * The network's outputs for the sample, [outputs]. `cut`: the sample is a text that is longer than the network sees.
    */
   | { readonly kind: 'predicted'; readonly outputs: Float32Array; readonly cut?: CutText }
+  | { readonly kind: 'unreadable'; readonly reason: string };
+
+/** A network that is asked for the vectors of samples. */
+export interface VectorModel
+  extends Pick<InferenceModel, 'graph' | 'weights' | 'task' | 'preprocessing' | 'loss' | 'engine'> {
+  readonly place: VectorPlace;
+  /**
+   * The cache folder, in which vectors are looked up and kept. Null computes each sample alone, which is sooner for a
+   * few of them and gives other last digits.
+   */
+  readonly cacheDirectory: string | null;
+}
+
+/** What became of one sample whose vector was asked for. `isKept`: the feature cache had it. */
+export type Embedded =
+  | { readonly kind: 'embedded'; readonly vector: Float32Array; readonly isKept: boolean; readonly cut?: CutText }
   | { readonly kind: 'unreadable'; readonly reason: string };
 
 /** The part of a file that a sample is. */
@@ -109,6 +126,8 @@ export type Request =
   /** `isSoon`: somebody waits for the answer, and its last digits matter less. */
   | { readonly kind: 'predict'; readonly samples: readonly PlacedSample[]; readonly isSoon?: boolean }
   | { readonly kind: 'prepare' }
+  | { readonly kind: 'openVectors'; readonly model: Omit<VectorModel, 'weights'> }
+  | { readonly kind: 'embed'; readonly samples: readonly PlacedSample[] }
   | { readonly kind: 'evaluate'; readonly samples: LabelledSamples }
   | { readonly kind: 'generate'; readonly request: TextRequest }
   | { readonly kind: 'likeliest'; readonly written: WrittenAnswer }
@@ -130,6 +149,7 @@ export type Reply =
   | { readonly kind: 'described'; readonly description: DescribedEngine }
   | { readonly kind: 'opened'; readonly engineClass: EngineClass }
   | { readonly kind: 'predicted'; readonly predictions: readonly Prediction[] }
+  | { readonly kind: 'embedded'; readonly embedded: readonly Embedded[] }
   | { readonly kind: 'prepared'; readonly samplesAtOnce: number }
   | { readonly kind: 'evaluated'; readonly evaluated: Evaluated__Output }
   | { readonly kind: 'generated'; readonly written: WrittenText }

@@ -13,6 +13,8 @@ import type { InferenceModel } from './messages.ts';
 export interface SizedNetwork {
   readonly reader: RowReader;
   readonly blockSize: number;
+  /** The engine's network for rows of this size. */
+  readonly model: EngineModel;
   /** The network's program for blocks of so many rows; by default for a whole block. */
   program(rows?: number): StageProgram;
 }
@@ -75,6 +77,7 @@ function sizedNetwork(
   return {
     reader,
     blockSize,
+    model: loaded,
     program(rows = blockSize) {
       const found =
         opened.get(rows) ?? loaded.stageProgram({ trainable, seed: 0, blockSize: rows, microBatch: 1, task, loss });

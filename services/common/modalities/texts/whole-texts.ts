@@ -25,8 +25,8 @@ interface Encoded {
 }
 
 export async function openWholeTexts(settings: TextSettings, graph: Graph): Promise<WholeReader | null> {
-  const { tokens, tokenizer: files, hasWords, hasPairs, keepsTokens } = settings;
-  const seen = tokensSeen(tokens, graph);
+  const { tokens, tokenizer: files, hasWords, hasPairs, keepsTokens, tokensMax = longestRow } = settings;
+  const seen = Math.min(tokensSeen(tokens, graph), tokensMax);
   if (!files) return null;
   const tokenizer = await openTokenizer(files);
   const encoded = (text: string): Encoded => {

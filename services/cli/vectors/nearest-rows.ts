@@ -1,0 +1,65 @@
+// Finds the rows of a set whose vectors have the largest cosine with those of some queries. It compares every row, in one
+// pass over the set, so the answer is exact.
+
+export interface Query {
+  readonly vector: Float32Array;
+  /** The query's own row, which is left out; absent where it is not of the set. */
+  readonly row?: number | undefined;
+}
+
+export interface Near {
+  readonly row: number;
+  /** The cosine, from -1 to 1; 0 where a vector has zeros alone. */
+  readonly similarity: number;
+}
+
+/** The `top` nearest rows for each query: the nearest first, and of equally near ones the earlier. */
+export async function nearestRows(
+  parts: AsyncIterable<Float32Array> | Iterable<Float32Array>,
+  queries: readonly Query[],
+  top: number,
+): Promise<Near[][]> {
+  const searches = queries.map((query) => ({ ...query, found: [] as Near[], least: Number.NEGATIVE_INFINITY }));
+  const width = queries[0]?.vector.length ?? 1;
+  const keepBest = (found: Near[]): Near[] => found.sort((a, b) => b.similarity - a.similarity).slice(0, top);
+  let first = 0;
+  for await (const part of parts) {
+    const lengths = Float64Array.from({ length: part.length / width }, (_, row) =>
+      lengthOf(part.subarray(row * width, (row + 1) * width)),
+    );
+    for (const search of searches) {
+      const length = lengthOf(search.vector);
+      for (let row = 0; row < lengths.length; row++) {
+        const scale = length * (lengths[row] as number);
+        const similarity = scale === 0 ? 0 : Math.max(-1, Math.min(1, dot(search.vector, part, row * width) / scale));
+        if (!(similarity > search.least) || first + row === search.row) continue;
+        if (search.found.push({ row: first + row, similarity }) < 2 * top) continue;
+        search.found = keepBest(search.found);
+        search.least = (search.found.at(-1) as Near).similarity;
+      }
+    }
+    first += lengths.length;
+  }
+  return searches.map(({ found }) => keepBest(found));
+}
+
+function lengthOf(vector: Float32Array): number {
+  return Math.sqrt(dot(vector, vector, 0));
+}
+
+/** The product of a vector with the one that begins at `start` in `others`. Four sums keep the processor busy. */
+function dot(vector: Float32Array, others: Float32Array, start: number): number {
+  let a = 0;
+  let b = 0;
+  let c = 0;
+  let d = 0;
+  let i = 0;
+  for (; i + 4 <= vector.length; i += 4) {
+    a += (vector[i] as number) * (others[start + i] as number);
+    b += (vector[i + 1] as number) * (others[start + i + 1] as number);
+    c += (vector[i + 2] as number) * (others[start + i + 2] as number);
+    d += (vector[i + 3] as number) * (others[start + i + 3] as number);
+  }
+  for (; i < vector.length; i++) a += (vector[i] as number) * (others[start + i] as number);
+  return a + b + (c + d);
+}

@@ -1,0 +1,174 @@
+// Vectors as NAME.npy, a plain matrix of float32 that every reader of NumPy's format takes. Beside it lie NAME.ids.jsonl,
+// with an entry for each row, and NAME.about.json. The record has the digests of the other two, so that files of two runs
+// are never read together. https://numpy.org/doc/stable/reference/generated/numpy.lib.format.html
+
+import { createHash } from 'node:crypto';
+import { closeSync, createReadStream, fsyncSync, openSync, rmSync, writeFileSync, writeSync } from 'node:fs';
+import { type FileHandle, open, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
+import { putInPlace, temporaryName, writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { z } from 'zod';
+import {
+  type About,
+  type Entry,
+  entrySchema,
+  notAsWritten,
+  parseAbout,
+  type VectorSet,
+  type VectorWriter,
+} from './vector-set.ts';
+
+/** Bytes before the first number. They have room for any shape, which is known only at the end. */
+const headerBytes = 128;
+/** Bytes of vectors or of entries that are read at a time. */
+const partBytes = 4 * 2 ** 20;
+
+const contentsSchema = z.object({ count: z.int().nonnegative(), vectorsSha256: z.string(), idsSha256: z.string() });
+
+/** The files that belong beside a matrix. */
+export function besideNpy(file: string): { readonly ids: string; readonly about: string } {
+  const stem = file.slice(0, -'.npy'.length);
+  return { ids: `${stem}.ids.jsonl`, about: `${stem}.about.json` };
+}
+
+export function npyWriter(file: string, about: About): VectorWriter {
+  const beside = besideNpy(file);
+  const [matrix, ids] = [growingFile(file), growingFile(beside.ids)];
+  writeFileSync(matrix.descriptor, headerOf(0, about.width));
+  let count = 0;
+  return {
+    add(entries, vectors) {
+      matrix.add(Buffer.concat(vectors.map(viewBytes)));
+      ids.add(entries.map((entry) => `${JSON.stringify(entry)}\n`).join(''));
+      count += entries.length;
+    },
+    async finish() {
+      writeSync(matrix.descriptor, headerOf(count, about.width), 0, headerBytes, 0);
+      const contents = { count, vectorsSha256: matrix.end(), idsSha256: ids.end() };
+      await writeJsonWhole(beside.about, { ...about, ...contents }, 'writing the vectors');
+      await Promise.all([putInPlace(ids.temporary, beside.ids), putInPlace(matrix.temporary, file)]);
+    },
+    discard() {
+      matrix.discard();
+      ids.discard();
+    },
+  };
+}
+
+/** A file under a temporary name. `end` closes it and returns the digest of what was added. */
+function growingFile(file: string) {
+  const temporary = temporaryName(file);
+  const descriptor = openSync(temporary, 'wx');
+  const hash = createHash('sha256');
+  let isOpen = true;
+  const close = (): void => {
+    if (isOpen) closeSync(descriptor);
+    isOpen = false;
+  };
+  return {
+    temporary,
+    descriptor,
+    add(bytes: Uint8Array | string): void {
+      writeFileSync(descriptor, bytes);
+      hash.update(bytes);
+    },
+    end(): string {
+      fsyncSync(descriptor);
+      close();
+      return hash.digest('hex');
+    },
+    discard(): void {
+      close();
+      rmSync(temporary, { force: true });
+    },
+  };
+}
+
+function headerOf(count: number, width: number): Buffer {
+  const start = `\x93NUMPY\x01\x00${String.fromCharCode(headerBytes - 10)}\x00`;
+  const fields = `{'descr': '<f4', 'fortran_order': False, 'shape': (${count}, ${width}), }`;
+  return Buffer.from(`${(start + fields).padEnd(headerBytes - 1)}\n`, 'latin1');
+}
+
+/** Opens the vectors. `shown`: the file's name in messages. Throws DataInvalid or VersionUnknown. */
+export async function openNpy(file: string, shown: string): Promise<VectorSet> {
+  const names = besideNpy(shown);
+  const said = await readFile(besideNpy(file).about, 'utf8')
+    .then((text) => JSON.parse(text) as unknown)
+    .catch((cause: NodeJS.ErrnoException) => {
+      if (cause.code !== 'ENOENT') throw notAsWritten(names.about, `what cannot be read (${cause.message})`, cause);
+      throw notAsWritten(shown, `no ${path.basename(names.about)} beside it, which names its network`, cause);
+    });
+  const about = parseAbout(said, names.about);
+  const contents = contentsSchema.safeParse(said).data;
+  if (!contents) throw notAsWritten(names.about, 'no count or no digests of the files beside it');
+  const { count, vectorsSha256, idsSha256 } = contents;
+  const rowBytes = about.width * Float32Array.BYTES_PER_ELEMENT;
+  const { header, size } = await withFile(file, async (handle) => ({
+    header: await readAt(handle, 0, Buffer.alloc(headerBytes)),
+    size: (await handle.stat()).size,
+  }));
+  if (!header.equals(headerOf(count, about.width)) || size !== headerBytes + count * rowBytes) {
+    throw notAsWritten(shown, `${size} bytes that are not the ${count} x ${about.width} float32 of ${names.about}`);
+  }
+  const readRows = (handle: FileHandle, row: number, into: Float32Array): Promise<Float32Array> =>
+    readAt(handle, headerBytes + row * rowBytes, into);
+  return {
+    about,
+    count,
+    entries: () => readEntries(besideNpy(file).ids, { shown: names.ids, record: names.about, sha256: idsSha256 }),
+    async *vectors() {
+      const rows = Math.ceil(partBytes / rowBytes);
+      const [handle, hash, part] = [await open(file), createHash('sha256'), new Float32Array(rows * about.width)];
+      try {
+        for (let row = 0; row < count; row += rows) {
+          const some = await readRows(handle, row, part.subarray(0, Math.min(rows, count - row) * about.width));
+          hash.update(viewBytes(some));
+          yield some;
+        }
+      } finally {
+        await handle.close();
+      }
+      if (hash.digest('hex') !== vectorsSha256) throw notAsWritten(shown, `other vectors than ${names.about} names`);
+    },
+    vectorsAt: (rows) =>
+      withFile(file, (handle) => Promise.all(rows.map((row) => readRows(handle, row, new Float32Array(about.width))))),
+  };
+}
+
+interface ExpectedIds {
+  readonly shown: string;
+  /** The name of the file that has the digest. */
+  readonly record: string;
+  readonly sha256: string;
+}
+
+async function* readEntries(file: string, { shown, record, sha256 }: ExpectedIds): AsyncGenerator<Entry[]> {
+  const hash = createHash('sha256');
+  let rest = '';
+  try {
+    for await (const text of createReadStream(file, { encoding: 'utf8', highWaterMark: partBytes })) {
+      hash.update(text as string);
+      const lines = (rest + text).split('\n');
+      rest = lines.pop() ?? '';
+      yield lines.map((line) => entrySchema.parse(JSON.parse(line)));
+    }
+  } catch (cause) {
+    const { code, message } = cause as NodeJS.ErrnoException;
+    const found =
+      code === 'ENOENT' ? 'no such file' : code ? `that it cannot be read (${message})` : 'a line without an id';
+    throw notAsWritten(shown, found, cause);
+  }
+  if (hash.digest('hex') !== sha256) throw notAsWritten(shown, `other ids than ${record} names`);
+}
+
+async function withFile<T>(file: string, work: (handle: FileHandle) => Promise<T>): Promise<T> {
+  const handle = await open(file);
+  return work(handle).finally(() => handle.close());
+}
+
+async function readAt<Into extends Buffer | Float32Array>(handle: FileHandle, at: number, into: Into): Promise<Into> {
+  await handle.read(into, 0, into.byteLength, at);
+  return into;
+}

@@ -1,0 +1,97 @@
+// Reads what a model of sentence-transformers does around its network: how it prepares a text, pools the tokens and
+// scales the vector. Steps that Thaw does not take are refused, because the vectors would differ from the library's.
+
+import { access } from 'node:fs/promises';
+import path from 'node:path';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Pooling, VectorPlace } from '@thaw/common/model/vector-place.ts';
+import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
+import { openSnapshot, type SnapshotOptions } from '@thaw/fetching/hub/open-snapshot.ts';
+import { z } from 'zod';
+import { readModelJson } from '../sources/model-file.ts';
+
+export interface SentenceModules extends Omit<VectorPlace, 'layer'> {
+  /** Most tokens of a text that are read; absent where the network's places decide. */
+  readonly tokensMax?: number | undefined;
+}
+
+export interface SentenceOptions extends SnapshotOptions {
+  /** Relative `file:` paths start here. */
+  readonly baseDirectory: string;
+}
+
+const modulesSchema = z.array(z.object({ type: z.string(), path: z.string().regex(/^(\w[\w-]*)?$/) }));
+const readingSchema = z.object({ max_seq_length: z.int().min(8).nullish(), do_lower_case: z.boolean().nullish() });
+const tokenizerSchema = z.object({ model_max_length: z.number().min(8).nullish() });
+const promptSchema = z.object({
+  default_prompt_name: z.string().nullish(),
+  prompts: z.record(z.string(), z.string().nullable()).nullish(),
+});
+const poolingSchema = z.looseObject({ pooling_mode: z.union([z.string(), z.array(z.string())]).optional() });
+
+/** The poolings by the names that earlier and later versions of the library have for them. */
+const poolings: ReadonlyMap<string, Pooling> = new Map([
+  ['mean', 'mean'],
+  ['mean_tokens', 'mean'],
+  ['max', 'max'],
+  ['max_tokens', 'max'],
+  ['cls', 'first'],
+  ['cls_token', 'first'],
+  ['lasttoken', 'last'],
+]);
+
+/**
+ * The steps of a source. A network that names none gets the mean of its tokens, as in the library. Throws NotSupported,
+ * ModelInvalid, and what fetching throws.
+ */
+export async function sentenceModules(source: string, options: SentenceOptions): Promise<SentenceModules> {
+  const fileOf = filesOf(source, options);
+  const read = async <T>(name: string, schema: z.ZodType<T>): Promise<T | null> => {
+    const file = await fileOf(name);
+    const parsed = file === null ? null : schema.safeParse(await readModelJson(file));
+    if (parsed?.success !== false) return parsed?.data ?? null;
+    const [{ path: field = [], message = '' } = {}] = parsed.error.issues;
+    throw new ThawError('ModelInvalid', `${source}: ${name}: ${field.join('.')}: ${message}`);
+  };
+  const refuse = (name: string, found: string, expected: string): never => {
+    throw new ThawError('NotSupported', `${source}: ${name}: found ${found}; expected ${expected}`);
+  };
+  const modules = await read('modules.json', modulesSchema);
+  if (!modules) return { pooling: 'mean', isNormalised: false, texts: 'trimmed' };
+  const steps = modules.map(({ type }) => type.split('.').at(-1)).join(', ');
+  if (!/^Transformer, Pooling(, Normalize)?$/.test(steps)) {
+    refuse('modules.json', `the steps ${steps}`, 'a model with Transformer, Pooling and perhaps Normalize');
+  }
+  const ofPooling = path.posix.join(modules[1]?.path ?? '', 'config.json');
+  const config = (await read(ofPooling, poolingSchema)) ?? refuse(ofPooling, 'no such file', 'the one of the pooling');
+  const chosen = Object.keys(config).filter((key) => key.startsWith('pooling_mode_') && config[key] === true);
+  const modes = [config.pooling_mode ?? chosen.map((key) => key.slice('pooling_mode_'.length))].flat().join(' and ');
+  const pooling =
+    poolings.get(modes) ?? refuse(ofPooling, `the pooling "${modes}"`, 'a model with mean, max, cls or lasttoken');
+  const ofPrompts = 'config_sentence_transformers.json';
+  const { default_prompt_name: prompt, prompts } = (await read(ofPrompts, promptSchema)) ?? {};
+  if (prompt && prompts?.[prompt]) refuse(ofPrompts, `the default prompt "${prompt}"`, 'a model without one');
+  const reading = await read('sentence_bert_config.json', readingSchema);
+  const tokensMax = reading?.max_seq_length ?? (await read('tokenizer_config.json', tokenizerSchema))?.model_max_length;
+  return {
+    pooling,
+    isNormalised: modules.length > 2,
+    texts: reading?.do_lower_case ? 'lowered' : 'trimmed',
+    tokensMax: tokensMax ?? undefined,
+  };
+}
+
+/** Finds files of a source by their paths in it; null for one that it does not have. */
+function filesOf(source: string, options: SentenceOptions): (name: string) => Promise<string | null> {
+  if (!isHubSource(source)) {
+    const folder = path.resolve(options.baseDirectory, source.replace(/^file:/, ''));
+    return (name) => access(path.join(folder, name)).then(() => path.join(folder, name), () => null); // biome-ignore format: one question
+  }
+  const snapshots = new Map<string, ReturnType<typeof openSnapshot>>();
+  return async (name) => {
+    const folder = path.posix.dirname(name);
+    const snapshot = snapshots.get(folder) ?? openSnapshot(source, { ...options, below: name });
+    snapshots.set(folder, snapshot);
+    return (await (await snapshot).fetch(name))?.file ?? null;
+  };
+}

@@ -1,0 +1,66 @@
+// The page of `thaw nearest`: each query beside the samples of a set that are most like it.
+
+import { type Markup, markup } from './markup.ts';
+import { groupedText } from './number-text.ts';
+import { note } from './parts.ts';
+import { thumbnailMarkup } from './report/page/section/thumbnail.ts';
+import type { Thumbnail } from './report/page/thumbnails.ts';
+import { wholePage } from './whole-page.ts';
+
+export interface ShownSample {
+  /** Null for a text that was typed, which is its own name. */
+  readonly id: string | null;
+  readonly thumbnail: Thumbnail;
+}
+
+export interface ShownQuery {
+  readonly query: ShownSample;
+  readonly nearest: readonly (ShownSample & { readonly similarity: number })[];
+}
+
+export interface NearestPage {
+  /** The file of the vectors. */
+  readonly name: string;
+  /** The network that made them. */
+  readonly model: string;
+  /** What one sample is called: `picture`. */
+  readonly noun: string;
+  /** How many samples the set has. */
+  readonly count: number;
+  readonly queries: readonly ShownQuery[];
+  /** How many queries there were, with those that the page has no room for. */
+  readonly asked: number;
+}
+
+const style = `
+.nearest section{display:grid;grid-template-columns:var(--query) minmax(0,1fr);gap:1rem 2rem;padding:1.25rem 0;--query:160px}
+.nearest section.texts{--query:280px}
+.nearest h2{font-size:.9rem;line-height:1.35;margin:0;overflow-wrap:anywhere}
+.nearest ol{margin:0}
+.nearest b{font-variant-numeric:tabular-nums}
+.nearest blockquote{font-size:.9rem;unicode-bidi:plaintext}
+.query .picture,.query blockquote{border:2px solid var(--accent)}
+@media (max-width:700px){.nearest section{grid-template-columns:minmax(0,1fr)}.query .picture{max-width:160px}}`;
+
+export function nearestPage({ name, model, noun, count, queries, asked }: NearestPage): string {
+  const set = `${groupedText(count)} ${noun}${count === 1 ? '' : 's'}`;
+  const left =
+    asked > queries.length ? note(`The first ${queries.length} of ${groupedText(asked)} queries are shown.`) : null;
+  const body = markup`<header><p class="kind">Thaw</p><h1>Nearest ${noun}s</h1>
+<p class="lead">Of the ${set} in <code>${name}</code>, as <code>${model}</code> sees them. Each number is the cosine of two vectors: 1 where the network cannot tell them apart.</p>${left}</header>
+<main class="nearest">${queries.map((query, i) => queryMarkup(query, { noun, number: i + 1 }))}</main>`;
+  return wholePage({ title: `Nearest ${noun}s in ${name}`, body, style });
+}
+
+function queryMarkup({ query, nearest }: ShownQuery, { noun, number }: { noun: string; number: number }): Markup {
+  const areTexts = query.thumbnail.kind === 'quoted';
+  const shown = ({ id, thumbnail }: ShownSample): Markup => thumbnailMarkup(thumbnail, `${noun} ${id}`);
+  const cards = nearest.map(
+    (one) => markup`<li>${shown(one)}<p><b>${one.similarity.toFixed(3)}</b></p><p class="file">${one.id}</p></li>`,
+  );
+  const list =
+    cards.length > 0
+      ? markup`<ol class="mistakes${areTexts ? ' large' : ''}">${cards}</ol>`
+      : note(`The set has no other ${noun}.`);
+  return markup`<section class="${areTexts ? 'texts' : 'pictures'}" aria-labelledby="query-${number}"><div class="query">${shown(query)}<h2 id="query-${number}">Query ${number}</h2><p class="file">${query.id}</p></div>${list}</section>\n`;
+}

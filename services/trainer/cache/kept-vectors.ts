@@ -1,0 +1,60 @@
+// Keeps the vectors of samples as a level of the feature cache on disk, for a process that has no job and meets its
+// samples one block after the other. As in a trainer, rows of other processes are trusted once some of them were
+// computed here too and had the same bits.
+
+import path from 'node:path';
+import { featureFolder } from '@thaw/common/data/feature-files.ts';
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
+import { diskRows } from './disk/disk-rows.ts';
+import { noFeatureCounts } from './feature-counts.ts';
+import type { Level, SampleRef } from './level.ts';
+import { diskDefault } from './open-store.ts';
+
+export interface KeptVectors {
+  /** Whether the cache has the sample's vector and it may be used. Null is the key of a sample that is never kept. */
+  has(key: string | null): boolean;
+  /** The sample's vector; undefined where its entry is damaged. */
+  read(key: string | null): Promise<Float32Array | undefined>;
+  /** Keeps computed vectors by their samples' keys, and proves the rows of other processes by them. */
+  keep(vectors: ReadonlyMap<string, Float32Array>): Promise<void>;
+}
+
+export function keptVectors(cacheDirectory: string, level: Level): KeptVectors {
+  const root = path.join(cacheDirectory, featureFolder);
+  const log = { info: () => undefined, warn: () => undefined };
+  const keys = new WeakMap<SampleRef, string | null>();
+  const refOf = (key: string | null): SampleRef => {
+    const ref: SampleRef = { set: 'test', index: 0, view: 0 };
+    keys.set(ref, key);
+    return ref;
+  };
+  const disk = diskRows({
+    root,
+    budgetBytes: diskDefault(root, log),
+    keyOf: (ref) => keys.get(ref) ?? null,
+    counts: noFeatureCounts(),
+    log,
+    now: () => new Date(),
+  });
+  disk.retain([level]);
+  return {
+    has: (key) => disk.has(level, refOf(key)),
+    async read(key) {
+      const [row] = await disk.read(level, [refOf(key)]);
+      return row && new Float32Array(Uint8Array.from(row).buffer);
+    },
+    async keep(vectors) {
+      const entries = Array.from(vectors, ([key, vector]) => [refOf(key), viewBytes(vector)] as const);
+      const unproven = entries.filter(([ref]) => disk.hasUnproven(level, ref));
+      const stored = await disk.read(
+        level,
+        unproven.map(([ref]) => ref),
+      );
+      const areSame = unproven.flatMap(([, row], i) => (stored[i] ? [Buffer.compare(stored[i], row) === 0] : []));
+      if (areSame.includes(false)) disk.leave(level);
+      else if (areSame.length > 0) disk.prove(level);
+      disk.allot([{ level, refs: entries.map(([ref]) => ref) }]);
+      disk.append(level, entries);
+    },
+  };
+}

@@ -1,0 +1,155 @@
+// Computes the vectors of samples, with the decoding and the block sizes of a job. Blocks are always whole, so that a
+// vector has the same bits whichever samples are beside it. Where a vector is the boundary of a job's first stage, it has
+// the job's key in the feature cache: each reads what the other has computed.
+
+import { stat } from 'node:fs/promises';
+import { contentOf, readSampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import type { Content, WholeRow } from '@thaw/common/modalities/modality.ts';
+import { readText } from '@thaw/common/modalities/texts/read-text.ts';
+import { normalised, pooled, type VectorPlace, vectorWidth, wholePrefix } from '@thaw/common/model/vector-place.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import { tensorDigest, weightFindings } from '@thaw/common/tensors/weight-findings.ts';
+import { type KeptVectors, keptVectors } from '../cache/kept-vectors.ts';
+import type { Level } from '../cache/level.ts';
+import { prefixKey } from '../cache/prefix-key.ts';
+import { plainSampleKey } from '../cache/sample-key.ts';
+import { createEngine } from '../engine/create-engine.ts';
+import type { EngineClass, PrefixProgram } from '../engine/engine.ts';
+import type { Embedded, PlacedSample, VectorModel } from './messages.ts';
+import { ofContent } from './read-placed.ts';
+import { openSizes, type SizedNetworks } from './sized-networks.ts';
+
+export interface VectorRunner {
+  readonly engineClass: EngineClass;
+  /** The vectors of samples, in their order. What is no sample is told apart, never thrown. */
+  embed(samples: readonly PlacedSample[]): Promise<Embedded[]>;
+}
+
+interface Runner {
+  readonly networks: SizedNetworks;
+  readonly place: VectorPlace;
+  readonly width: number;
+  readonly areTexts: boolean;
+  /** Null where each sample is computed alone. */
+  readonly kept: KeptVectors | null;
+  /** The program for rows of each length in bytes. */
+  readonly programs: Map<number, PrefixProgram>;
+}
+
+/** A sample that was read: its vector where the cache has it, and otherwise its row. */
+interface Found {
+  readonly key: string | null;
+  readonly vector?: Float32Array | undefined;
+  readonly row?: WholeRow | undefined;
+}
+
+/** Opens a network that ends at the vector's layer, once in a process. Throws SetupMissing or EngineUnavailable. */
+export async function openVectors(model: VectorModel): Promise<VectorRunner> {
+  const { graph, weights, place, cacheDirectory } = model;
+  const modality = modalityOf(model.task);
+  const engine = await createEngine({ kind: model.engine, threads: 1, gpus: 0 });
+  const { engineClass } = engine;
+  const networks = await openSizes(engine.loadModel(graph, weights, modality.toInput(model.preprocessing)), model);
+  const { blockSize } = networks.usual;
+  const runner: Runner = {
+    networks,
+    place,
+    width: vectorWidth(graph, place),
+    areTexts: modality.standsInLists === true,
+    kept: cacheDirectory === null ? null : keptVectors(cacheDirectory, levelOf(model, engineClass, blockSize)),
+    programs: new Map(),
+  };
+  return { engineClass, embed: (samples) => embed(runner, samples) };
+}
+
+/** The level of the pooled vectors, before they are normalised. */
+function levelOf(model: VectorModel, engineClass: EngineClass, blockSize: number): Level {
+  const { graph, weights, place, cacheDirectory } = model;
+  const { rules, standsInLists } = modalityOf(model.task);
+  const partition = wholePrefix(graph);
+  const width = vectorWidth(graph, place);
+  const isPooled = partition.boundaryFloats > width;
+  // Texts are known by their tokens, so that nothing of the tokenizer belongs to the level.
+  const settings = standsInLists ? { known: 'by tokens' } : model.preprocessing;
+  const preprocessing = isPooled ? { ...settings, pooling: place.pooling } : settings;
+  const findings = weightFindings(cacheDirectory === null ? {} : { cacheDirectory });
+  const key = prefixKey({ graph, preprocessing, engineClass, blockSize, rules }, partition, (name) => {
+    const tensor = weights.get(name);
+    return tensor ? tensorDigest(tensor, findings) : '';
+  });
+  const name = isPooled ? `${place.layer} (${place.pooling})` : place.layer;
+  return { key, name, rowBytes: width * Float32Array.BYTES_PER_ELEMENT };
+}
+
+async function embed(runner: Runner, samples: readonly PlacedSample[]): Promise<Embedded[]> {
+  const { networks, place, kept } = runner;
+  const found = await Promise.all(samples.map((one) => ofContent(networks, one, (content) => find(runner, content))));
+  const lacking = found.filter((one) => typeof one !== 'string').filter(({ vector }) => !vector);
+  const computed = compute(
+    runner,
+    lacking.flatMap(({ row }) => row ?? []),
+  );
+  const computedOf = ({ row }: Found): Float32Array => computed.get(row as WholeRow) as Float32Array;
+  const toKeep = lacking.flatMap((one) => (one.key === null ? [] : [[one.key, computedOf(one)] as const]));
+  if (toKeep.length > 0) await kept?.keep(new Map(toKeep));
+  return found.map((one): Embedded => {
+    if (typeof one === 'string') return { kind: 'unreadable', reason: one };
+    const vector = one.vector ?? computedOf(one);
+    if (!vector.every(Number.isFinite)) return { kind: 'unreadable', reason: 'has a vector with NaN or infinity' };
+    const { cut } = one.row ?? {};
+    const isKept = one.vector !== undefined;
+    return { kind: 'embedded', vector: place.isNormalised ? normalised(vector) : vector, isKept, ...(cut && { cut }) };
+  });
+}
+
+/** Looks a sample up in the cache, and reads it if it is not there. Throws BadSample. */
+async function find({ networks, place, areTexts, kept }: Runner, content: Content): Promise<Found> {
+  const tokens = areTexts ? await networks.read({ bytes: changedText(content as Uint8Array, place) }) : undefined;
+  const key = kept && (await keyOf(tokens?.bytes ?? content));
+  const vector = kept?.has(key) ? await kept.read(key) : undefined;
+  return { key, vector, row: tokens ?? (vector ? undefined : await networks.read({ bytes: content })) };
+}
+
+function changedText(bytes: Uint8Array, { texts }: VectorPlace): Uint8Array {
+  if (texts === undefined) return bytes;
+  const text = readText(bytes).trim();
+  return Buffer.from(texts === 'lowered' ? text.toLowerCase() : text);
+}
+
+/** The key of a sample; null for a video that is too large to be read for it. */
+async function keyOf(content: Content): Promise<string | null> {
+  if (content instanceof Uint8Array) return plainSampleKey(contentOf(content));
+  const piece = typeof content === 'string' ? { file: content, bytes: (await stat(content)).size } : content;
+  return piece.bytes > viewedBytesMax ? null : keyOf(await readSampleFile({ ...piece, content: undefined }));
+}
+
+/** The pooled vector of each row. Rows of one length are computed together. */
+function compute(runner: Runner, rows: readonly WholeRow[]): Map<WholeRow, Float32Array> {
+  const { networks, programs, kept } = runner;
+  const vectors = new Map<WholeRow, Float32Array>();
+  for (const rowBytes of new Set(rows.map(({ bytes }) => bytes.length))) {
+    const { model, blockSize: usualSize } = networks.sized(rowBytes);
+    const blockSize = kept ? usualSize : 1;
+    const program =
+      programs.get(rowBytes) ?? model.prefixProgram({ from: null, targets: [wholePrefix(model.graph)], blockSize });
+    programs.set(rowBytes, program);
+    const alike = rows.filter(({ bytes }) => bytes.length === rowBytes);
+    while (alike.length > 0) {
+      const block = alike.splice(0, blockSize);
+      const input = new Uint8Array(blockSize * rowBytes);
+      for (const [i, { bytes }] of block.entries()) input.set(bytes, i * rowBytes);
+      const outputs = program.run(input)[0] as Float32Array;
+      const floats = outputs.length / blockSize;
+      for (const [i, row] of block.entries()) {
+        vectors.set(row, vectorOf(runner, row, outputs.subarray(i * floats, (i + 1) * floats)));
+      }
+    }
+  }
+  return vectors;
+}
+
+/** Pools a row's output. Of a text only the places with tokens count. */
+function vectorOf({ place, width, areTexts }: Runner, { bytes }: WholeRow, output: Float32Array): Float32Array {
+  const padding = areTexts ? new Int32Array(bytes.buffer, bytes.byteOffset, bytes.length / 4).indexOf(-1) : -1;
+  return pooled(padding > 0 ? output.subarray(0, padding * width) : output, width, place.pooling);
+}
