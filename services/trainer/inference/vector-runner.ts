@@ -59,7 +59,16 @@ export async function openVectors(model: VectorModel): Promise<VectorRunner> {
     kept: cacheDirectory === null ? null : keptVectors(cacheDirectory, levelOf(model, engineClass, blockSize)),
     programs: new Map(),
   };
-  return { engineClass, embed: (samples) => embed(runner, samples) };
+  let first: Promise<Embedded[]> | undefined;
+  return {
+    engineClass,
+    embed(samples) {
+      // The first samples prove what the cache has, so that later ones are not computed for the same purpose.
+      if (first) return first.then(() => embed(runner, samples));
+      first = embed(runner, samples);
+      return first;
+    },
+  };
 }
 
 /** The level of the pooled vectors, before they are normalised. */

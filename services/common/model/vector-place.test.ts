@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import fc from 'fast-check';
+import { normalised, pooled } from './vector-place.ts';
+
+const matrices = fc
+  .integer({ min: 1, max: 5 })
+  .chain((width) =>
+    fc.array(fc.array(fc.integer({ min: -99, max: 99 }), { minLength: width, maxLength: width }), { minLength: 1 }),
+  );
+
+it('pools places as their columns say', () => {
+  const property = fc.property(matrices, (rows) => {
+    const columns = (rows[0] ?? []).map((_, i) => rows.map((row) => row[i] as number));
+    const expected = {
+      mean: columns.map((column) => column.reduce((a, b) => a + b) / column.length),
+      max: columns.map((column) => Math.max(...column)),
+      first: rows[0] ?? [],
+      last: rows.at(-1) ?? [],
+    };
+    for (const pooling of ['mean', 'max', 'first', 'last'] as const) {
+      const found = pooled(Float32Array.from(rows.flat()), columns.length, pooling);
+      assert.deepEqual(found, Float32Array.from(expected[pooling]));
+    }
+  });
+  fc.assert(property, { seed: 1 });
+});
+
+it('scales a vector to a length of 1, and leaves one of zeros', () => {
+  assert.deepEqual(normalised(Float32Array.of(3, -4)), Float32Array.of(0.6, -0.8));
+  assert.deepEqual(normalised(new Float32Array(2)), new Float32Array(2));
+});

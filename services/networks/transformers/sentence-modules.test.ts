@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { it, type TestContext } from 'node:test';
+import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { sentenceModules } from './sentence-modules.ts';
+
+const modules = (...steps: string[]): object[] =>
+  steps.map((step, i) => ({ type: `sentence_transformers.models.${step}`, path: i === 0 ? '' : `${i}_${step}` }));
+const usual = {
+  'modules.json': modules('Transformer', 'Pooling', 'Normalize'),
+  '1_Pooling/config.json': { pooling_mode_cls_token: true, pooling_mode_mean_tokens: false },
+  'sentence_bert_config.json': { max_seq_length: 256, do_lower_case: true },
+};
+const ofUsual = { pooling: 'first', isNormalised: true, texts: 'lowered', tokensMax: 256 };
+
+function asFiles(values: object): Record<string, Buffer> {
+  return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, Buffer.from(JSON.stringify(value))]));
+}
+
+async function stepsOf(context: TestContext, values: object) {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, asFiles(values));
+  return sentenceModules('file:.', { baseDirectory: folder, cacheDirectory: folder });
+}
+
+it('reads the steps of earlier and later versions of the library, and takes the mean without any', async (context) => {
+  assert.deepEqual(await stepsOf(context, usual), ofUsual);
+  const later = {
+    'modules.json': modules('Transformer', 'Pooling'),
+    '1_Pooling/config.json': { pooling_mode: 'lasttoken' },
+    'tokenizer_config.json': { model_max_length: 128 },
+  };
+  assert.deepEqual(await stepsOf(context, later), {
+    pooling: 'last',
+    isNormalised: false,
+    texts: 'trimmed',
+    tokensMax: 128,
+  });
+  assert.deepEqual(await stepsOf(context, {}), { pooling: 'mean', isNormalised: false, texts: 'trimmed' });
+});
+
+it('fetches the pooling from its folder on a hub', async (context) => {
+  const hub = await smallHub(asFiles(usual));
+  context.after(hub.close);
+  const cacheDirectory = await temporaryFolder(context);
+  const options = { baseDirectory: '.', cacheDirectory, hub: { endpoint: hub.endpoint } };
+  assert.deepEqual(await sentenceModules('hf:owner/net', options), ofUsual);
+});
+
+it('refuses steps that would give other vectors than the library', async (context) => {
+  const cases = [
+    [{ 'modules.json': modules('Transformer', 'Pooling', 'Dense') }, /found the steps Transformer, Pooling, Dense/],
+    [{ '1_Pooling/config.json': { pooling_mode: ['mean', 'max'] } }, /found the pooling "mean and max"/],
+    [{ 'config_sentence_transformers.json': { default_prompt_name: 'q', prompts: { q: 'Q: ' } } }, /prompt "q"/],
+    [{ 'modules.json': [{ type: 'Pooling', path: '../elsewhere' }] }, /modules\.json: 0\.path: /],
+  ] as const;
+  for (const [changes, message] of cases) await assert.rejects(stepsOf(context, { ...usual, ...changes }), { message });
+});

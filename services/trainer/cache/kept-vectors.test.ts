@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { keptVectors } from './kept-vectors.ts';
+import { plainSampleKey } from './sample-key.ts';
+
+const level = { key: 'a'.repeat(64), name: 'pooled', rowBytes: 8 };
+const [one, other, third] = ['1', '2', '3'].map(plainSampleKey) as [string, string, string];
+
+it('trusts the vectors of another process once one of them was computed with the same bits', async (context) => {
+  const folder = await temporaryFolder(context);
+  await keptVectors(folder, level).keep(new Map([[one, Float32Array.of(1, 2)]]).set(other, Float32Array.of(3, 4)));
+
+  const alike = keptVectors(folder, level);
+  await alike.keep(new Map([[third, Float32Array.of(5, 6)]]));
+  assert.deepEqual([alike.has(other), alike.has(third), alike.has(null)], [false, true, false]);
+  await alike.keep(new Map([[one, Float32Array.of(1, 2)]]));
+  assert.deepEqual([alike.has(other), await alike.read(other)], [true, Float32Array.of(3, 4)]);
+
+  const unlike = keptVectors(folder, level);
+  await unlike.keep(new Map([[one, Float32Array.of(1, 2.0001)]]));
+  await unlike.keep(new Map([[third, Float32Array.of(5, 6)]]));
+  assert.equal(unlike.has(other), false);
+});
