@@ -20,11 +20,11 @@ spec:
     shards: 4
   train:
     seed: 7
-    optimizer: {adamw: {learningRate: 1e-3}}
+    optimizer: {adamw: {learningRate: 2e-3}}
     schedule:
       stages:
         - name: head
           trainable: ['head/**']
-          epochs: 15
+          epochs: 20
           curve: cosine
   trainers: {replicas: 2, min: 1, max: 4}

@@ -46,6 +46,8 @@ export interface GuessedJob {
   readonly missing?: string | undefined;
   /** Whether the list may be meant as moments of whole videos too. */
   readonly hasMoments?: boolean;
+  /** Whether the objects have points beside their boxes. */
+  readonly hasPoints?: true | undefined;
   /** Whether adapters learn, because the network is large. */
   readonly hasAdapters?: true;
 }
@@ -122,13 +124,8 @@ async function ofPictures(place: ListedPlace, files: readonly string[], count: n
     if (found && format === masks)
       return { task: 'semanticSegmentation', model: pictureModel, found: `${samples} with masks` };
     const labels = `labels as ${format.title} has them`;
-    if (found?.hasPoints)
-      return {
-        task: 'keypointDetection',
-        model: pictureModel,
-        found: `${samples} with points as ${format.title} has them`,
-      };
-    if (found) return { task: 'objectDetection', model: detectorModel, found: `${samples} with ${labels}` };
+    const { hasPoints } = found ?? {};
+    if (found) return { task: 'objectDetection', model: detectorModel, found: `${samples} with ${labels}`, hasPoints };
   }
   if (lacking !== undefined && areNoClasses) throw lacking;
   // Something that only looks like labels may lie beside folders of classes; without these, it is what was meant.

@@ -24,6 +24,11 @@ export function vectorPython(): Promise<Python | string> {
   return pythonWith(textPackages, [...pictures, 'sentence-transformers==6.3.0', 'pyarrow==27.0.0', 'duckdb==2.0.1']);
 }
 
+/** The same with timm, and pycocotools, which judges found objects. */
+export function regionPython(): Promise<Python | string> {
+  return pythonWith(textPackages, ['timm==1.0.32', 'torchvision==0.29.2', 'pillow==12.0.0', 'pycocotools==2.0.11']);
+}
+
 /** The same with TRL and PEFT, and the library in which TRL keeps data sets. */
 export function trlPython(): Promise<Python | string> {
   const datasets = ['datasets==5.2.0', 'dill==0.4.1', 'multiprocess==0.70.19', 'pyarrow==27.0.0', 'xxhash==4.1.0'];

@@ -218,6 +218,10 @@ spec:
                     - pixelAccuracy
                     - map50
                     - map
+                    - maskMap50
+                    - maskMap
+                    - keypointMap50
+                    - keypointMap
                     - momentMap
                 failuresMax:
                   description: Trials that may fail before the sweep does.

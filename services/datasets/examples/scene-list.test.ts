@@ -6,8 +6,13 @@ test('boxes are left, top, width and height, and runs go down the columns', () =
   const list = sceneList(['cat', 'dog']);
   const picture = { width: 4, height: 3, data: new Uint8Array(36) };
   const owners = Int8Array.from([...[-1, 0, 0, -1], ...[-1, 0, 1, 1], ...[-1, -1, 1, -1]]);
-  list.add('1.png', { picture: picture as never, labels: ['dog', 'cat'], owners });
-  list.add('2.png', { picture: picture as never, labels: ['cat'], owners: Int8Array.from({ length: 12 }, () => 0) });
+  list.add('1.png', { picture: picture as never, labels: ['dog', 'cat'], owners, sources: [] });
+  list.add('2.png', {
+    picture: picture as never,
+    labels: ['cat'],
+    owners: Int8Array.from({ length: 12 }, () => 0),
+    sources: [],
+  });
   const { images, annotations, categories } = list.coco;
   assert.deepEqual(
     categories.map(({ id, name }) => [id, name]),

@@ -59,7 +59,12 @@ test('a list has the box and the runs of every object, down the columns', () => 
     ...[-1, 1, -1],
     ...[0, 1, -1], //
   ]);
-  const scene: Scene = { picture: { width: 3, height: 2, pixels: new Uint8Array(24) }, labels: ['b', 'a'], owners };
+  const scene: Scene = {
+    picture: { width: 3, height: 2, pixels: new Uint8Array(24) },
+    labels: ['b', 'a'],
+    owners,
+    sources: [],
+  };
   const list = sceneList(['a', 'b']);
   list.add('one.jpg', scene);
   list.add('two.jpg', { ...scene, labels: [], owners: new Int8Array(6).fill(-1) });

@@ -2,13 +2,10 @@
 // answers. Their numbers are recorded; UPDATE_GOLDEN=1 installs it and asks it again.
 
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
-import path from 'node:path';
 import { it } from 'node:test';
 import { judgeAnswer } from '@thaw/common/objectives/one-answer/squad-figures.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
-import { pythonWith } from '../../support/python.ts';
+import { recorded } from './recorded.ts';
 
 /** Few, so that they meet; with all that the script leaves out, and what only looks like it. */
 const words = ['the', 'The', 'a', 'an', 'Ada', 'ada', 'ada’s', 'theatre', 'co-op', 'coop', 'U.S.', 'us', '(1815)', '1815', '—', '-', 'Ünal', 'ünal,', 'a_b', 'é\u0301a', 'a–b', '🙂']; // biome-ignore format: a list
@@ -27,21 +24,9 @@ function drawnCase(place: number): Drawn {
 }
 
 const drawn = Array.from({ length: 2000 }, (_, place) => drawnCase(place));
-const goldenFile = path.join(import.meta.dirname, 'answers.golden.json');
-if (process.env.UPDATE_GOLDEN) await recordAgain();
+const golden = await recorded<(readonly [exact: number, f1: number])[]>('answers', drawn, ['transformers==4.57.1']);
 
-async function recordAgain(): Promise<void> {
-  const python = await pythonWith(['transformers==4.57.1']);
-  if (typeof python === 'string') return assert.fail(python);
-  const endings: (() => Promise<void>)[] = [];
-  const file = path.join(await temporaryFolder({ after: (ending) => endings.push(ending) }), 'drawn.json');
-  await writeFile(file, JSON.stringify(drawn));
-  await writeFile(goldenFile, await python.run(path.join(import.meta.dirname, 'answers.py'), [file]));
-  for (const ending of endings) await ending();
-}
-
-it('exact match and F1 of answers are what the script of SQuAD has', async () => {
-  const golden = JSON.parse(await readFile(goldenFile, 'utf8')) as readonly (readonly [exact: number, f1: number])[];
+it('exact match and F1 of answers are what the script of SQuAD has', () => {
   assert.equal(golden.length, drawn.length);
   for (const [place, [exact, f1]] of golden.entries()) {
     const { answer, right } = drawn[place] as Drawn;

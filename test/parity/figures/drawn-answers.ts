@@ -67,11 +67,11 @@ export function drawnMasks(set: number): DrawnMasks {
   return { classes, width, height, pictures };
 }
 
-function times<T>(count: number, make: () => T): T[] {
+export function times<T>(count: number, make: () => T): T[] {
   return Array.from({ length: count }, make);
 }
 
-function between(stream: RandomStream, low: number, high: number): number {
+export function between(stream: RandomStream, low: number, high: number): number {
   return low + (high - low) * stream.uniform();
 }
 

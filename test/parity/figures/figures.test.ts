@@ -2,8 +2,6 @@
 // recorded; UPDATE_GOLDEN=1 installs them and asks them again.
 
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
-import path from 'node:path';
 import { describe, it } from 'node:test';
 import { addTotals, newTally } from '@thaw/common/evaluation/totals.ts';
 import {
@@ -15,9 +13,8 @@ import {
 import { judged } from '@thaw/common/objectives/boxes/match-boxes.ts';
 import { maskCounting, maskMetrics } from '@thaw/common/objectives/class-per-place/overlap.ts';
 import { type Asked, unscaled } from '@thaw/common/objectives/objective.ts';
-import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
-import { pythonWith } from '../../support/python.ts';
 import { type DrawnBoxes, type DrawnMasks, drawnBoxes, drawnMasks } from './drawn-answers.ts';
+import { recorded } from './recorded.ts';
 
 interface Golden {
   /** Null where no class has an object, or nothing was found. */
@@ -34,20 +31,7 @@ const drawn = {
   masks: sets(200).map(drawnMasks),
 };
 const tolerance = 1e-12;
-const goldenFile = path.join(import.meta.dirname, 'figures.golden.json');
-if (process.env.UPDATE_GOLDEN) await recordAgain();
-const golden = JSON.parse(await readFile(goldenFile, 'utf8')) as Golden;
-
-async function recordAgain(): Promise<void> {
-  const python = await pythonWith(['numpy==2.4.6', 'pycocotools==2.0.11', 'scikit-learn==1.9.0']);
-  if (typeof python === 'string') return assert.fail(python);
-  const endings: (() => Promise<void>)[] = [];
-  const file = path.join(await temporaryFolder({ after: (ending) => endings.push(ending) }), 'drawn.json');
-  await writeFile(file, JSON.stringify(drawn));
-  const found = JSON.parse(await python.run(path.join(import.meta.dirname, 'figures.py'), [file])) as unknown;
-  await writeFile(goldenFile, `${JSON.stringify(found)}\n`);
-  for (const ending of endings) await ending();
-}
+const golden = await recorded<Golden>('figures', drawn, ['numpy==2.4.6', 'pycocotools==2.0.11', 'scikit-learn==1.9.0']);
 
 /** Each picture is a part of its own, and the last is added first. */
 function figuresOfBoxes({ classes, pictures }: DrawnBoxes): BoxFigures {

@@ -2,8 +2,6 @@
 // numbers are recorded; UPDATE_GOLDEN=1 installs it and asks it again.
 
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
-import path from 'node:path';
 import { it } from 'node:test';
 import { type EvaluationSums, sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
 import { newTally } from '@thaw/common/evaluation/totals.ts';
@@ -11,9 +9,8 @@ import { tagSet } from '@thaw/common/objectives/label.ts';
 import { f1Of, labelFigures } from '@thaw/common/objectives/many-labels/evaluation.ts';
 import { manyLabels } from '@thaw/common/objectives/many-labels/many-labels.ts';
 import { type Outputs, unscaled } from '@thaw/common/objectives/objective.ts';
-import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
-import { pythonWith } from '../../support/python.ts';
 import { type DrawnTags, drawnTags } from './drawn-answers.ts';
+import { recorded } from './recorded.ts';
 
 interface Golden {
   readonly averagePrecision: number;
@@ -26,20 +23,7 @@ interface Golden {
 const { evaluation } = manyLabels;
 // In every other set few probabilities occur, so that many samples share one.
 const drawn = Array.from({ length: 300 }, (_, set) => drawnTags(set, set % 2 ? 6 : 2 ** 22));
-const goldenFile = path.join(import.meta.dirname, 'tags.golden.json');
-if (process.env.UPDATE_GOLDEN) await recordAgain();
-const golden = JSON.parse(await readFile(goldenFile, 'utf8')) as readonly Golden[];
-
-async function recordAgain(): Promise<void> {
-  const python = await pythonWith(['numpy==2.4.6', 'scikit-learn==1.9.0']);
-  if (typeof python === 'string') return assert.fail(python);
-  const endings: (() => Promise<void>)[] = [];
-  const file = path.join(await temporaryFolder({ after: (ending) => endings.push(ending) }), 'drawn.json');
-  await writeFile(file, JSON.stringify(drawn));
-  const found = JSON.parse(await python.run(path.join(import.meta.dirname, 'tags.py'), [file])) as unknown;
-  await writeFile(goldenFile, `${JSON.stringify(found)}\n`);
-  for (const ending of endings) await ending();
-}
+const golden = await recorded<readonly Golden[]>('tags', drawn, ['numpy==2.4.6', 'scikit-learn==1.9.0']);
 
 /** The sums over a set of which `members` trainers have evaluated every so many samples, the last one first. */
 function sumsOf({ samples }: DrawnTags, network: Outputs, members: number): EvaluationSums {

@@ -11,7 +11,7 @@ import type { Boxes, LabelledBox } from '../label.ts';
 import type { GridSize } from '../objective.ts';
 
 /** How many cells a place has in height and in width. */
-export const finer = Number(process.env.X_FINER ?? 4);
+export const finer = 4;
 /** A cell's outputs: the logit of lying in an object, and four distances as a place of the detector has them. */
 export const cellOutputs = 5;
 /** A cell's targets: the share of it that objects cover, how much that counts, four distances, and how much they count. */
@@ -86,7 +86,7 @@ function coveredBy({ outline }: LabelledBox, { width, height }: Boxes, grid: Gri
 }
 
 /** How much the cross-entropy of the cells counts beside the detector's loss. Most cells are easy, so its mean is small. */
-const coverWeight = Number(process.env.X_COVER ?? 8);
+const coverWeight = 8;
 
 /** The cross-entropy of what objects cover, and the generalised IoU of the boxes that their cells tell. */
 export function lossesOfCells(ops: Ops, { outputs, targets }: SplitBatch): tf.Tensor {

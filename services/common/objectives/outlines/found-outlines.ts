@@ -3,28 +3,27 @@
 
 import { type Outline, outlineOf, type Run } from '../../data/outline.ts';
 import { splitAnswer } from '../boxes/beside-boxes.ts';
-import { type FoundBox, inPicture } from '../boxes/found-boxes.ts';
+import { type FoundBox, inPicture, shownMin } from '../boxes/found-boxes.ts';
 import type { Box } from '../boxes/match-boxes.ts';
 import { distanceOf, type PlacedObject, shareOf } from '../boxes/places.ts';
 import { gridOf } from '../grid-of.ts';
 import type { GridSize, Seen } from '../objective.ts';
 import { cellAt, cellNumbers, cellOutputs, finer } from './cells.ts';
 
-/** The lowest score of an object that takes cells away from surer ones. */
-export const neighbourScoreMin = Number(process.env.X_RIVAL ?? 0.3);
 /** The least overlap of a cell's box with that of its object. */
-export const likenessMin = Number(process.env.X_LIKE ?? 0.2);
+export const likenessMin = 0.2;
 /** The logit that a lead of 1 in overlap is worth, which smooths the border between two objects. */
 export const leadWorth = 16;
 /** How far an outline may reach beyond its box, in shares of the box's sides. */
-export const margin = Number(process.env.X_MARGIN ?? 0.05);
+export const margin = 0.15;
 
 /** The found objects with their outlines, the surest first. */
 export function foundOutlines(outputs: Float32Array, seen: Seen, scoreMin: number): FoundBox[] {
   const grid = gridOf(seen.grid);
   const { objects, rest } = splitAnswer(outputs, grid, cellNumbers);
   const cells = cellsIn(rest, grid);
-  const neighbours = objects.filter(({ score }) => score >= neighbourScoreMin);
+  // Objects that people are not shown take no cells away from others.
+  const neighbours = objects.filter(({ score }) => score >= shownMin);
   return objects
     .filter(({ score }) => score >= scoreMin)
     .map((object) => {

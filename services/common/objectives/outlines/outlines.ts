@@ -15,6 +15,7 @@ import type { Objective } from '../objective.ts';
 import { placeLayers, threeConvolutions } from '../place-head.ts';
 import { addCells, cellNumbers, lossesOfCells } from './cells.ts';
 import { foundOutlines } from './found-outlines.ts';
+import { outlineCode } from './outline-code.ts';
 
 /** The intersection over union of pixels, as in pycocotools: over those of the found object where the truth is a crowd. */
 export const byPixels: Measure = {
@@ -66,6 +67,7 @@ export const outlines: Objective<Boxes> = {
     output:
       'for each place of a grid over the picture the logits of the classes and the distances of four edges, and for ' +
       'each of its cells the logit of lying in an object and the distances of the edges of that object',
+    code: outlineCode,
     ...objectAnswers(foundOutlines, (object, { size: { width, height } }) => {
       const outline = object.outline as Outline;
       const counts = runsText(countsOf(outline, width));

@@ -11,9 +11,9 @@ import type { GridSize, Seen } from '../objective.ts';
 import { pointNumbers, pointOutputs } from './point-places.ts';
 
 /** The deviation of guesses, in shares of the object's size. */
-export const guessSpread = Number(process.env.X_SPREAD ?? 0.3);
+export const guessSpread = 0.25;
 /** The distance, in places, up to which two votes agree. */
-export const agreeMax = Number(process.env.X_AGREE ?? 1);
+export const agreeMax = 1;
 /** The lowest score of a vote; without one a point stays where it was guessed. */
 export const voteMin = 0.05;
 

@@ -20,9 +20,9 @@ export const pointOutputs = 5;
 /** Its targets: x, y and weight of the guess; whether it is near, and the weight of that; x, y and weight of the way. */
 const pointTargets = 8;
 /** The distance, in places, up to which a place is near a point. */
-const nearMax = Number(process.env.X_NEAR ?? 1);
+const nearMax = 1;
 /** The distance, in places, up to which a place learns the way to a point. */
-const wayMax = Number(process.env.X_WAY ?? 1.5);
+const wayMax = 1.5;
 
 /** The points of a network. Throws ModelInvalid where it has none. */
 export function skeletonOf(skeleton: Skeleton | undefined): Skeleton {
@@ -124,9 +124,9 @@ function waysTo({ grid, points, across, down }: Targets, boxes: readonly Labelle
 
 /** How much the three losses of points count beside the detector's. */
 const weights = {
-  guess: Number(process.env.X_GUESS ?? 4),
-  near: Number(process.env.X_HEAT ?? 4),
-  way: Number(process.env.X_WAYW ?? 2),
+  guess: 10,
+  near: 8,
+  way: 4,
 } as const;
 
 type Three = [tf.Tensor, tf.Tensor, tf.Tensor];

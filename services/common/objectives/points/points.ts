@@ -10,6 +10,7 @@ import type { Boxes, Pose } from '../label.ts';
 import type { Objective } from '../objective.ts';
 import { placeLayers, threeConvolutions } from '../place-head.ts';
 import { foundPoints } from './found-points.ts';
+import { pointCode } from './point-code.ts';
 import { addPoints, lossesOfPoints, pointNumbers, skeletonOf } from './point-places.ts';
 import { bySimilarity, countPoints, pointTable } from './similarity.ts';
 
@@ -62,6 +63,7 @@ export const points: Objective<Boxes> = {
     output:
       'for each place of a grid over the picture the logits of the classes, the distances of four edges, and for each ' +
       'point a guess of where the object has it, the logit of being near one, and the way there',
+    code: pointCode,
     ...objectAnswers(foundPoints, ({ pose }, { skeleton }) => {
       const { names } = skeletonOf(skeleton);
       return { points: (pose as Pose).points.map(([x, y, score], point) => ({ name: names[point], x, y, score })) };

@@ -1,0 +1,101 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { runsIn, runsText } from './coco-runs.ts';
+import {
+  commonPixels,
+  countsOf,
+  eachPiece,
+  isInOutline,
+  type Outline,
+  outlineOf,
+  outlineOfCounts,
+  outlineWithin,
+  pixelsOf,
+} from './outline.ts';
+import { packRegions, unpackRegions } from './regions.ts';
+
+const [width, height] = [7, 5];
+const pixels = fc.array(fc.boolean(), { minLength: width * height, maxLength: width * height });
+const seeded = { seed: 3, numRuns: 200 };
+const traced = (covered: readonly boolean[]): Outline =>
+  outlineWithin([0, 0, width, height], height, (x, y) => covered[x * height + y] as boolean);
+
+test('an outline has the pixels that it was traced from, one by one and in pieces', () => {
+  const holds = (covered: boolean[]): void => {
+    const outline = traced(covered);
+    const visited = covered.map(() => false);
+    eachPiece(outline, (x, top, bottom) => {
+      assert.ok(top < bottom && bottom <= height);
+      visited.fill(true, x * height + top, x * height + bottom);
+    });
+    assert.deepEqual(visited, covered);
+    assert.deepEqual(
+      covered.map((_, at) => isInOutline(outline, Math.floor(at / height) + 0.9, (at % height) + 0.1)),
+      covered,
+    );
+    assert.equal(pixelsOf(outline), covered.filter(Boolean).length);
+    assert.ok(!isInOutline(outline, 0, height) && !isInOutline(outline, 1, -1));
+  };
+  fc.assert(fc.property(pixels, holds), seeded);
+});
+
+test('two outlines have the pixels in common that both cover', () => {
+  const holds = (one: boolean[], other: boolean[]): boolean =>
+    commonPixels(traced(one), traced(other)) === one.filter((is, at) => is && other[at]).length;
+  fc.assert(fc.property(pixels, pixels, holds), seeded);
+});
+
+test('runs that overlap or touch become one, and empty ones none', () => {
+  assert.deepEqual(
+    outlineOf(
+      [
+        [8, 9],
+        [0, 4],
+        [1, 2],
+        [4, 6],
+        [7, 7],
+      ],
+      height,
+    ).borders,
+    [0, 6, 8, 9],
+  );
+});
+
+test('an outline comes back from the text of its run lengths, which count every pixel', () => {
+  const holds = (covered: boolean[]): void => {
+    const counts = countsOf(traced(covered), width);
+    assert.equal(
+      counts.reduce((sum, count) => sum + count),
+      width * height,
+    );
+    assert.deepEqual(outlineOfCounts(runsIn(runsText(counts)), height), traced(covered));
+  };
+  fc.assert(fc.property(pixels, holds), { ...seeded, examples: [[Array(35).fill(true)], [Array(35).fill(false)]] });
+});
+
+test('objects come back from their packed form with their outlines or points', () => {
+  const box = { label: 300, isIgnored: true, edges: [0.5, 1, 6, 4.25] } as const;
+  const outline = outlineOf(
+    [
+      [0, 3],
+      [30, 35],
+    ],
+    height,
+  );
+  const pose = {
+    area: 12.5,
+    points: [
+      [1.5, 2, 1],
+      [0, 0, 0],
+    ],
+  } as const;
+  for (const more of [{ outline }, { pose }]) {
+    const boxes = [
+      { ...box, ...more },
+      { ...box, label: 0, isIgnored: false, ...more },
+    ];
+    const regions = { kind: 'boxes', width, height, boxes } as const;
+    assert.deepEqual(unpackRegions(packRegions(regions)), regions);
+  }
+});

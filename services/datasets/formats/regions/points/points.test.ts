@@ -1,0 +1,158 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
+import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import { guessJob } from '../../../guess-job.ts';
+import { listPlace } from '../../../list-samples.ts';
+import { photograph, takePictures } from '../testing/take-pictures.ts';
+import { cocoPerson } from './coco-person.ts';
+import { settleSkeleton } from './settle-skeleton.ts';
+
+const picture = await photograph({ width: 10, height: 8 });
+
+async function folderWith(context: TestContext, files: Readonly<Record<string, string>>): Promise<string> {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'a.jpg': picture, ...files });
+  return root;
+}
+
+async function pointsIn(root: string) {
+  const { taken, warnings } = await takePictures(root, 'points');
+  const { column } = await listPlace(root, 'data', { of: pictures, labels: 'points' });
+  const poses = taken.flatMap(({ regions }) => (regions.kind === 'boxes' ? regions.boxes.map(({ pose }) => pose) : []));
+  return { poses, warnings, skeleton: column.skeleton };
+}
+
+const fish = {
+  id: 1,
+  name: 'fish',
+  keypoints: ['mouth', 'left_fin', 'right_fin'],
+  skeleton: [
+    [1, 2],
+    [1, 3],
+  ],
+};
+const coco = (...annotations: readonly object[]) => ({
+  'list.json': JSON.stringify({
+    images: [{ id: 1, file_name: 'a.jpg', width: 10, height: 8 }],
+    categories: [fish, { id: 2, name: 'stone' }],
+    annotations: annotations.map((one, id) => ({ id, image_id: 1, category_id: 1, bbox: [id, 1, 4, 5], ...one })),
+  }),
+});
+
+test('COCO: hidden points count, unlabelled ones do not, and objects without points are named', async (context) => {
+  const root = await folderWith(
+    context,
+    coco({ keypoints: [1, 2, 2, 3, 4, 1, 5, 5, 0], area: 11 }, {}, { category_id: 2 }),
+  );
+  const { poses, warnings, skeleton } = await pointsIn(root);
+  assert.deepEqual(poses[0], {
+    area: 11,
+    points: [
+      [1, 2, 1],
+      [3, 4, 1],
+      [0, 0, 0],
+    ],
+  });
+  assert.deepEqual(skeleton, {
+    names: fish.keypoints,
+    mirrored: [0, 2, 1],
+    sigmas: [0.05, 0.05, 0.05],
+    links: [
+      [0, 1],
+      [0, 2],
+    ],
+  });
+  assert.match(warnings.join('\n'), /1 object without a labelled point.*\n1 object of a class that has no points/);
+  const { task, hasPoints } = await guessJob(root);
+  assert.deepEqual([task, hasPoints], ['objectDetection', true]);
+});
+
+test('COCO: a wrong number of points is refused where points are wanted, and only there', async (context) => {
+  const root = await folderWith(context, coco({ keypoints: [1, 2, 2] }));
+  await assert.rejects(pointsIn(root), {
+    code: 'DataInvalid',
+    message: /list\.json.*found 3 numbers in keypoints; expected 9/,
+  });
+  assert.equal((await takePictures(root)).taken.length, 1);
+});
+
+test('YOLO: points follow the box, with a visibility or without', async (context) => {
+  for (const [numbers, line] of [
+    [3, '0.25 0.5 2 0.1 0.1 0'],
+    [2, '0.25 0.5 0 0'],
+  ] as const) {
+    const yaml = `names: [door]\nkpt_shape: [2, ${numbers}]\nflip_idx: [1, 0]\n`;
+    const root = await folderWith(context, { 'data.yaml': yaml, 'a.txt': `0 0.5 0.5 1 0.5 ${line}\n` });
+    const { poses, skeleton } = await pointsIn(root);
+    assert.deepEqual(poses, [
+      {
+        area: Math.fround(0.53 * 40),
+        points: [
+          [2.5, 4, 1],
+          [0, 0, 0],
+        ],
+      },
+    ]);
+    assert.deepEqual(
+      [skeleton?.names, skeleton?.mirrored],
+      [
+        ['1', '2'],
+        [1, 0],
+      ],
+    );
+  }
+});
+
+for (const [what, yaml, line, message] of [
+  ['too few numbers', 'kpt_shape: [2, 3]', '0.2 0.5 2', /a\.txt:1: found .*; expected a class, a box and 2 points/],
+  ['pixels', 'kpt_shape: [1, 3]', '7 5 2', /a\.txt:1: .*expected points as shares/],
+  [
+    'pairs that are none',
+    'kpt_shape: [2, 2]\nflip_idx: [1, 1]',
+    '0.1 0.1 0.2 0.2',
+    /data\.yaml: found flip_idx \[1, 1\]/,
+  ],
+  ['boxes alone', '', '', /found no names or number of points .*task: objectDetection learns from boxes/],
+  ['no labelled point', 'kpt_shape: [1, 3]', '0 0 0', /1 object and no labelled point/],
+] as const) {
+  test(`YOLO with ${what} is refused`, async (context) => {
+    const root = await folderWith(context, {
+      'data.yaml': `names: [door]\n${yaml}\n`,
+      'a.txt': `0 0.5 0.5 1 0.5 ${line}\n`,
+    });
+    await assert.rejects(pointsIn(root), { code: 'DataInvalid', message });
+  });
+}
+
+const named = (...names: string[]) => ({ place: names.join(), count: names.length, names });
+
+test('points are paired by the word for their side, however it is written', () => {
+  const names = named(
+    'LShoulder',
+    'RShoulder',
+    'top-left',
+    'top-right',
+    'lefteye',
+    'righteye',
+    'lip',
+    'rip',
+    'left_only',
+  );
+  assert.deepEqual(settleSkeleton([names]).mirrored, [1, 0, 3, 2, 5, 4, 6, 7, 8]);
+});
+
+test("a body has COCO's sigmas, by the names of its points or by their pairs", () => {
+  const { mirrored, sigmas } = settleSkeleton([named(...cocoPerson.names)]);
+  assert.deepEqual(sigmas, cocoPerson.sigmas);
+  assert.deepEqual(settleSkeleton([{ place: 'a', count: 17, mirrored }]), { ...cocoPerson, mirrored });
+  assert.equal(settleSkeleton([{ place: 'a', count: 17 }]).sigmas[0], 0.05);
+});
+
+test('lists with other points than the first one are refused, and so are too many', () => {
+  assert.throws(
+    () => settleSkeleton([named('a', 'b'), named('a', 'c')]),
+    /a,c: found "c" as point 2; expected "b" as in a,b/,
+  );
+  assert.throws(() => settleSkeleton([{ place: 'a', count: 257 }]), /found 257 points; expected 1 to 256/);
+});

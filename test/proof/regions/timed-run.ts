@@ -1,0 +1,21 @@
+// Runs an example with one trainer, and tells how much processor time it took.
+
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import { ownCache } from '../../support/own-cache.ts';
+import { reportIn } from '../../support/same-bits.ts';
+import { runThaw } from '../../support/thaw-process.ts';
+
+/** The result is `one` in the folder. Its cache is a new one, because earlier features would be time that nobody counts. */
+export async function timedRun(example: string, folder: string) {
+  const job = path.join(repositoryRoot, 'examples', `${example}.yaml`);
+  const options = { cwd: folder, env: { THAW_CACHE: await ownCache(path.join(folder, 'cache')) } };
+  // bash counts the time of all processes that the command has waited for.
+  const through = ['bash', '-c', 'TIMEFORMAT="%U %S"; time "$@"', 'time'];
+  const ended = await runThaw(['run', job, '--trainers', '1', '--out', 'one'], { ...options, through });
+  assert.equal(ended.status, 0, ended.said);
+  const [user = 0, system = 0] = (ended.stderr.trim().split('\n').at(-1) ?? '').split(' ').map(Number);
+  const report = await reportIn(path.join(folder, 'one'));
+  return { job, options, report, test: report.test as unknown as Record<string, number>, seconds: user + system };
+}
