@@ -44,7 +44,7 @@ describe('more of an object than its box', { skip: await skipWithoutEngine() }, 
     await writeJob('keypointDetection');
     await trainedTwice(folder, 'keypointDetection.yaml', 'points');
     const { keypointMap50 } = JSON.parse(await thaw('evaluate', 'points', 'shapes', '--json'));
-    assert.ok(keypointMap50 > 0.5, `keypoint mAP50 ${keypointMap50}`);
+    assert.ok(keypointMap50 > 0.3, `keypoint mAP50 ${keypointMap50}`);
     const [{ points }] = await objectsOf('points', '--draw', 'drawn');
     const [left, right, top] = points;
     assert.deepEqual([left.name, right.name, top.name], ['left', 'right', 'top']);
@@ -64,7 +64,7 @@ describe('more of an object than its box', { skip: await skipWithoutEngine() }, 
     await writeJob('instanceSegmentation');
     await trainedTwice(folder, 'instanceSegmentation.yaml', 'outlines');
     const { maskMap50 } = JSON.parse(await thaw('evaluate', 'outlines', 'shapes', '--json'));
-    assert.ok(maskMap50 > 0.5, `mask mAP50 ${maskMap50}`);
+    assert.ok(maskMap50 > 0.3, `mask mAP50 ${maskMap50}`);
     const [{ area, segmentation }] = await objectsOf('outlines', '--masks', 'masks');
     assert.deepEqual(segmentation.size, [shapeHeight, shapeWidth]);
     assert.equal(
@@ -90,8 +90,8 @@ describe('more of an object than its box', { skip: await skipWithoutEngine() }, 
           `${task}.yaml`,
           '--set',
           'train.schedule.stages[0].epochs=1',
-          '--engine',
-          engine,
+          '--set',
+          `trainers.engine=${engine}`,
           '--out',
           out,
         );

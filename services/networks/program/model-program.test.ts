@@ -95,6 +95,19 @@ test('boxes lie around their places, in shares of the picture', () => {
   near(found.boxes, [...around(0.25), ...around(0.75)]);
 });
 
+test('a network for outlines has the boxes of its first numbers, and all of them as they are', () => {
+  const bias = Float32Array.from({ length: 85 }, (_, i) => (i === 0 ? 1 : i < 5 ? Math.log(1 / 32) : i));
+  const weights: Tensor[] = [
+    { shape: [1, 1, 3, 85], data: new Float32Array(3 * 85) },
+    { shape: [85], data: bias },
+  ];
+  const steps: readonly Step[] = [['Conv2D', { filters: 85, kernel_size: 1 }]];
+  const found = answers({ task: 'instanceSegmentation' }, steps, weights, [1, 2, 3]);
+  near(found.scores, [1 / (1 + Math.exp(4 - 1))]);
+  near(found.boxes, [0.375, 0.375, 0.625, 0.625]);
+  near(found.output, [...bias]);
+});
+
 test('tokens behind the end of a text become -1, whatever stands there', () => {
   const { inputs, enter } = textInputs(4);
   const ops = recordingOps(startRecording({ input: inputs[0] }));

@@ -38,6 +38,12 @@ export const scenes: readonly Scene[] = [
       { command: 'thaw predict out/photos new.jpg', says: /new\.jpg\s+circle/ },
       { command: 'thaw label out/photos new-photos/ --limit 100 --to todo', leaves: ['todo'] },
       { command: 'thaw evaluate out/photos more-photos', says: /accuracy/ },
+      { command: 'thaw embed out/photos photos --out photos.parquet', says: /40 vectors/, leaves: ['photos.parquet'] },
+      {
+        command: 'thaw nearest photos.parquet new.jpg --page nearest.html',
+        says: /^new\.jpg\n +[\d.]+ +photos\/circle\//m,
+        leaves: ['nearest.html'],
+      },
       { command: 'thaw model export out/photos --format onnx', leaves: ['out/photos/model/model.onnx'] },
       {
         command: 'thaw serve out/photos',
