@@ -62,13 +62,19 @@ function licencesOf(files) {
   return texts.join(`\n${'-'.repeat(80)}\n\n`);
 }
 
-/** Code that lists the packages; each runs when it is first asked for. @param {string[]} names */
+/**
+ * Code that lists the packages; each runs when it is first asked for. Programs take all that a package exports for its
+ * default export, as Node does with CommonJS, so an ES module that has only a default export is listed as that.
+ * @param {string[]} names
+ */
 function listOf(names) {
   const lines = names.map((name) => {
     const place = large.includes(name) ? fileOf(name) : name;
-    return `  get ${JSON.stringify(name)}() { return require(${JSON.stringify(place)}); },\n`;
+    return `  get ${JSON.stringify(name)}() { return exported(require(${JSON.stringify(place)})); },\n`;
   });
-  return `module.exports = {\n${lines.join('')}};\n`;
+  const exported =
+    "const exported = (all) => (all.__esModule && Object.keys(all).join() === 'default' ? all.default : all);";
+  return `${exported}\nmodule.exports = {\n${lines.join('')}};\n`;
 }
 
 /** @param {string[]} files @param {string} outdir */

@@ -1,5 +1,5 @@
 // Compiles Thaw's programs with esbuild: a process that starts from TypeScript spends a second on translating 250
-// files, one that starts from these does not (docs/adr/0030). They lie in .cache/programs of the checkout, in a folder
+// files, one that starts from these does not (docs/adr/0002). They lie in .cache/programs of the checkout, in a folder
 // for every state of the sources, and `cli.cjs` beside these folders starts the newest.
 
 import { createHash } from 'node:crypto';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Tokenizer } from '@huggingface/tokenizers';
 import { keepToBertSigns } from './bert-signs.ts';
 
-function bert(lowercase: boolean): (text: string) => string[] {
+function bert(lowercase: boolean, dataRules?: 3): (text: string) => string[] {
   const json = {
     added_tokens: [],
     post_processor: null,
@@ -13,7 +13,7 @@ function bert(lowercase: boolean): (text: string) => string[] {
     model: { type: 'WordPiece', unk_token: '?', continuing_subword_prefix: '##', vocab: { '?': 0 } },
   };
   const tokenizer = new Tokenizer(json, {});
-  keepToBertSigns(tokenizer, json);
+  assert.equal(keepToBertSigns(tokenizer, json, dataRules), dataRules === undefined);
   return (text) => tokenizer.pre_tokenizer?.(tokenizer.normalizer?.(text) ?? '') ?? [];
 }
 
@@ -31,3 +31,8 @@ for (const [what, text, lower, kept] of cases) {
     assert.deepEqual(bert(false)(text), kept);
   });
 }
+
+test('a run that was begun by earlier rules keeps accents and the punctuation beyond ASCII', () => {
+  assert.deepEqual(bert(true)('Café’s, ok'), ['cafe', '’', 's', ',', 'ok']);
+  assert.deepEqual(bert(true, 3)('Café’s, ok'), ['cafe\u0301’s', ',', 'ok']);
+});
