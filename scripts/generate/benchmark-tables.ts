@@ -15,6 +15,7 @@ import type { ForgettingResult } from '../../test/bench/forgetting.ts';
 import type { GoodputResult } from '../../test/bench/goodput.ts';
 import type { LargeSetResult } from '../../test/bench/large-set.ts';
 import type { OutageResult } from '../../test/bench/outage.ts';
+import type { ProductsResult } from '../../test/bench/products.ts';
 import type { ServingResult } from '../../test/bench/serving.ts';
 import { spreadOf } from '../../test/bench/spread.ts';
 import type { Start } from '../../test/bench/start.ts';
@@ -219,6 +220,13 @@ const tables = {
         ],
       ),
   },
+  products: each<ProductsResult>(
+    ['bfloat16 beside float32', 'frozen part', 'its features differ by', 'gradients', 'they differ by'],
+    ({ network, frozen, gradients }) => [
+      network,
+      ...[frozen, gradients].flatMap(({ ratio, distance }) => [two(ratio), `${(100 * distance).toFixed(1)} %`]),
+    ],
+  ),
   engines: each<EngineResult>(['engine `wasm` beside TensorFlow', 'ratio'], ({ work, ratio }) => [work, two(ratio)]),
 } satisfies Readonly<Record<string, Table<never>>>;
 

@@ -12,6 +12,7 @@
 //   goodput         --seconds 200 (under kills)
 //   large-set       --images 1000000
 //   outage          --passes 5
+//   products        --networks mobilenetV2,resnet50,distilbert,vjepa2 --passes 5
 //   serving         --networks resnet18,mobilenetV2 --seconds 3 --passes 3
 //   start           --networks mobilenetV2,resnet50,vjepa2,distilbert,distilgpt2
 //   sweep           --images 500 (of each digit) --networks halving,grid,alone,Optuna (ways; halving always)
@@ -36,6 +37,7 @@ import { benchForgetting } from './forgetting.ts';
 import { benchGoodput } from './goodput.ts';
 import { benchLargeSet } from './large-set.ts';
 import { benchOutage } from './outage.ts';
+import { benchProducts } from './products.ts';
 import { benchServing } from './serving.ts';
 import { benchStart } from './start.ts';
 import { benchStep } from './step.ts';
@@ -59,6 +61,7 @@ const benchmarks: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ['goodput', benchGoodput],
   ['large-set', benchLargeSet],
   ['outage', benchOutage],
+  ['products', benchProducts],
   ['serving', benchServing],
   ['start', benchStart],
   ['step', benchStep],

@@ -77,6 +77,8 @@ function trainerProblems({ trainers, data }: Spec): Problem[] {
     if (threads !== 1)
       at('threads', `found ${threads} with engine ${engine}, which computes on one thread; expected 1`);
     if (gpus !== 0) at('gpus', `found ${gpus} with engine ${engine}, which uses no GPU; expected 0`);
+    if (trainers.products === 'bfloat16')
+      at('products', `found bfloat16 with engine ${engine}, which has no such numbers; expected float32`);
   }
   return problems;
 }

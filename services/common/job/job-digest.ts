@@ -28,6 +28,7 @@ export function decisiveFields(job: ResolvedJob): Readonly<Record<string, unknow
     stages,
     threads: trainers.threads,
     engine: trainers.engine,
+    ...(trainers.products && { products: trainers.products }),
     weights: output.weights,
     metric: output.metric,
     // The field is there only where it is on, so that jobs from before it was known keep their digest.

@@ -85,6 +85,7 @@ export function requireSameJob(given: GivenJob, { job, jobDigest, modelDigest, m
 const placesInFile: Readonly<Record<string, string>> = {
   threads: 'trainers.threads',
   engine: 'trainers.engine',
+  products: 'trainers.products',
   weights: 'output.weights',
   metric: 'output.metric',
   calibrate: 'output.calibrate',

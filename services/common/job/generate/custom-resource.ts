@@ -57,6 +57,7 @@ const rules: RulesAt = {
     ...['task', 'model', 'data', 'train', 'output', 'snapshot'].map((field) => unchanged(field)),
     ...['threads', 'gpus'].map((field) => unchanged(`trainers.${field}`)),
     unchangedEngine(),
+    unchangedOptional('trainers.products'),
     unchangedOptional('trainers.cache'),
     unchangedOptional('retention'),
     unchangedOptional('workspace'),

@@ -58,6 +58,14 @@ export const trainersSchema = z
         'What computes. auto is tensorflow where there is one for the machine, else wasm, which is said. wasm needs no ' +
           'TensorFlow library, is slower, and has one thread and other bits; cpu is very slow and for tests.',
       ),
+    products: z
+      .enum(['float32', 'bfloat16'])
+      .optional()
+      .describe(
+        'The numbers that matrices are multiplied in (mixed precision); weights, updates and all else stay float32. bfloat16 ' +
+          'is faster for large networks, decides the bits, and needs a processor with AVX-512 BF16 or AMX, or a card from ' +
+          'Ampere on. Default: float32.',
+      ),
     cache: z
       .strictObject({
         memory: byteQuantity(

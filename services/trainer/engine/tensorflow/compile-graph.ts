@@ -2,9 +2,10 @@
 // first call.
 
 import * as tf from '@tensorflow/tfjs-core';
+import type { Products } from '@thaw/common/job/resolved-job.ts';
 import type { Build, Compile, TensorFunction } from '../tensor-function.ts';
 import type { TensorflowBackend } from './backend.ts';
-import { buildGraph, type GraphSession, type Node } from './graph.ts';
+import { buildGraph, type GraphBuilder, type GraphSession, type Node } from './graph.ts';
 
 interface Program<Argument> {
   /** Makes the value of each of the graph's inputs from the call's argument. */
@@ -13,13 +14,13 @@ interface Program<Argument> {
   dispose(): void;
 }
 
-export function compileGraphs(backend: TensorflowBackend): Compile {
+export function compileGraphs(backend: TensorflowBackend, products?: Products): Compile {
   return <Argument>(build: Build<Argument>): TensorFunction<Argument> => {
     let program: Program<Argument> | null = null;
     return {
       run(argument, into = []) {
         const isFirst = program === null;
-        program ??= compile(backend, build, argument);
+        program ??= compile({ backend, graph: buildGraph(backend.library, products) }, build, argument);
         const { feeds, session } = program;
         const outputs: Float32Array[] = [];
         tf.tidy(() => {
@@ -43,8 +44,16 @@ export function compileGraphs(backend: TensorflowBackend): Compile {
   };
 }
 
-function compile<Argument>(backend: TensorflowBackend, build: Build<Argument>, argument: Argument): Program<Argument> {
-  const graph = buildGraph(backend.library);
+interface Building {
+  readonly backend: TensorflowBackend;
+  readonly graph: GraphBuilder;
+}
+
+function compile<Argument>(
+  { backend, graph }: Building,
+  build: Build<Argument>,
+  argument: Argument,
+): Program<Argument> {
   const feeds: ((argument: Argument) => tf.Tensor)[] = [];
   const inputs: Node[] = [];
   const feed = (make: (argument: Argument) => tf.Tensor): tf.Tensor => {

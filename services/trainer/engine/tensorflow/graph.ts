@@ -1,6 +1,8 @@
 // A TensorFlow graph. It is built node by node, whose shapes TensorFlow infers, and then run as often as one likes.
 
 import type * as tf from '@tensorflow/tfjs-core';
+import type { Products } from '@thaw/common/job/resolved-job.ts';
+import { isLargeProduct } from './half-products.ts';
 import { type Library, type NodeOutput, type Pointer, requireSuccess } from './library.ts';
 import {
   type Constant,
@@ -19,7 +21,7 @@ import {
 export interface Node extends NodeOutput {
   readonly shape: readonly number[];
   readonly dtype: tf.DataType;
-  /** Set for a float32 that is fed in 16 bits, and is still in them. */
+  /** Set for a float32 that is in 16 bits, such as one that is fed in them. */
   readonly half?: HalfType | undefined;
 }
 
@@ -51,7 +53,11 @@ export interface GraphSession {
   dispose(): void;
 }
 
-export function buildGraph(library: Library): GraphBuilder {
+/**
+ * `products`: the numbers that matrices are multiplied in. Each product takes and gives float32 all the same, so that a
+ * layer's bits do not depend on where a network is divided.
+ */
+export function buildGraph(library: Library, products: Products = 'float32'): GraphBuilder {
   const graph = library.TF_NewGraph();
   const { status } = library;
   let count = 0;
@@ -70,16 +76,16 @@ export function buildGraph(library: Library): GraphBuilder {
   };
   const begin = (type: string): Pointer => library.TF_NewOperation(graph, type, `${type}_${count++}`);
   /**
-   * Converts a node of 16 bits for one operation, once its other inputs are there. TensorFlow runs what can run: without
-   * that wait, or with one conversion for the way forward and back, it would hold the whole network in float32.
+   * Converts a node for one operation, once its other inputs are there. TensorFlow runs what can run: without that wait,
+   * or with one conversion for the way forward and back, it would hold the whole network in both forms.
    */
-  const widened = (node: Node, others: readonly Node[]): Node => {
-    if (!node.half) return node;
+  const converted = (node: Node, half: HalfType | undefined, others: readonly Node[] = []): Node => {
+    if (node.dtype !== 'float32' || node.half === half) return node;
     const description = begin('Cast');
     library.TF_AddInput(description, node);
-    for (const { oper, half } of others) if (!half) library.TF_AddControlInput(description, oper);
-    library.TF_SetAttrType(description, 'DstT', typeNumber('float32'));
-    return finish(description)[0] as Node;
+    for (const other of others) if (!other.half && other !== node) library.TF_AddControlInput(description, other.oper);
+    library.TF_SetAttrType(description, 'DstT', floatTypeNumbers[half ?? 'F32']);
+    return finish(description, 1, half)[0] as Node;
   };
   const builder: GraphBuilder = {
     placeholder(dtype, shape, half) {
@@ -99,16 +105,24 @@ export function buildGraph(library: Library): GraphBuilder {
     operation(type, given, attributes = {}, outputs = 1) {
       const all = given.flat();
       // These only move numbers, so that of a table no more than the rows that are read are converted.
-      const half = type === 'Reshape' || type === 'GatherV2' ? all[0]?.half : undefined;
-      const wide = (node: Node): Node => (half ? node : widened(node, all));
-      const inputs = given.map((input) => ('oper' in input ? wide(input) : input.map(wide)));
+      const kept = type === 'Reshape' || type === 'GatherV2' ? all[0]?.half : undefined;
+      const half =
+        products === 'bfloat16' &&
+        isLargeProduct(
+          type,
+          all.map(({ shape }) => shape),
+        )
+          ? 'BF16'
+          : kept;
+      const taken = (node: Node): Node => converted(node, half, all);
+      const inputs = given.map((input) => ('oper' in input ? taken(input) : input.map(taken)));
       const description = begin(type);
       for (const input of inputs) {
         if ('oper' in input) library.TF_AddInput(description, input);
         else library.TF_AddInputList(description, listOf(input), input.length);
       }
       for (const [name, value] of Object.entries(attributes)) setAttribute(library, description, name, value);
-      return finish(description, outputs, half);
+      return finish(description, outputs, half).map((node) => converted(node, kept));
     },
     slice(node, part, after) {
       const places = [part.begin, part.size].map((numbers) =>

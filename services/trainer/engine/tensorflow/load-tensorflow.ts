@@ -11,6 +11,7 @@ import { runtimeVersions } from '../runtime-versions.ts';
 import { TensorflowBackend } from './backend.ts';
 import { describeCard } from './describe-card.ts';
 import { hasGpu } from './graph.ts';
+import { withHalfProducts } from './half-products.ts';
 import { registerKernels } from './kernels.ts';
 import { type Library, loadLibrary, loadWithKoffi, requireSuccess } from './library.ts';
 import { setEnvironment } from './library-environment.ts';
@@ -32,8 +33,8 @@ const relevantFeatures = [
 
 const backendName = 'tensorflow';
 
-/** Registers the backend. Throws SetupMissing, or EngineUnavailable where there is no GPU for a job that wants one. */
-export async function loadTensorflow({ threads, gpus }: EngineOptions): Promise<EngineClass> {
+/** Registers the backend. Throws SetupMissing, or EngineUnavailable where the machine lacks what the job wants. */
+export async function loadTensorflow({ threads, gpus, products }: EngineOptions): Promise<EngineClass> {
   invariant(ahead === undefined || (ahead === threads && gpus === 0), `TensorFlow was loaded for ${ahead} threads`);
   setEnvironment(process.env, { threads, gpus });
   const library = openLibrary();
@@ -46,7 +47,7 @@ export async function loadTensorflow({ threads, gpus }: EngineOptions): Promise<
     registerKernels(backendName);
     tf.registerBackend(backendName, () => new TensorflowBackend(library));
   }
-  return {
+  const engineClass: EngineClass = {
     engine: 'tensorflow',
     version: `tensorflow ${library.TF_Version()}, tfjs ${tf.version_core}, ${runtimeVersions()}`,
     device: isOnGpu ? 'GPU' : 'CPU',
@@ -54,6 +55,7 @@ export async function loadTensorflow({ threads, gpus }: EngineOptions): Promise<
     threads,
     gpu: isOnGpu ? await describeCard(loadWithKoffi) : '',
   };
+  return products === 'bfloat16' ? withHalfProducts(engineClass) : engineClass;
 }
 
 /** The number of threads that the library was loaded for before the job was known. */

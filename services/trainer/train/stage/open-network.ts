@@ -28,8 +28,8 @@ export async function openNetwork(
   { job, graph, source, manifest, dataRoot }: JobContext,
   { besideWith, ...samples }: NetworkSamples,
 ): Promise<Network> {
-  const { engine: kind, threads, gpus } = job.trainers;
-  const engine = await createEngine({ kind, threads, gpus });
+  const { engine: kind, threads, gpus, products } = job.trainers;
+  const engine = await createEngine({ kind, threads, gpus, products });
   const modality = modalityOf(job.task);
   const settings = job.model.preprocessing;
   const model = engine.loadModel(graph, source, modality.toInput(settings));
