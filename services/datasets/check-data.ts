@@ -18,6 +18,7 @@ import { modalityOf } from '@thaw/common/tasks.ts';
 import { type CutOptions, openCutterFor, type UncutData } from './cutting/cut-samples.ts';
 import { dataSpecOf } from './data-spec.ts';
 import { lackText } from './formats/lists/missing.ts';
+import { flipWarnings } from './formats/regions/points/flip-warnings.ts';
 import { findSamples, type IndexedDataSet, indexFound } from './index-data-set.ts';
 import type { IndexOptions } from './locate-source.ts';
 import type { SampleList } from './sample-list.ts';
@@ -135,7 +136,13 @@ export async function checkData(
     ...(doubtful.length > 0 && { doubtful: doubtful.map(told) }),
     isEnough: over.length === 0,
     over,
-    warnings: data.ofList,
+    warnings: [
+      ...data.ofList,
+      ...flipWarnings(
+        data.manifest.skeleton,
+        spec.data.augment.some((one) => 'flip' in one),
+      ),
+    ],
   };
 }
 

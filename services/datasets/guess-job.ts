@@ -46,8 +46,8 @@ export interface GuessedJob {
   readonly missing?: string | undefined;
   /** Whether the list may be meant as moments of whole videos too. */
   readonly hasMoments?: boolean;
-  /** Whether the objects have points beside their boxes. */
-  readonly hasPoints?: true | undefined;
+  /** What objects have beside their boxes, which other tasks learn. */
+  readonly beside?: readonly ('points' | 'outlines')[];
   /** Whether adapters learn, because the network is large. */
   readonly hasAdapters?: true;
 }
@@ -123,9 +123,15 @@ async function ofPictures(place: ListedPlace, files: readonly string[], count: n
     });
     if (found && format === masks)
       return { task: 'semanticSegmentation', model: pictureModel, found: `${samples} with masks` };
+    if (!found) continue;
+    const beside = ((await found.besideBoxes?.()) ?? []).filter((kind) => formats[kind].includes(format));
     const labels = `labels as ${format.title} has them`;
-    const { hasPoints } = found ?? {};
-    if (found) return { task: 'objectDetection', model: detectorModel, found: `${samples} with ${labels}`, hasPoints };
+    return {
+      task: 'objectDetection',
+      model: detectorModel,
+      found: `${samples} with ${labels}`,
+      ...(beside.length > 0 && { beside }),
+    };
   }
   if (lacking !== undefined && areNoClasses) throw lacking;
   // Something that only looks like labels may lie beside folders of classes; without these, it is what was meant.

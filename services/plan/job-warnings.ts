@@ -1,11 +1,11 @@
 // Warnings about what a job may ask for but its user hardly means, one sentence each.
 
-import { hasPairs } from '@thaw/common/data/skeleton.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { networkOutput } from '@thaw/common/model/network-output.ts';
 import { selectionProblem } from '@thaw/common/model/stages/select.ts';
+import { flipWarnings } from '@thaw/datasets/formats/regions/points/flip-warnings.ts';
 import { mixWarnings } from './mixing.ts';
 
 interface Warned {
@@ -18,18 +18,11 @@ export function jobWarnings(parsed: ParsedJob, job: ResolvedJob, { graph, trainS
     ...engineWarnings(parsed, job),
     ...stepWarnings(job, trainSamples),
     ...mixWarnings(job),
-    ...flipWarnings(job, graph),
+    ...flipWarnings(
+      networkOutput(graph).skeleton,
+      job.data.augment.some(({ kind }) => kind === 'flip'),
+    ),
     ...otherJobsWarnings(job, graph),
-  ];
-}
-
-/** Warns where a mirror image would teach that the left hand is the right one. */
-function flipWarnings({ data }: ResolvedJob, graph: Graph): string[] {
-  const { skeleton } = networkOutput(graph);
-  if (!skeleton || hasPairs(skeleton) || !data.augment.some(({ kind }) => kind === 'flip')) return [];
-  return [
-    'data.augment flips pictures and swaps no points, because the data names no pairs: if points have a side, call them ' +
-      'left_… and right_…, or list flip_idx in data.yaml',
   ];
 }
 

@@ -61,7 +61,7 @@ async function label(world: World, { out, names, options }: Request): Promise<vo
   const { task, columns } = result;
   if (!objectiveOf(task).answers.suggest) {
     const found = `found a model of ${task}`;
-    const expected = 'expected one that tells classes, objects, regions or names in texts';
+    const expected = 'expected one that tells classes, boxes, the class of each pixel, or names in texts';
     throw new ThawError('ModelInvalid', `${out}: ${found}; ${expected}${otherWay(world, out, task)}`);
   }
   const writer = await chosenWriter(result, options.as);

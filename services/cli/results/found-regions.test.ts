@@ -13,6 +13,7 @@ test('pictures are drawn for models that find something in them, and masks and s
     ['imageClassification', { draw: 'a' }, '--draw'],
     ['tokenClassification', { draw: 'a' }, '--draw'],
     ['objectDetection', { masks: 'a' }, '--masks'],
+    ['instanceSegmentation', { draw: 'a', masks: './a' }, '--masks'],
     ['imageClassification', { score: 0 }, '--score'],
     ['semanticSegmentation', { score: 0.5 }, '--score'],
   ] as const) {

@@ -38,6 +38,10 @@ export async function foundRegions(result: Result, options: RegionOptions, cwd: 
   const modality = modalityOf(result.task);
   requireFitting(options, result.task);
   const folders = { draw: options.draw, masks: options.masks };
+  if (folders.draw && folders.masks && path.resolve(cwd, folders.draw) === path.resolve(cwd, folders.masks)) {
+    const expected = 'expected another one, because their files have the same names';
+    throw new ThawError('OutputConflict', `--masks: found the folder of --draw; ${expected}`);
+  }
   for (const folder of Object.values(folders)) if (folder) await mkdir(path.resolve(cwd, folder), { recursive: true });
   const windowing = modality.windows?.(result.preprocessing);
   if (windowing) {

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createContext, runInContext } from 'node:vm';
+import { runsText } from '@thaw/common/data/coco-runs.ts';
 import { servingPage } from './serving-page.ts';
 
 interface Field {
@@ -33,6 +34,20 @@ test('an answer is shown with its ten most probable classes', () => {
   const refused = call.rowsOf?.({ error: 'no picture', code: 'DataInvalid' });
   assert.equal(JSON.stringify(refused), '[["error","no picture"]]');
   assert.deepEqual([call.shown?.(null), call.shown?.([1, 2]), call.shown?.(3)], ['null', '[1,2]', '3']);
+});
+
+test('objects are listed by their numbers, and a mask is filled column by column', () => {
+  const { call } = scriptOf('imageClassification');
+  assert.equal(JSON.stringify(call.rowsOf?.({ objects: [{ class: 'cat', score: 0.5 }] })), '[["1 cat","50.0 %"]]');
+  const filled: number[][] = [];
+  const mask = { size: [40, 4], counts: runsText([38, 45, 50, 2, 25]) };
+  call.fillMask?.({ fillRect: (...place: number[]) => filled.push(place) }, mask);
+  assert.deepEqual(filled, [
+    [0, 38, 1, 2],
+    [1, 0, 1, 40],
+    [2, 0, 1, 3],
+    [3, 13, 1, 2],
+  ]);
 });
 
 test('a text goes on in its box, and an answer stands below its question', async () => {

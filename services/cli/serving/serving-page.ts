@@ -6,12 +6,13 @@ import { markup } from '@thaw/pages/markup.ts';
 import { pageStyle } from '@thaw/pages/page-style.ts';
 import { wholePage } from '@thaw/pages/whole-page.ts';
 import { type Result, readsPairs } from '../results/open-result.ts';
+import { objectsScript, objectsStyle } from './objects-script.ts';
 import { type PageParts, writingPage } from './writing-page.ts';
 
 const more = ["connect-src 'self'"];
 
 /** Answers are written as text, whatever names and texts they have. */
-const script = `
+const script = `${objectsScript}
 const byId = (id) => document.getElementById(id);
 const [form, file, text, question, first, answer] = ['form', 'file', 'text', 'question', 'first', 'answer'].map(byId);
 
@@ -23,6 +24,7 @@ function shown(value) {
 
 function rowsOf(found) {
   if (found.error !== undefined) return [['error', found.error]];
+  if (found.objects) return objectRows(found.objects);
   const { probabilities, ...others } = found;
   const rows = Object.entries(others).map(([name, value]) => [name, shown(value)]);
   if (probabilities === null || typeof probabilities !== 'object') return rows;
@@ -43,7 +45,7 @@ async function ask(body, type) {
       row.append(head);
       row.insertCell().textContent = value;
     }
-    answer.replaceChildren(table);
+    answer.replaceChildren(...(found.objects ? await marked(body, found.objects) : []), table);
   } catch {
     answer.textContent = 'The server does not answer.';
   }
@@ -83,8 +85,8 @@ export type ServedModel = Pick<Result, 'name' | 'task'> & Partial<Pick<Result, '
 export function servingPage(result: ServedModel): ServedPage {
   const isWriter = objectiveOf(result.task).answers.areTexts;
   const parts = isWriter ? writingPage(result) : askingPage(result);
-  const shown = { ...parts, title: result.name, more };
-  return { html: wholePage(shown), policy: contentPolicy({ style: pageStyle, ...shown }) };
+  const shown = { ...parts, title: result.name, style: objectsStyle, more };
+  return { html: wholePage(shown), policy: contentPolicy({ ...shown, style: pageStyle + shown.style }) };
 }
 
 function askingPage(result: ServedModel): PageParts {

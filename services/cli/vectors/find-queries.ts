@@ -10,6 +10,7 @@ import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { anySample } from '@thaw/common/tasks.ts';
+import { isFileOf } from '@thaw/datasets/formats/listed-place.ts';
 import { namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
 import type { EngineChoice } from '../results/engine-choice.ts';
 import { fromStdin, listExtensions, type NamedFile } from '../results/list-files.ts';
@@ -108,6 +109,10 @@ async function listQueries(work: Work, set: NamedSet, { names, notes }: Typed) {
       typed.push(name);
       continue;
     }
+    if (modality.standsInLists && [pictures, clips].some((other) => isFileOf(other, name))) {
+      refuse(name, `is no text; the texts of ${set.name} are found by a text`);
+      continue;
+    }
     const { files, unreadable } = await listSamples(work, [name], { of: modality });
     for (const one of unreadable) refuse(one.name, one.reason);
     for (const sample of files) {
@@ -140,7 +145,8 @@ function looksLikeFile(name: string): boolean {
 
 async function whatIsMeant({ world }: Work, { about }: NamedSet, name: string): Promise<string> {
   const isText = about.samples !== 'text' && path.extname(name) === '' && !name.includes(path.sep);
-  const meant = await meantFile(path.resolve(world.cwd, name));
+  const folder = name.slice(0, name.lastIndexOf(path.sep) + 1);
+  const meant = await meantFile(path.resolve(world.cwd, name), folder);
   return meant || (isText ? `; its ${about.samples}s are found by a ${about.samples}, not by words` : '');
 }
 
@@ -179,7 +185,7 @@ async function networkOfSet({ world }: Work, set: NamedSet, given: string | unde
   const opening = given === undefined ? ofRecord() : openVectorNetwork(world, given, { ...wishes, folder: world.cwd });
   const network = await opening.catch((cause: unknown) => {
     if (given !== undefined || !(cause instanceof ThawError) || cause.code !== 'SourceNotFound') throw cause;
-    const found = `the network that made it cannot be opened: ${cause.message.replace(/; expected .*/, '')}`;
+    const found = `the network that made it cannot be opened from ${set.folder}: ${cause.message.replace(/; expected .*/, '')}`;
     throw new ThawError('SourceNotFound', `${set.name}: ${found}; --model names it where it is now`, { cause });
   });
   if (network.digest === digest) return network;

@@ -1,5 +1,6 @@
 // Searches a set for the samples nearest to some queries, and shows them in the terminal, as JSON, or on a page.
 
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
@@ -134,6 +135,11 @@ async function writePage({ world, ending }: Work, page: string, { set, answers }
   const html = nearestPage({ name: set.name, model, noun, count: set.count, queries, asked: answers.length });
   await writeFileWhole(path.resolve(world.cwd, page), html, 'writing the page');
   const part = queries.length < answers.length ? `, with the first ${queries.length} of ${answers.length} queries` : '';
+  const [lost] = [...thumbnails.keys()].filter(({ file }) => typeof file === 'string' && !existsSync(file));
+  if (lost) {
+    const remedy = `paths begin at the folder of ${set.name}, which has to move with its samples`;
+    writeText(world.stderr, `${plainText(`warning: the page lacks samples such as ${lost.file}; ${remedy}`)}\n`);
+  }
   writeText(world.stderr, `the page is ${plainText(page)}${part}\n`);
 }
 

@@ -66,6 +66,16 @@ export function eachPiece({ height, borders }: Outline, visit: (x: number, top: 
   }
 }
 
+/** Left, top, right and bottom edge of the smallest box around the pixels; null where there are none. */
+export function edgesOf(outline: Outline): readonly [number, number, number, number] | null {
+  let edges: [number, number, number, number] | null = null;
+  eachPiece(outline, (x, top, bottom) => {
+    const [left, above, , below] = edges ?? [x, top, x, bottom];
+    edges = [left, Math.min(above, top), x + 1, Math.max(below, bottom)];
+  });
+  return edges;
+}
+
 export function pixelsOf({ borders }: Outline): number {
   return borders.reduce((sum, border, i) => sum + (i % 2 === 1 ? border : -border), 0);
 }

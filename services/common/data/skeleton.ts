@@ -18,8 +18,3 @@ export const skeletonSchema = z.object({
 });
 
 export type Skeleton = Readonly<z.infer<typeof skeletonSchema>>;
-
-/** Whether a mirror image swaps any two points. */
-export function hasPairs({ mirrored }: Skeleton): boolean {
-  return mirrored.some((other, point) => other !== point);
-}

@@ -89,6 +89,8 @@ export async function findData(place: ListedPlace, wishes: SampleWishes): Promis
     ? [path.dirname(place.location), path.basename(place.location)]
     : [place.location, fileKinds((await place.listing()).files) || 'nothing'];
   const titles = new Intl.ListFormat('en', { type: 'disjunction' }).format(known.map(({ title }) => title));
-  const expected = known.length > 1 ? `labels that have places: ${titles}` : titles;
+  const kind =
+    wishes.labels === 'points' ? 'points, which are read from these exports alone' : 'labels that have places';
+  const expected = known.length > 1 ? `${kind}: ${titles}` : titles;
   throw new ThawError('DataInvalid', `${place.field}: ${folder}: found ${found}; expected ${expected}`);
 }

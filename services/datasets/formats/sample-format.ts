@@ -33,8 +33,8 @@ export interface FoundData {
   read(): Promise<Listed>;
   /** Absolute paths of all files that another machine needs to read the same. Throws what `read` throws. */
   files(): Promise<Iterable<string>>;
-  /** Set where the data says that its objects have points, whatever is wanted of it. */
-  readonly hasPoints?: true;
+  /** What objects have beside their boxes, as far as the first pictures tell; absent for other data. */
+  besideBoxes?(): Promise<readonly ('points' | 'outlines')[]>;
 }
 
 /** What is wanted of the samples, whatever their format. */

@@ -48,7 +48,7 @@ function scoreTable({ half }: Detection, sums: EvaluationSums, classes: number):
     const all = found.reduce((sum, one) => sum + one.all, 0);
     return [`from ${score.toFixed(1)}`, text(right / all), text(right / objects)];
   });
-  return { title: 'What is told from which score on', columns: ['score', 'precision', 'recall'], rows };
+  return { title: 'Precision and recall by the lowest score', columns: ['score', 'precision', 'recall'], rows };
 }
 
 function text(value: number | undefined): string | number {

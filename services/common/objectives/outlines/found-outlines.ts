@@ -1,7 +1,7 @@
 // Turns a network's answer into the outline of each object, in the picture's own pixels. A cell belongs to an object if
 // it lies in any, and the box that it tells is more like this object's than like that of a neighbour.
 
-import { type Outline, outlineOf, type Run } from '../../data/outline.ts';
+import { edgesOf, type Outline, outlineOf, type Run } from '../../data/outline.ts';
 import { splitAnswer } from '../boxes/beside-boxes.ts';
 import { type FoundBox, inPicture, shownMin } from '../boxes/found-boxes.ts';
 import type { Box } from '../boxes/match-boxes.ts';
@@ -17,7 +17,7 @@ export const leadWorth = 16;
 /** How far an outline may reach beyond its box, in shares of the box's sides. */
 export const margin = 0.15;
 
-/** The found objects with their outlines, the surest first. */
+/** The found objects with their outlines and the boxes around these, the surest first. */
 export function foundOutlines(outputs: Float32Array, seen: Seen, scoreMin: number): FoundBox[] {
   const grid = gridOf(seen.grid);
   const { objects, rest } = splitAnswer(outputs, grid, cellNumbers);
@@ -28,7 +28,8 @@ export function foundOutlines(outputs: Float32Array, seen: Seen, scoreMin: numbe
     .filter(({ score }) => score >= scoreMin)
     .map((object) => {
       const others = neighbours.filter((other) => other !== object);
-      return { ...inPicture(object, seen), outline: traced(fieldOf(object, others, cells), seen) };
+      const [found, outline] = [inPicture(object, seen), traced(fieldOf(object, others, cells), seen)];
+      return { ...found, edges: edgesOf(outline) ?? found.edges, outline };
     });
 }
 

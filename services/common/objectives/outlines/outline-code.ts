@@ -28,6 +28,9 @@ def objects(output, names, size, score_min=0.4):
         field = np.where(logits > 0, np.minimum(logits, ${leadWorth} * lead), logits)
         (left, top), (right, bottom) = box.reshape(2, 2) + np.outer([-${margin}, ${margin}], box[2:] - box[:2])
         window = np.outer((y >= top) & (y < bottom), (x >= left) & (x < right))
-        found.append((name, score, box, window & (enlarged(field, x, y) > 0)))
+        mask = window & (enlarged(field, x, y) > 0)
+        inside = np.argwhere(mask)[:, ::-1]
+        around = np.concatenate([inside.min(0), inside.max(0) + 1]) / np.tile(size[::-1], 2) if mask.any() else box
+        found.append((name, score, around, mask))
     return found
 `;

@@ -30,9 +30,20 @@ export function regionFormat(
       if (listed.pictures.length === 0) throw noPictures(listed, place);
       const read = () => readRegions(listed, source);
       const files = async () => filesOf(source, (await read()).samples.files);
-      return { read, files, ...(listed.skeletons?.length && { hasPoints: true }) };
+      return { read, files, besideBoxes: () => besideBoxes(listed) };
     },
   };
+}
+
+/** How many pictures are looked at for outlines. */
+const lookedMax = 16;
+
+async function besideBoxes({ skeletons = [], pictures }: ListedPictures): Promise<('points' | 'outlines')[]> {
+  // The size decides where objects are, and not what they have. A mistake is reported when the labels are read.
+  const reading = pictures.slice(0, lookedMax).map((one) => one.read({ width: 1000, height: 1000 }).catch(() => null));
+  const objects = (await Promise.all(reading)).flatMap((one) => (one?.kind === 'objects' ? one.objects : []));
+  const hasOutlines = objects.some(({ polygons, runs }) => polygons ?? runs);
+  return [...(skeletons.length > 0 ? (['points'] as const) : []), ...(hasOutlines ? (['outlines'] as const) : [])];
 }
 
 /** Whether a file stands for its folder: people often name the file that other training programs ask for. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Outline, pixelsOf } from '@thaw/common/data/outline.ts';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import { guessJob } from '../../../guess-job.ts';
 import { photograph, takePictures } from '../testing/take-pictures.ts';
 import { objectOutline } from './object-outline.ts';
 
@@ -22,6 +23,7 @@ test('polygons of YOLO become outlines, and an object with a box alone is ignore
     ],
   );
   assert.match(warnings.join(), /1 object with a box and no outline/);
+  assert.deepEqual((await guessJob(root)).beside, ['outlines']);
 });
 
 test('a set of boxes alone is refused with the task that learns from them', async (context) => {

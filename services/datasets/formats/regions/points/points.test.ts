@@ -6,6 +6,7 @@ import { guessJob } from '../../../guess-job.ts';
 import { listPlace } from '../../../list-samples.ts';
 import { photograph, takePictures } from '../testing/take-pictures.ts';
 import { cocoPerson } from './coco-person.ts';
+import { flipWarnings } from './flip-warnings.ts';
 import { settleSkeleton } from './settle-skeleton.ts';
 
 const picture = await photograph({ width: 10, height: 8 });
@@ -64,8 +65,8 @@ test('COCO: hidden points count, unlabelled ones do not, and objects without poi
     ],
   });
   assert.match(warnings.join('\n'), /1 object without a labelled point.*\n1 object of a class that has no points/);
-  const { task, hasPoints } = await guessJob(root);
-  assert.deepEqual([task, hasPoints], ['objectDetection', true]);
+  const { task, beside } = await guessJob(root);
+  assert.deepEqual([task, beside], ['objectDetection', ['points']]);
 });
 
 test('COCO: a wrong number of points is refused where points are wanted, and only there', async (context) => {
@@ -155,4 +156,10 @@ test('lists with other points than the first one are refused, and so are too man
     /a,c: found "c" as point 2; expected "b" as in a,b/,
   );
   assert.throws(() => settleSkeleton([{ place: 'a', count: 257 }]), /found 257 points; expected 1 to 256/);
+});
+
+test('flips are warned of where no points are paired', () => {
+  const warned = (isFlipped: boolean, ...names: string[]) =>
+    flipWarnings(settleSkeleton([named(...names)]), isFlipped).length;
+  assert.deepEqual([warned(true, 'a', 'b'), warned(false, 'a', 'b'), warned(true, 'left', 'right')], [1, 0, 0]);
 });

@@ -30,9 +30,10 @@ export function requireSamePoints(
     names.length === expected.names.length
       ? [`"${names[at]}" as point ${at + 1}`, `"${expected.names[at]}"`]
       : [`${names.length} points`, String(expected.names.length)];
+  const remedy = names[at] === String(at + 1) ? '; kpt_names in data.yaml names them' : '';
   throw new ThawError(
     'DataInvalid',
-    `${place}: found ${found}; expected ${wanted} as in ${of}: all objects have the same points`,
+    `${place}: found ${found}; expected ${wanted} as in ${of}: all objects have the same points${remedy}`,
   );
 }
 

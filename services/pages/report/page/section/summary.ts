@@ -27,7 +27,7 @@ const lossTitles: Readonly<Record<string, string>> = {
   mae: 'mean absolute error',
   huber: 'Huber loss',
   nextToken: 'cross-entropy of a token, in nats',
-  focalBoxes: 'focal loss of classes, and how far boxes are off',
+  focalBoxes: 'focal loss of classes, and how far what is found is off',
 };
 
 export function summaryHeader({ report, origin, endedAt, history }: PageData): Markup {

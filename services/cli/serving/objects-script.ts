@@ -1,0 +1,58 @@
+// The part of the served page's script that shows found objects on their picture: boxes, points and masks.
+
+export const objectsStyle = 'canvas{max-width:100%;max-height:70vh;margin-bottom:1rem}';
+
+export const objectsScript = `
+/** The run lengths in pycocotools' text, as runsIn() of coco-runs.ts reads them. */
+function runsIn(text) {
+  const counts = [];
+  for (let at = 0; at < text.length; ) {
+    let [value, factor, sign] = [0, 1, 32];
+    for (; sign & 32; factor *= 32) {
+      sign = text.charCodeAt(at++) - 48;
+      value += (sign & 31) * factor;
+    }
+    if (sign & 16) value -= factor;
+    counts.push(counts.length > 2 ? value + counts.at(-2) : value);
+  }
+  return counts;
+}
+
+function fillMask(pen, { size: [height], counts }) {
+  let at = 0;
+  for (const [i, count] of runsIn(counts).entries()) {
+    for (let from = at; i % 2 === 1 && from < at + count; from += height - (from % height))
+      pen.fillRect(Math.floor(from / height), from % height, 1, Math.min(height - (from % height), at + count - from));
+    at += count;
+  }
+}
+
+function drawObject(pen, { box, points = [], segmentation, class: name }, number) {
+  const unit = Math.max(1, pen.canvas.width / 400);
+  pen.fillStyle = pen.strokeStyle = 'hsl(' + number * 137.5 + ' 100% 50%)';
+  pen.globalAlpha = 0.45;
+  if (segmentation) fillMask(pen, segmentation);
+  pen.globalAlpha = 1;
+  pen.lineWidth = 1.5 * unit;
+  pen.strokeRect(...box);
+  for (const { x, y } of points) pen.fillRect(x - 2 * unit, y - 2 * unit, 4 * unit, 4 * unit);
+  pen.font = 'bold ' + 12 * unit + 'px sans-serif';
+  pen.fillText(number + 1 + ' ' + name, box[0] + 3 * unit, box[1] + 13 * unit);
+}
+
+/** The picture with its objects; nothing where the browser cannot open it. */
+async function marked(file, objects) {
+  const picture = await createImageBitmap(file).catch(() => null);
+  if (!picture) return [];
+  const canvas = Object.assign(document.createElement('canvas'), { width: picture.width, height: picture.height });
+  const pen = canvas.getContext('2d');
+  pen.drawImage(picture, 0, 0);
+  for (const [number, object] of objects.entries()) drawObject(pen, object, number);
+  return [canvas];
+}
+
+function objectRows(objects) {
+  if (objects.length === 0) return [['objects', 'none']];
+  return objects.map((one, number) => [number + 1 + ' ' + one.class, (100 * one.score).toFixed(1) + ' %']);
+}
+`;
