@@ -4,6 +4,7 @@
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
+import { productsOf } from '@thaw/networks/products.ts';
 import { usableProcessors } from './processors.ts';
 
 const processesMax = 8;
@@ -21,7 +22,12 @@ export function modelProcesses({ graph }: { readonly graph: Graph }): number {
   return Math.max(1, Math.min(usableProcessors(), Math.floor(availableMemory() / bytes), processesMax));
 }
 
-/** Threads of the process in this place: the first one, which is asked first, computes on all processors. */
-export function threadsOf(place: number, engine: EngineKind): number {
-  return place === 0 && engine === 'tensorflow' ? usableProcessors() : 1;
+/** Fewest multiplications for a sample that are worth dividing: a ResNet-18 has 1.8 billion, a MobileNetV2 0.3. */
+const dividedProductsMin = 1e9;
+
+/** Threads of the process in this place: the first one, which is asked first, computes a large network on all processors. */
+export function threadsOf(place: number, engine: EngineKind, { graph }: { readonly graph: Graph }): number {
+  if (place > 0 || engine !== 'tensorflow') return 1;
+  const products = graph.layers.reduce((sum, layer) => sum + productsOf(graph, layer), 0);
+  return products >= dividedProductsMin ? usableProcessors() : 1;
 }

@@ -52,7 +52,7 @@ export async function askModel(
     const engine = chosenEngine(choice, world);
     await needParts(engineParts(engine), world.env);
     const isSoon = !modalityOf(task).windows && samples.flatMap(({ rows }) => rows).length <= fewRowsMax;
-    const threads = isSoon ? threadsOf(0, engine) : 1;
+    const threads = isSoon ? threadsOf(0, engine, result) : 1;
     const model = { task, graph, weights, preprocessing, temperature, testViews, loss, engine, threads };
     await withInference(model, world.env, (opened) => {
       const predict: Inference['predict'] = (rows, _isSoon, tell) => opened.predict(rows, isSoon, tell);

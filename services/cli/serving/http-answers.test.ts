@@ -3,7 +3,9 @@ import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { Registry } from 'prom-client';
+import { timmGraph } from '../../../test/support/made-timm.ts';
 import { threadsOf } from '../processes/model-processes.ts';
+import { usableProcessors } from '../processes/processors.ts';
 import { createBodies, refusalOf, tooBusy } from './http-answers.ts';
 import { servingMetrics } from './serving-metrics.ts';
 
@@ -67,7 +69,12 @@ test('requests are counted by their status, and samples by their number', async 
   }
 });
 
-test('only the first process computes on several processors', () => {
-  assert.deepEqual([threadsOf(1, 'tensorflow'), threadsOf(0, 'wasm')], [1, 1]);
-  assert.ok(threadsOf(0, 'tensorflow') >= 1);
+test('only the first process computes on several processors, and only a large network', () => {
+  const [large, small] = [224, 96].map((side) => ({ graph: timmGraph('resnet18')({ height: side, width: side }) }));
+  assert.ok(large && small);
+  assert.deepEqual(
+    [threadsOf(1, 'tensorflow', large), threadsOf(0, 'wasm', large), threadsOf(0, 'tensorflow', small)],
+    [1, 1, 1],
+  );
+  assert.equal(threadsOf(0, 'tensorflow', large), usableProcessors());
 });

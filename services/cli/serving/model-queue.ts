@@ -128,7 +128,7 @@ async function keepAnswering<Request, Answer>(
   { place, onOpen, onUnopened, ...options }: Keeping,
 ): Promise<void> {
   const { engine, env } = options;
-  const threads = threadsOf(place, engine);
+  const threads = threadsOf(place, engine, options.result);
   const model = { ...options.result, preprocessing: askedSettings(options.result), engine, threads };
   const { signal } = line.ending;
   let wasOpen = false;
