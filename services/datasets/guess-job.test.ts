@@ -27,6 +27,11 @@ const jobs: readonly (readonly [what: string, files: Files, expected: string])[]
     { ...yolo, 'data.yaml': 'names: [cat]' },
     'objectDetection: 2 pictures with labels as YOLO has them',
   ],
+  [
+    'YOLO with more texts than pictures',
+    { ...yolo, 'classes.txt': 'cat' },
+    'objectDetection: 2 pictures with labels as YOLO has them',
+  ],
   ['classes', classes, 'imageClassification: 4 pictures in 2 classes'],
   ['tar shards', { '0.tar': shard, 'nshards.txt': '1' }, 'videoClassification: 2 clips in 2 classes'],
   [

@@ -22,6 +22,7 @@ import { missingText } from './formats/lists/missing.ts';
 import { boris } from './formats/moments/boris.ts';
 import { masks } from './formats/regions/masks/masks.ts';
 import { liesInClass } from './formats/regions/pair-files.ts';
+import { yolo } from './formats/regions/yolo.ts';
 import { firstNames } from './formats/tars/tar-shards.ts';
 import { listsAt, textOf } from './formats/texts/text-lists.ts';
 import { guessGroup } from './guess-group.ts';
@@ -86,6 +87,11 @@ export async function guessJob(location: string): Promise<GuessedJob> {
     );
   }
   if (task === 'imageClassification') return ofPictures(place, files, most);
+  // YOLO has a text for each picture, and often one more for the classes.
+  const ofBoxes = { labels: 'boxes', of: modalityOf('objectDetection') } as const;
+  const pictures = files.filter((file) => isFileOf(ofBoxes.of, file)).length;
+  if (task === 'textClassification' && pictures > 0 && (await yolo.find(place, ofBoxes).catch(() => null)))
+    return ofPictures(place, files, pictures);
   const isFlat = task === 'textClassification' && files.every((file) => !file.includes('/'));
   if (!isFlat) return ofClasses(place, task);
   return { task: 'languageModeling', model: 'hf:distilbert/distilgpt2', found: plural(most, 'text') };

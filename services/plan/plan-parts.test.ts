@@ -101,7 +101,7 @@ test('the usual times are products by the pace of all threads', () => {
 
 const resolved = (given: object = {}) => ({
   trainers: { engine: 'tensorflow' },
-  data: { shards: 8 },
+  data: { shards: 8, augment: [] },
   stages: [
     { name: 'a', microBatch: 2 },
     { name: 'b', microBatch: 3 },

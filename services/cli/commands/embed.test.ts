@@ -52,7 +52,10 @@ it('gives what enters the classifier of a result, and searches only with the net
 
   await rename(path.join(folder, 'out'), path.join(folder, 'moved'));
   const ask = (...more: string[]) => thaw(folder, 'nearest', 'sets/all.npy', 'copy.png', ...more);
-  await assert.rejects(ask(), /all\.npy: the network that made it cannot be opened: out: does not exist; --model/);
+  await assert.rejects(
+    ask(),
+    /all\.npy: the network that made it cannot be opened from \S+: out: does not exist; --model/,
+  );
   assert.match((await ask('--model', 'moved')).written(), /1\.000/);
   await writeTinyResult(folder, {
     write: async (place) => void (await writeTinyModel(path.join(place, 'model'), { seed: 2 })),

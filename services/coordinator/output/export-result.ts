@@ -2,6 +2,7 @@
 // its presence says that all is there, the report. Needs no TensorFlow.
 
 import { countsByClass } from '@thaw/common/data/class-counts.ts';
+import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { resampling } from '@thaw/common/modalities/resampling.ts';
 import { withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { mergeAdapters } from '@thaw/common/model/adapters/merge-adapters.ts';
@@ -69,11 +70,7 @@ export function resultExporter({ out, prepared, blobs, clock, lookalikes }: Expo
         ...(prepared.pretrained && { pretrained: prepared.pretrained }),
         seed: prepared.job.train.seed,
         loss: prepared.job.train.loss,
-        testIds: prepared.manifest.sets.test.ids,
-        ...(prepared.manifest.sets.test.regions && { testRegions: prepared.manifest.sets.test.regions }),
-        classes: prepared.manifest.classes,
-        skeleton: prepared.manifest.skeleton,
-        classSamples: countsByClass(prepared.manifest),
+        ...factsOfSets(prepared.manifest),
         ...(nearDuplicates && { nearDuplicates }),
         ...missingSamples(prepared),
         ...(await readCompletions(state, prepared)),
@@ -128,4 +125,10 @@ export function resultExporter({ out, prepared, blobs, clock, lookalikes }: Expo
       return { weightsDigest: facts.weightsDigest };
     },
   };
+}
+
+function factsOfSets(manifest: DataManifest) {
+  const { classes, skeleton, sets } = manifest;
+  const { ids: testIds, regions: testRegions } = sets.test;
+  return { testIds, ...(testRegions && { testRegions }), classes, skeleton, classSamples: countsByClass(manifest) };
 }

@@ -17,7 +17,7 @@ import type { GridSize } from '../objective.ts';
  * and x and y of the way to it in places.
  */
 export const pointOutputs = 5;
-/** Its targets: x, y and weight of the guess; whether it is near, and the weight of that; x, y and weight of the way. */
+/** The targets for one point: x, y and weight of the guess; being near, and its weight; x, y and weight of the way. */
 const pointTargets = 8;
 /** The distance, in places, up to which a place is near a point. */
 const nearMax = 1;
