@@ -23,7 +23,11 @@ const job = (changes: Fields = {}): string =>
     spec: {
       task: 'imageTagging',
       data: { source: 'file:spots.csv' },
-      train: { microBatch: 2, schedule: { stages: [{ name: 'all', trainable: ['**'], epochs: 25 }] }, ...changes },
+      train: {
+        microBatch: 2,
+        schedule: { stages: [{ name: 'all', trainable: ['**'], epochs: 25, learningRate: 0.005 }] },
+        ...changes,
+      },
       output: { metric: 'averagePrecision' },
     },
   });

@@ -27,7 +27,7 @@ OTHER_SIZES = {**{name: (75, 61) for name in ODD}, "swin_tiny_patch4_window7_224
 # The made matrices of some deep networks need another variance than the usual one. With it their logits would either not
 # depend on the picture, or grow until rounding decides them.
 USUAL_GAIN = 4.5
-GAINS = {"(tf_)?efficientnet_b3": 5.5, "tf_efficientnetv2_[ml]|efficientnetv2_rw_s": 3}
+GAINS = {"(tf_)?efficientnet_b3|efficientnet_b[02]": 5.5, "tf_efficientnetv2_[ml]|efficientnetv2_rw_s": 3}
 STAGES = {"hidden_sizes": [8, 16, 24, 32], "depths": [1, 2, 2, 1]}
 SWIN = {"model_type": "swin", "embed_dim": 8, "depths": [2, 2], "num_heads": [2, 4], "window_size": 4}
 SIGLIP = {"hidden_size": 16, "intermediate_size": 24, "num_hidden_layers": 2, "num_attention_heads": 2, "image_size": 48}
