@@ -80,7 +80,10 @@ function compared(wide: () => Float32Array, narrow: () => Float32Array, passes: 
   const [known, found] = [wide(), narrow()];
   const squares = (of: (value: number, i: number) => number): number =>
     known.reduce((sum, value, i) => sum + of(value, i) ** 2, 0);
-  const distance = Math.sqrt(squares((value, i) => value - (found[i] as number)) / squares((value) => value));
+  // The features of texts carry the numbers of their tokens along, which are large and the same.
+  const distance = Math.sqrt(
+    squares((value, i) => value - (found[i] as number)) / squares((value, i) => (value === found[i] ? 0 : value)),
+  );
   const times = Array.from({ length: passes }, () => [wide, narrow].map(processorTime));
   const median = (kind: number): number => spreadOf(times.map((pair) => pair[kind] as number)).median;
   return { ratio: median(1) / median(0), distance };
