@@ -106,14 +106,7 @@ export function buildGraph(library: Library, products: Products = 'float32'): Gr
       const all = given.flat();
       // These only move numbers, so that of a table no more than the rows that are read are converted.
       const kept = type === 'Reshape' || type === 'GatherV2' ? all[0]?.half : undefined;
-      const half =
-        products === 'bfloat16' &&
-        isLargeProduct(
-          type,
-          all.map(({ shape }) => shape),
-        )
-          ? 'BF16'
-          : kept;
+      const half = products === 'bfloat16' && isLargeProduct(type, all) ? 'BF16' : kept;
       const taken = (node: Node): Node => converted(node, half, all);
       const inputs = given.map((input) => ('oper' in input ? taken(input) : input.map(taken)));
       const description = begin(type);

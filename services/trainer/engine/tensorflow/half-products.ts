@@ -9,9 +9,9 @@ const convolutions = new Set(['Conv2D', 'Conv2DBackpropInput', 'Conv2DBackpropFi
 /** Matrices with a shorter side gain nothing either. So means over a batch, and logits of few classes, stay exact. */
 const sideMin = 16;
 
-/** Whether an operation with inputs of these shapes takes bfloat16. Batches of products, as in attention, do not. */
-export function isLargeProduct(type: string, shapes: readonly (readonly number[])[]): boolean {
-  return convolutions.has(type) || (type === 'MatMul' && shapes.flat().every((side) => side >= sideMin));
+/** Whether an operation with these inputs takes bfloat16. Batches of products, as in attention, do not. */
+export function isLargeProduct(type: string, inputs: readonly { readonly shape: readonly number[] }[]): boolean {
+  return convolutions.has(type) || (type === 'MatMul' && inputs.every(({ shape }) => Math.min(...shape) >= sideMin));
 }
 
 /** The first compute capability that has bfloat16: Ampere's. */
