@@ -32,12 +32,13 @@ test('a file is asked once for its length, by whatever process', async (context)
 });
 
 test('a file that cannot be read, or whose content nobody knows, is asked again', async (context) => {
-  const { cache, asked } = await begun(context);
+  const { cache, written, asked } = await begun(context);
   const lengths = new KeptLengths(cache);
   for (const content of [contents[0], undefined]) {
     assert.equal(await asked(lengths, content, 'unreadable'), 'unreadable');
     assert.equal(await asked(lengths, content, 2), 2);
   }
+  await written(1);
 });
 
 test('a line that was cut off says nothing, and a cache that takes none costs time only', async (context) => {
@@ -47,5 +48,6 @@ test('a line that was cut off says nothing, and a cache that takes none costs ti
   await writeFile(file, `${contents[0]} 12.5 s\n${contents[1]} 1`);
   const lengths = new KeptLengths(cache);
   assert.deepEqual([await asked(lengths, contents[0], 3), await asked(lengths, contents[1], 10.24)], [12.5, 10.24]);
+  await written(2);
   assert.equal(await asked(new KeptLengths(file), contents[2], 4), 4);
 });
