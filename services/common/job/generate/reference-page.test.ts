@@ -6,21 +6,25 @@ import { isSupported } from './supported.ts';
 
 const page = referencePage();
 
-function fieldNames({ properties = {}, items }: JsonSchema): string[] {
-  const own = Object.entries(properties).flatMap(([name, field]) => [name, ...fieldNames(field)]);
-  return items ? [...own, ...fieldNames(items)] : own;
+function fieldNames({ properties = {}, items }: JsonSchema, shallow: readonly string[]): string[] {
+  const own = Object.entries(properties).flatMap(([name, field]) => [
+    name,
+    ...(shallow.includes(name) ? Object.keys((field.items ?? field).properties ?? {}) : fieldNames(field, shallow)),
+  ]);
+  return items ? [...own, ...fieldNames(items, shallow)] : own;
 }
 
-test('every field of the schema has a row', () => {
+test('every field of the schema has a row, or is named in the row of its object', () => {
   const rows = [...page.matchAll(/^\| \[?`([^`]+)`/gm)].map(([, name = '']) => name.split('.').at(-1) as string);
-  const { properties = {} } = jobJsonSchema();
-  const { spec = {}, ...others } = properties;
-  // The coordinator's pod has fields of the trainers', which the page does not list twice.
-  const { coordinator = {}, ...ofSpec } = spec.properties ?? {};
-  const listed = { properties: { ...others, spec: { properties: { ...ofSpec, coordinator: {} } } } };
-  assert.deepEqual(rows.toSorted(), fieldNames(listed).toSorted());
-  for (const name of Object.keys(coordinator.properties ?? {}))
-    assert.match(page, new RegExp(`^\\| \`coordinator\` .*\`${name}\`.* as \\[\`trainers\`\\]`, 'm'));
+  const named = [...page.matchAll(/ Has ((?:`\w+`, )+)as /g)].flatMap(([, names = '']) => names.match(/\w+/g) ?? []);
+  // What lies deeper in the coordinator's pod and in the lists of Kubernetes is not listed.
+  const shallow = ['coordinator', 'tolerations', 'envFrom'];
+  assert.deepEqual([...rows, ...named].toSorted(), fieldNames(jobJsonSchema(), shallow).toSorted());
+});
+
+test('what would stand twice refers to its first place', () => {
+  assert.match(page, /^\| `adamw` .* Has `learningRate`, as `sgd` does\. Has `beta1`, `beta2`, `epsilon`, as `adam`/m);
+  assert.match(page, /^\| `metric` \| as \[`metric`\]\(#spectrainschedulestagesadvanceon\) /m);
 });
 
 test('every link leads to a heading of the page', () => {
@@ -60,9 +64,9 @@ for (const [path, value, supported] of cases) {
   });
 }
 
-test('what is refused for now is marked, and nothing else', () => {
+test('values that are refused are left out, and no others', () => {
   assert.match(page, /^\| `task` \| `imageClassification`[^*]*\| \*\*required/m);
-  assert.match(page, /^\| `format` \| .*`kinetics` \*not yet\*/m);
+  assert.match(page, /^\| `format` \| `imageFolder`, `csv`, `jsonl`, `webdataset` \| /m);
   assert.match(page, /^\| `schedule.preset` \| .*`auto` \| /m);
   assert.match(page, /^\| `retention.onExceed` \| `stop`, `rollback` \| /m);
   assert.match(page, /^\| `l2` \| number ≥ 0 \| `0` \| λ/m);

@@ -15,7 +15,7 @@ export function typeText(field: JsonSchema, path: SchemaPath): string {
     case 'number':
       return `number${boundsText(field)}`;
     case 'boolean':
-      return '`true`, `false`';
+      return 'boolean';
     case 'string':
       return textText(field, path);
     default:
@@ -42,7 +42,8 @@ function atMost(maxItems: number | undefined): string {
 }
 
 function valuesText(values: readonly unknown[], supported: (value: unknown) => boolean): string {
-  return values.map((value) => `\`${String(value)}\`${supported(value) ? '' : ' *not yet*'}`).join(', ');
+  const taken = values.filter((value) => supported(value));
+  return taken.map((value) => `\`${String(value)}\``).join(', ');
 }
 
 /** The bounds of a number in words: `, 0..1`, `> 0`, `≥ 1`. */

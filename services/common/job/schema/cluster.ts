@@ -54,7 +54,7 @@ export const podFields = {
     })
     .optional()
     .describe(
-      'As in a pod, for the container. What is not said here a trainer asks for as `thaw plan` reckons it; caches fill a part of its memory and disk.',
+      "As in a pod. A trainer's default is what `thaw plan` estimates; caches fill a part of its memory and " + 'disk.',
     ),
   nodeSelector: z.record(z.string(), z.string()).optional().describe('Labels that a node has to have.'),
   tolerations: z.array(toleration).max(64).optional().describe('Taints that its nodes may have.'),
@@ -71,8 +71,8 @@ export const podFields = {
     .record(z.string(), z.unknown())
     .optional()
     .describe(
-      'Anything else of a pod template (metadata, spec), laid over what the operator makes: maps are merged, lists of ' +
-        'named things (containers, volumes, env) by name, other lists are replaced.',
+      "A pod template that is laid over the operator's: maps are merged, named items (containers, volumes, " +
+        'env) by name, and other lists are replaced.',
     ),
 } as const;
 

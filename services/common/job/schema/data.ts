@@ -23,14 +23,17 @@ export const splitSchema = z
       .min(1)
       .optional()
       .describe(
-        'Column of a group id, such as a patient: no group lies in two sets. By default a column called group, one whose values have several files each, such as a recording, or the video that a clip was cut out of, where its name says so; path divides every file by itself.',
+        'Column of a group id, such as a patient: no group lies in two sets. Default: a column called group ' +
+          "or one whose values have several files each, or the video that a clip's name points to. path turns " +
+          'grouping off.',
       ),
     fold: z
       .string()
       .regex(foldPattern, 'expected the number of a fold and that of all, such as 2/5')
       .optional()
       .describe(
-        'Cross-validation: `2/5` tests the second of five parts, and the others train and validate as `train` and `validation` stand to each other. `thaw run JOB --folds 5` tests all parts in turns.',
+        'Cross-validation: `2/5` tests the second of five parts, and divides the rest in the ratio of `train` ' +
+          'to `validation`. `thaw run JOB --folds 5` runs all five.',
       ),
     folders: z
       .strictObject({
@@ -48,7 +51,9 @@ export const splitSchema = z
 export const dataSchema = z
   .strictObject({
     source: source(
-      'The samples: a folder of class folders, tar shards, or a list: a CSV or JSON with columns path and label, of texts text and label (docs/data.md), or a path and a label in each line. For a language model any folder of texts, one text, or a list of them. Relative paths start at the folder of the job file. In a bucket either is s3://BUCKET/KEY; on a web server a CSV, whose paths start at its folder.',
+      'The samples: a folder of class folders, tar shards, or a list of files or texts with labels ' +
+        '(docs/data.md). For a language model any folder, list or file of texts. Relative paths start at the ' +
+        'job file. Also s3://BUCKET/KEY, or a CSV on a web server, whose paths start at its folder.',
       'file:PATH, example:NAME, s3://BUCKET/KEY or https://HOST/LIST.csv',
     ),
     format: z
@@ -59,9 +64,7 @@ export const dataSchema = z
       .strictObject({
         path: column('Column of the files.'),
         text: column('Column of the texts, where they stand in the list.'),
-        textPair: column(
-          'Column of a second text, which is judged together with the first: a hypothesis and its premise, an answer and its question.',
-        ),
+        textPair: column('Column of a second text, such as a hypothesis, which is judged with the first.'),
         label: column('Column of the classes, or of the numbers.'),
         labels: z
           .array(z.string().min(1))
@@ -86,7 +89,8 @@ export const dataSchema = z
       .max(4096)
       .default(8)
       .describe(
-        'V: numbered parts of the training set. Decides the result, so it never follows the cluster. At least trainers.max, unless cache.shared is set.',
+        'Numbered parts of the training set. They decide the result, so they never follow the cluster. At ' +
+          'least trainers.max, unless cache.shared is set.',
       ),
     augment: z
       .array(augmentationSchema)
@@ -99,10 +103,12 @@ export const dataSchema = z
     testViews: testViewsSchema
       .optional()
       .describe(
-        'Of classes and labels of videos and pictures: the test and the finished model average the probabilities of so many clips times crops of each sample. Training does not depend on it. Default: one view, the middle.',
+        'For classes and labels of videos and pictures: the test and the finished model average over clips ' +
+          'times crops views; training is unchanged. Default: one, the middle.',
       ),
     maxBadSamples: fraction(
-      'Part of a set that may be unreadable, or of a list that may be missing, before the job fails. `thaw data check JOB` finds and lists them.',
+      'Part of a set that may be unreadable or missing before the job fails. `thaw data check JOB` lists ' +
+        'such samples.',
     ).default(0.01),
   })
   .describe('The data set.');

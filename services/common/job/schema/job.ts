@@ -26,9 +26,7 @@ export const trainersSchema = z
       .min(1)
       .max(4096)
       .default(1)
-      .describe(
-        'Trainers to start with. A run on one machine whose job does not say it begins with one and takes more as with `autoscale`.',
-      ),
+      .describe('Trainers to start with. If it is left out, a run on one machine scales as with `autoscale`.'),
     min: z
       .int()
       .min(1)
@@ -41,30 +39,30 @@ export const trainersSchema = z
       .max(4096)
       .optional()
       .describe(
-        'Most trainers that `thaw scale` may ask for. Default: data.shards. More can help until the first pass over the data is over, if cache.shared is there.',
+        'Most trainers. Default: data.shards. With cache.shared, more can help in the first pass over the ' + 'data.',
       ),
     autoscale: z
       .strictObject({})
       .optional()
       .describe(
-        'The number changes by itself, between min and max, to what ends the job soonest: more for the first pass over the data, ' +
-          'fewer where gradients take longer to exchange than to compute. `autoscale: {}` turns it on. Never changes the result.',
+        '`autoscale: {}` lets the number of trainers change, between min and max, to what ends the job ' +
+          'soonest. Never changes the result.',
       ),
     threads: z.int().min(1).max(256).default(1).describe('Threads of the engine in one trainer. Decides the bits.'),
     engine: z
       .enum(['tensorflow', 'wasm', 'cpu', 'auto'])
       .default('auto')
       .describe(
-        'What computes. auto is tensorflow where there is one for the machine, else wasm, which is said. wasm needs no ' +
-          'TensorFlow library, is slower, and has one thread and other bits; cpu is very slow and for tests.',
+        'auto is tensorflow where the machine has it, else wasm, with a warning. wasm is slower, and has one ' +
+          'thread and other bits; cpu is very slow and for tests.',
       ),
     products: z
       .enum(['float32', 'bfloat16'])
       .optional()
       .describe(
-        'The numbers that matrices are multiplied in (mixed precision); weights, updates and all else stay float32. bfloat16 ' +
-          'is faster for large networks, decides the bits, and needs a processor with AVX-512 BF16 or AMX, or a card from ' +
-          'Ampere on. Default: float32.',
+        'Mixed precision: the type that matrices are multiplied in; all else stays float32. bfloat16 is ' +
+          'faster for large networks, changes the bits, and needs AVX-512 BF16, AMX or a card from Ampere on. ' +
+          'Default: float32.',
       ),
     cache: z
       .strictObject({
@@ -72,15 +70,16 @@ export const trainersSchema = z
           'Most that one trainer holds in memory. Default: a part of the memory it may use.',
         ).optional(),
         disk: byteQuantity(
-          'Most that lies in the cache directory of a host, for all jobs together; "0" keeps nothing on disk. Default: 10Gi, or a quarter of the free space if that is less.',
+          'Disk limit of a host, for all jobs together; "0" keeps nothing. Default: 10Gi, or a quarter of the ' +
+            'free space if that is less.',
         ).optional(),
         shared: z
           .string()
           .regex(/^(file:.+|s3:\/\/\w[\w.-]{1,62}(\/.*)?)$/, 'expected file:PATH or s3://BUCKET/FOLDER')
           .optional()
           .describe(
-            'Folder that all trainers reach, on whatever machine, or one of a bucket, s3://BUCKET/FOLDER: features that one of them ' +
-              'has computed are read by the others, by a run that is taken up and by later jobs. A relative one starts where data.source does.',
+            'A folder that all trainers reach, or s3://BUCKET/FOLDER, through which they and later runs share ' +
+              'features. A relative path starts where data.source does.',
           ),
         alsoFor: z
           .array(selection)
@@ -88,8 +87,8 @@ export const trainersSchema = z
           .max(alsoForMax)
           .optional()
           .describe(
-            "What stages of other jobs will train, each as in a stage's trainable: the first pass over the data also keeps the features " +
-              'that they begin with. What this network lacks is passed over with a warning. Trials of a sweep have the field by themselves.',
+            'Also keeps the features for stages of other jobs, each given as its trainable. Layers that this ' +
+              'network lacks are skipped with a warning. Sweeps set it themselves.',
           ),
       })
       .optional()
@@ -106,13 +105,11 @@ export const snapshotSchema = z
       .min(0.1)
       .max(86_400)
       .default(60)
-      .describe(
-        'Seconds between two snapshots within an epoch, so most of what a crash costs. Never changes the result.',
-      ),
+      .describe('Seconds between snapshots within an epoch. Never changes the result.'),
   })
   .describe(
-    'The whole state of training, stored beside it: also at the end of every epoch and before an ordered end. ' +
-      '`thaw run --resume OUT` goes on from the newest one.',
+    'Checkpoints, from which `thaw run --resume OUT` goes on. They are also taken after every epoch and ' +
+      'before a requested stop.',
   );
 
 export const outputSchema = z
@@ -127,8 +124,9 @@ export const outputSchema = z
       .min(1)
       .optional()
       .describe(
-        'Formats of the model: onnx for onnxruntime and transformers.js, savedModel for TensorFlow and TF Serving, timm and transformers for PyTorch, gguf for llama.cpp and Ollama. Default: tfjs and ' +
-          'safetensors; safetensors alone for networks with layers that Keras lacks. It is added to a list without tfjs, h5 and keras.',
+        'Formats of the model (docs/results.md says what opens each). Default: tfjs and safetensors, or ' +
+          'safetensors alone where Keras lacks a layer. safetensors is added to a list without tfjs, h5 and ' +
+          'keras.',
       ),
     weights: z
       .enum(['best', 'last'])
@@ -141,7 +139,7 @@ export const outputSchema = z
     calibrate: z
       .enum(['none', 'temperature'])
       .default('none')
-      .describe('Makes probabilities as right as they are sure: a temperature, fitted on the validation set.'),
+      .describe('Calibrates probabilities by a temperature that is fitted on the validation set.'),
   })
   .describe('What comes out.');
 
@@ -179,8 +177,8 @@ export const jobSchema = z.strictObject({
             .enum(['stop', 'rollback'])
             .optional()
             .describe(
-              'What then: stop ends the stage, which keeps its best epoch from before. rollback undoes the stage: the ' +
-                'schedule goes on from what it began with. Default: stop.',
+              'What happens beyond maxDrop: stop ends the stage with its best epoch before that; rollback undoes ' +
+                'the stage. Default: stop.',
             ),
         })
         .optional()

@@ -30,9 +30,7 @@ const adaptersSchema = z
       .min(1)
       .max(4096)
       .optional()
-      .describe(
-        'Numbers that all inputs of a layer are brought down to: more learn more, and send more in each step. Default: 8.',
-      ),
+      .describe('Rank of each adapter: a higher one learns more, and sends more in each step. Default: 8.'),
     alpha: positive('What an adapter adds is multiplied by alpha / rank. Default: twice the rank.').optional(),
     layers: z
       .array(z.string().min(1).max(1024))
@@ -40,30 +38,30 @@ const adaptersSchema = z
       .max(256)
       .optional()
       .describe(
-        'Dense layers and convolutions that get one: globs over layer paths (block_*_query), last(n) or block(NAME). ' +
-          'Default: query and value in each block of a transformer; in other networks every one of the backbone, but ' +
-          'those that work channel by channel or are narrower than the rank.',
+        'Dense layers and convolutions that get one: globs (block_*_query), last(n) or block(NAME). Default: ' +
+          'query and value of a transformer, else all of the backbone that are neither depthwise nor narrower ' +
+          'than the rank.',
       ),
     source: z
       .string()
       .regex(/^file:.+$/, 'expected file:FOLDER')
       .optional()
       .describe(
-        'In place of the others: a folder with adapters that PEFT has written, or an earlier run (OUT/model/adapter). Training goes on ' +
-          'from them, and from their head where it has the same shape.',
+        'Instead of the other fields: adapters of PEFT or of an earlier run (OUT/model/adapter) to continue ' +
+          'from, with their head if its shape fits.',
       ),
   })
   .describe(
-    'LoRA: layers of the backbone stay as they are, and a small one learns beside each. The result has them merged, and is like its ' +
-      'source. A stage that does not say what it trains then trains them and the head.',
+    'LoRA: a small layer learns beside each frozen one, and is merged into it in the result. By default a ' +
+      'stage trains the adapters and the head.',
   );
 
 const dropoutSchema = oneOf({
   source: nothing("The rates of the source's config.json, as in transformers."),
   rate: z.number().gt(0).lt(1).describe('One rate for all places at which transformers drops in such a network.'),
 }).describe(
-  'Dropout within the blocks of a transformer, where a stage computes them in every step; what lies before them is computed once, and ' +
-    'without. That of a new head is a layer of `head`. Default: none. Networks of Keras have their own as layers, which always count.',
+  'Dropout in the blocks of a transformer that a stage computes in every step. Default: none. Dropout ' +
+    'layers of `head` and of Keras networks always apply.',
 );
 
 const featuresSchema = z
@@ -74,8 +72,9 @@ const featuresSchema = z
     precision: z.enum(['float16', 'float32']).default('float16').describe('The numbers in which features are stored.'),
   })
   .describe(
-    'Of clips: what is stored of the frozen network, and given to the head. Jobs that agree in it share one pass over the videos, whatever their heads. ' +
-      '`{precision: float32}` keeps everything. Default: {grid: 2} for V-JEPA 2, else everything.',
+    'Of clips: what is stored of the frozen network for the head. Jobs that agree in it share one pass ' +
+      'over the videos. `{precision: float32}` keeps everything. Default: {grid: 2} for V-JEPA 2, else ' +
+      'everything.',
   );
 
 export const modelSchema = z

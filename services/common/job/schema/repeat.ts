@@ -15,7 +15,7 @@ export const repeatSchema = z
     serve: z
       .enum(['ifBetter', 'always'])
       .default('ifBetter')
-      .describe('When the model of a run replaces the served one: if it is better on the same test set, or always.'),
+      .describe('Whether a new model has to beat the served one on the same test set.'),
     keep: z.int().min(1).max(1000).default(7).describe('Newest runs that are kept beside the served one.'),
   })
   .describe('Trains again by a schedule, on the data that are there then. Samples keep their sets while others come.');

@@ -25,10 +25,10 @@ export const stageSchema = z
     trainable: listOf(knownPattern)
       .optional()
       .describe(
-        'What trains: globs over whole layer paths (head/**, backbone/block5_*), last(n), the last n backbone blocks, ' +
-          'block(NAME), ranked(n), the n blocks whose gradients are largest against their weights: measured once, ' +
-          'with the best weights of the stage before the first one that says so, or adapters, all of them. ' +
-          'Required without model.adapters; with them the default is adapters and head/**.',
+        'What trains: globs over layer paths (head/**, backbone/block5_*); last(n) blocks of the backbone; ' +
+          'block(NAME); adapters; or ranked(n), the n blocks whose gradients are largest against their weights, ' +
+          'measured once before its first use. Required without model.adapters; with them the default is ' +
+          'adapters and head/**.',
       ),
     epochs: count('Epochs at most.').optional(),
     steps: count('Steps at most, instead of epochs.').optional(),
@@ -71,13 +71,11 @@ export const stageSchema = z
     onEnter: z
       .enum(['continue', 'restoreBest'])
       .default('continue')
-      .describe('From which weights the stage starts: the last, or the best of the stage before.'),
+      .describe('Start from the last weights of the stage before, or from its best.'),
     onWorse: z
       .enum(['keep', 'rollback'])
       .default('keep')
-      .describe(
-        'What becomes of a stage whose best epoch is worse than that of the stage before it: it stays, or it is undone.',
-      ),
+      .describe('Whether a stage that ends worse than the one before is kept or undone.'),
     l2sp: notNegative('α of α/2·‖w−w₀‖², w₀ pretrained.').default(0),
     microBatch: z.int().min(2).max(4096).optional().describe('Own micro-batch of the stage.'),
     ema: z.number().min(0).lt(1).optional().describe('Own decay of the moving average of the weights; 0 = none.'),

@@ -73,12 +73,12 @@ export const scheduleSchema = z
       .enum(['linear-probe', 'last-blocks', 'lp-ft', 'ulmfit', 'fastai', 'full', 'auto'])
       .optional()
       .describe(
-        'A known schedule, expanded into stages; `thaw plan` shows them. linear-probe: the head alone. last-blocks: the head, then the ' +
-          'last block, then the last two, each for as long as it helps. lp-ft: the head, then everything. ulmfit: one block more in ' +
-          'each stage, from the end. full: everything at once. fastai: the rates of its fine_tune (one epoch of ' +
-          'the head, then everything at half the rate, falling block by block to a hundredth at the input), each stage ' +
-          'with the curve oneCycle. auto: the head, then one block more in each of up to three stages, in the order ' +
-          'that is measured after the head. A language model has no new head: its last two blocks take that place, for 3 epochs at most unless `epochs` says more.',
+        'Ready-made stages, which `thaw plan` shows. linear-probe: the head alone. last-blocks: the head, the ' +
+          'last block, then the last two, each while it helps. lp-ft: the head, then everything. ulmfit: one ' +
+          'more block in each stage, from the end. full: everything at once. fastai: its fine_tune, with one ' +
+          'epoch of the head, then everything at half the rate, falling to a hundredth at the input, both with ' +
+          'oneCycle. auto: the head, then up to three blocks, one by one in a measured order. In a language ' +
+          'model the last two blocks replace the head, by default for 3 epochs at most.',
       ),
     epochs: count("Epochs of each of a preset's stages.").optional(),
     stages: z.array(stageSchema).min(1).max(64).optional().describe('The stages, in order.'),
@@ -114,9 +114,8 @@ export const trainSchema = z
       .enum(['int32', 'int16'])
       .default('int32')
       .describe(
-        'How gradients are added up between trainers. int16 sends half the bytes, which helps where trainers are on several ' +
-          'machines; gradients are rounded, up or down by chance, so that none is lost on average: with 8 shards to a thousandth of the ' +
-          'largest one or less, with 64 to a hundredth.',
+        'How gradients are summed. int16 halves the bytes between machines, and rounds without bias: to a ' +
+          'thousandth of the largest gradient with 8 shards, a hundredth with 64.',
       ),
     l2: notNegative('λ of λ/2·‖w‖² on kernels, which is l2(λ/2) in Keras.').default(0),
     onNonFinite: z.enum(['fail', 'skipStep']).default('fail').describe('What a NaN or infinite gradient does.'),
