@@ -1,4 +1,5 @@
 // Pools pictures and clips: the largest value or the mean of a window, or of the whole.
+// Clips are not pooled by avgPool3d of tfjs, whose gradient is wrong with padding.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { alongTime, eachFrame } from './frames.ts';

@@ -1,5 +1,6 @@
 // The link by which the name of a job that repeats leads to the run that is served: `out/films` to
 // `films-300131-020000` beside it. It is replaced in one step, so that whoever reads it finds one whole result.
+// It changes only after a run has succeeded, because until then a cancellation may withdraw the result.
 
 import { lstat, readlink, rename, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';

@@ -1,5 +1,7 @@
 // Divides samples into train, validation and test by the hash of their id, or of their group's, class by class. A group
 // is never divided. The same samples always get the same sets; in a stable division also beside any others.
+// The usual division ranks the samples of each class by their hashes, which moves some across a border when others are
+// added. A stable one cuts the range of the hash instead.
 
 import { createHash } from 'node:crypto';
 import type { Column } from '@thaw/common/data/columns.ts';

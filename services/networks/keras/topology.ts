@@ -1,5 +1,6 @@
 // Writes a graph as the config of one functional Keras model: for `.h5` in the form of Keras 2, which Keras 3 reads
 // too, and for `.keras` in that of Keras 3. Layers are in Keras' own order, because both formats depend on it.
+// Every setting is spelled out, because defaults differ between Keras 2 and 3.
 
 import { kindOf } from '@thaw/common/layers/layers.ts';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';

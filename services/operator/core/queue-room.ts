@@ -1,6 +1,8 @@
 // The room of a job in Kueue follows its number of trainers. An admitted Workload cannot grow, so more trainers are asked
 // for in further Workloads, called additions. The job trains whatever becomes of these. Room is given back only when no
 // pod is left in it.
+// Nothing makes Kueue choose the same flavor again where flavors do not differ in a label, and all trainers have one
+// pod template. So an addition whose room they cannot use is deactivated.
 
 import { type AdditionFacts, type Facts, podsOf, type WorkloadFacts } from './facts.ts';
 import { isHeld } from './pausing.ts';

@@ -20,7 +20,8 @@ export const classLosses = {
   binaryCrossEntropy: z
     .strictObject(smoothing('Part of every target that becomes one half.'))
     .describe(
-      'Mean of one binary cross-entropy a class. The outputs are sigmoids, each class on its own, so they need not add up to 1; where a sample has one class, the predicted one is the largest.',
+      'Mean binary cross-entropy on a sigmoid for each class. Where a sample has one class, the largest ' +
+        'output is predicted.',
     ),
   focal: z
     .strictObject({

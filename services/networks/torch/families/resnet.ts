@@ -1,6 +1,7 @@
 // ResNet (He et al., 2015) as torchvision, timm and transformers build it, with the stride in the 3x3 convolution, and
 // its relatives: wide ones, ResNeXt (Xie et al., 2017), ResNet-D (He et al., 2018) and those with squeeze and
 // excitation. Layers are called as in Keras' ResNet50. The order of a layer's settings is part of a network's digest.
+// The weights fit the shapes of Keras' ResNet50, which strides elsewhere, pads otherwise and has another epsilon.
 
 import { z } from 'zod';
 import { evenPad, roundedFilters } from '../../builtin/network.ts';

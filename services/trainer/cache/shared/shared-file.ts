@@ -1,5 +1,6 @@
 // One file of shared rows: a pack that is written as a whole, named by a digest of what it holds, and never changed.
 // Wherever it lies, its indices are read first, and then the rows that are wanted.
+// It is not appended to, because network file systems show growing files incomplete and late.
 
 import { createHash } from 'node:crypto';
 import { packEnding } from '@thaw/common/data/feature-files.ts';
