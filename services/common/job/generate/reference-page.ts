@@ -93,7 +93,7 @@ function rows({ path, schema }: Section, prefix: SchemaPath, inner: Section[]): 
   });
 }
 
-/** Takes those fields out of an object that an earlier one of its parent has too, and says in sentences where they are. */
+/** Takes those fields out of an object that an earlier one of its parent has too, and says where they are. */
 function withoutRepeats(parent: JsonSchema, key: string, object: JsonSchema): { own: JsonSchema; sentences: string[] } {
   const own = { ...object.properties };
   const sentences: string[] = [];
