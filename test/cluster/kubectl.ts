@@ -17,17 +17,18 @@ export const clusterEnvironment: NodeJS.ProcessEnv = {
 
 const outputBytesMax = 64 * 1024 * 1024;
 
-/** Throws when the node does not run: its addresses could then be those of another machine. */
-function requireNode(): void {
+/** The process that has the node's network. Throws when none runs: its addresses could then be another machine's. */
+export function nodeProcess(): number {
   const pid = existsSync(`${state}/pid`) ? readFileSync(`${state}/pid`, 'utf8').trim() : '';
   if (pid === '' || !existsSync(`/proc/${pid}`)) {
     throw new Error('found no test node on this machine; start it with test/cluster/node/up');
   }
+  return Number(pid);
 }
 
 /** Resolves with its stdout. Throws with its stderr. */
 export async function kubectl(...args: readonly string[]): Promise<string> {
-  requireNode();
+  nodeProcess();
   const options = { env: clusterEnvironment, maxBuffer: outputBytesMax };
   const { stdout } = await promisify(execFile)('kubectl', args, options);
   return stdout;
@@ -35,7 +36,7 @@ export async function kubectl(...args: readonly string[]): Promise<string> {
 
 /** Applies a manifest, with further flags of `kubectl apply`. Throws what the API server says of it. */
 export function apply(manifest: unknown, namespace: string, ...flags: readonly string[]): Promise<string> {
-  requireNode();
+  nodeProcess();
   return new Promise((resolve, reject) => {
     const args = ['apply', '-n', namespace, ...flags, '-f', '-'];
     const child = execFile('kubectl', args, { env: clusterEnvironment }, (error, stdout, stderr) => {

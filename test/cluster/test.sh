@@ -14,5 +14,9 @@ fi
 first >/dev/null || trap '"$here/node/down"' EXIT
 "$here/node/up" >/dev/null
 "$here/load"
+helm=$cache/helm-$helm_version
+command -v helm >/dev/null || [ -x "$helm/bin/helm" ] ||
+  micromamba create --yes --quiet --prefix "$helm" --override-channels --channel conda-forge "kubernetes-helm=$helm_version" ||
+  { echo "found neither helm nor micromamba to get it; expected one of them on PATH" >&2; exit 1; }
 cd "$here/../.."
-node --import tsx --test --test-reporter=spec "$here"/*.cluster.ts
+PATH=$PATH:$helm/bin node --import tsx --test --test-concurrency=1 --test-reporter=spec "$here"/*.cluster.ts

@@ -2,7 +2,6 @@
 // ones would be found by whoever copies them.
 
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -10,7 +9,8 @@ import { before, describe, it } from 'node:test';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { taskNames } from '@thaw/common/task-names.ts';
 import { parse } from 'yaml';
-import { repositoryRoot } from '../../services/setup/locations.mjs';
+import { clusterScene } from '../support/manual/cluster-scene.ts';
+import { largeScenes } from '../support/manual/large-scenes.ts';
 import { notRun } from '../support/manual/not-run.ts';
 import { type Page, readPages, typedLines } from '../support/manual/pages.ts';
 import { scenes } from '../support/manual/scenes.ts';
@@ -91,19 +91,18 @@ describe('the manual', () => {
     assert.deepEqual(wrong, []);
   });
 
-  it('has no command in a block that is neither run by the slow test nor listed with a reason', () => {
+  it('has no command in a block that is neither in a scene nor listed with a reason', () => {
     const lines = pages.flatMap(typedLines);
     const known = [
-      ...scenes.flatMap(({ steps }) => steps.map(({ command }) => command)),
-      ...notRun.flatMap(({ commands }) => commands),
+      ...[...scenes, ...largeScenes, clusterScene].flatMap(({ steps }) => steps.map(({ command }) => command)),
+      ...Object.values(notRun).flat(),
     ];
     const unknown = lines
       .filter(({ command }) => !known.includes(command))
-      .map(({ page, command }) => `${page}: ${command}: add it to scenes.ts or not-run.ts in test/support/manual`);
+      .map(({ page, command }) => `${page}: ${command}: add it to a scene or to not-run.ts in test/support/manual`);
     const gone = known.filter((one) => !lines.some(({ command }) => command === one));
     const twice = known.filter((one, i) => known.indexOf(one) < i);
-    const lostTests = notRun.filter(({ runBy }) => runBy !== null && !existsSync(path.join(repositoryRoot, runBy)));
-    assert.deepEqual({ unknown, gone, twice, lostTests }, { unknown: [], gone: [], twice: [], lostTests: [] });
+    assert.deepEqual({ unknown, gone, twice }, { unknown: [], gone: [], twice: [] });
   });
 
   it('has lines that a job file takes', () => {

@@ -1,11 +1,9 @@
 // What the commands of the manual name, made of the tiny fixtures. Results that a command takes for granted are trained
 // by real runs.
 
-import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { copyFile, cp, mkdir, readdir, readFile, rename, symlink, unlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { writeOverlay } from '@thaw/cli/images/registry-overlay.ts';
 import sharp from 'sharp';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
 import { ffmpeg } from '../fixtures/small-video.ts';
@@ -24,18 +22,13 @@ import {
 } from '../fixtures/tiny-texts.ts';
 import type { Terminal } from './terminal.ts';
 
-const headFor = (epochs: number): Fields => ({
+export const headFor = (epochs: number): Fields => ({
   schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs }] },
 });
 
 /** A job whose result goes to `out/NAME`, as that of a file without `output.uri` does. */
-function aJob(name: string, spec: Fields): string {
+export function aJob(name: string, spec: Fields): string {
   return aTinyJob({ metadata: { name }, spec: { ...spec, output: { ...(spec.output as Fields), uri: undefined } } });
-}
-
-async function train(terminal: Terminal, line: string): Promise<void> {
-  const { status, said } = await (await terminal.type(line)).ended;
-  assert.equal(status, 0, said);
 }
 
 /** Writes `photos`, with a folder for each class, and `new.jpg`, which shows a circle. */
@@ -74,7 +67,7 @@ export async function checkout(terminal: Terminal): Promise<void> {
   for (const name of ['thaw', 'examples']) {
     await symlink(path.join(repositoryRoot, name), path.join(terminal.folder, name));
   }
-  await train(terminal, 'thaw run job.yaml --out out/digits');
+  await terminal.run('thaw run job.yaml --out out/digits');
 }
 
 /** Writes `reviews.csv`. The tiny DistilBERT lies where the hub's client would keep the one of 270 MB. */
@@ -105,7 +98,7 @@ export async function objects(terminal: Terminal): Promise<void> {
   await copyFile(path.join(folder, 'shapes', '000.png'), path.join(folder, 'pictures', 'one.png'));
   const spec = { ...shapeChanges('objectDetection'), train: { microBatch: 2, ...headFor(1) } };
   await writeFile(path.join(folder, 'job.yaml'), aJob('shapes', spec));
-  await train(terminal, 'thaw run job.yaml --out OUT');
+  await terminal.run('thaw run job.yaml --out OUT');
 }
 
 /** Writes `matches.yaml`, `matches.csv` with videos in which a light goes on, and `match.mp4`. */
@@ -134,7 +127,7 @@ export async function questions(terminal: Terminal): Promise<void> {
   await writeTinyQuestions(terminal.folder);
   const job = aJob('questions', { ...questionChanges, train: { microBatch: 2, ...headFor(1) } });
   await writeFiles(terminal.folder, { 'job.yaml': job, 'letter.txt': 'Ada is in ab7.' });
-  await train(terminal, 'thaw run job.yaml --out OUT');
+  await terminal.run('thaw run job.yaml --out OUT');
 }
 
 /** Writes `other-texts`, and `OUT`, which is a language model. */
@@ -142,7 +135,7 @@ export async function languageModel(terminal: Terminal): Promise<void> {
   await writeTinyTexts(terminal.folder);
   const other = 'This is another text. It says little more.\n';
   await writeFiles(terminal.folder, { 'job.yaml': aJob('texts', textChanges), 'other-texts/one.txt': other });
-  await train(terminal, 'thaw run job.yaml --out OUT');
+  await terminal.run('thaw run job.yaml --out OUT');
 }
 
 /** Writes `chat.yaml`, and its result `out/chat`. */
@@ -152,18 +145,5 @@ export async function chat(terminal: Terminal): Promise<void> {
   await writeFiles(terminal.folder, {
     'chat.yaml': aJob('chat', { ...chatChanges, train: { microBatch: 2, schedule } }),
   });
-  await train(terminal, 'thaw run chat.yaml');
-}
-
-/** Copies `deploy/k8s`, with the overlay that `thaw k8s images push` leaves, and writes `photos`. */
-export async function overlays(terminal: Terminal): Promise<void> {
-  await photos(terminal);
-  const k8s = path.join(terminal.folder, 'deploy', 'k8s');
-  await cp(path.join(repositoryRoot, 'deploy', 'k8s'), k8s, { recursive: true });
-  const pushed = (name: string) => ({
-    repository: `registry.example.com/team/${name}`,
-    digest: `sha256:${'0'.repeat(64)}`,
-  });
-  const images = { thaw: pushed('thaw'), 'thaw-trainer': pushed('thaw-trainer') };
-  await writeOverlay(path.join(k8s, 'overlays', 'registry'), path.join(k8s, 'base'), images);
+  await terminal.run('thaw run chat.yaml');
 }

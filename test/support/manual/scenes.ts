@@ -1,31 +1,8 @@
-// The commands of the manual that are run: in which folder, in which order, and what shows that each did its work.
-// A command that cannot run here stands in not-run.ts.
+// The commands of the manual that run on one machine with tiny networks: in which folder, in which order, and what
+// shows that each did its work.
 
 import * as folders from './folders.ts';
-import type { Terminal } from './terminal.ts';
-
-export interface Step {
-  /** The line of the manual, without its comment. */
-  readonly command: string;
-  /** What the manual says in words that the reader does first. */
-  readonly first?: string;
-  /** What it prints. */
-  readonly says?: RegExp;
-  /** Files and folders that are there afterwards, and were not before. */
-  readonly leaves?: readonly string[];
-  /** It runs on once it has printed `says`, until Ctrl-C at the end of the scene, and ends with this status then. */
-  readonly endsAtCtrlC?: number;
-  /** A line that is typed afterwards, and what that prints. */
-  readonly shownBy?: readonly [line: string, says: RegExp];
-}
-
-export interface Scene {
-  readonly name: string;
-  readonly write: (terminal: Terminal) => Promise<void>;
-  /** Its commands listen on other addresses than 127.0.0.1, so they run in a network of their own or not at all. */
-  readonly needsOwnNetwork?: true;
-  readonly steps: readonly Step[];
-}
+import type { Scene } from './play.ts';
 
 const training = /epoch +\d/;
 
@@ -160,18 +137,6 @@ export const scenes: readonly Scene[] = [
         says: /joins photos at 10\.0\.0\.5:7000; Ctrl-C takes it out again/,
         endsAtCtrlC: 0,
         shownBy: ['THAW_CERTS=certs thaw status out/photos', /trainers +2 of/],
-      },
-    ],
-  },
-  {
-    name: 'before a cluster is asked',
-    write: folders.overlays,
-    steps: [
-      { command: 'thaw init photos', leaves: ['photos.yaml'] },
-      { command: 'cp -r deploy/k8s/overlays/registry deploy/k8s/overlays/team', leaves: ['deploy/k8s/overlays/team'] },
-      {
-        command: "sed -i 's#../../base#../namespaced#' deploy/k8s/overlays/team/kustomization.yaml",
-        shownBy: ['cat deploy/k8s/overlays/team/kustomization.yaml', /^ {2}- \.\.\/namespaced$/m],
       },
     ],
   },

@@ -2,13 +2,14 @@
 // Where this user may make networks it has its own, which is a loopback and nothing else: the manual's ports are free
 // there, and its addresses lead to nobody outside.
 
+import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, readdir, unlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { commandLine } from '../../../services/setup/programs.mjs';
-import { networkOf, ownNetwork } from '../../e2e/chaos/network.ts';
+import { ownNetwork } from '../../e2e/chaos/network.ts';
 import { ownCache } from '../own-cache.ts';
 import { killAll, startThaw, type ThawProcess } from '../thaw-process.ts';
 
@@ -19,23 +20,39 @@ export interface Terminal {
   readonly home: string;
   readonly cache: string;
   type(line: string): Promise<ThawProcess>;
+  /** Types a line that has to succeed, and returns what it printed. */
+  run(line: string): Promise<string>;
   /** Kills what still runs. */
   close(): Promise<void>;
 }
 
+/** Where a terminal is, other than in a network of its own. */
+export interface Surroundings {
+  /** What a command is started through to be in that network. */
+  readonly network: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+}
+
+/** The manual's other machines, which all are this one in the terminal's network. */
+const hosts = '127.0.0.1 localhost registry.example.com mlflow.example.com\n';
 /** The address that the manual gives to the machine of a run. */
 const ownAddress = '10.0.0.5';
-const [unshare = '', ...inOwnNetwork] = ownNetwork;
+const alone: Surroundings = {
+  network: [...ownNetwork, 'sh', '-c', `ip address add ${ownAddress}/32 dev lo && exec "$@"`, 'sh'],
+  env: {},
+};
 
-export function canMakeNetworks(): Promise<boolean> {
-  return promisify(execFile)(unshare, [...inOwnNetwork, 'true']).then(
-    () => true,
+/** The reason to skip a test that needs a network of its own; false where this user may make one. */
+export function skipWithoutOwnNetwork(): Promise<string | false> {
+  const [unshare = '', ...rest] = [...ownNetwork, 'unshare', '--mount', 'true'];
+  return promisify(execFile)(unshare, rest).then(
     () => false,
+    () => 'NOT TESTED: a network of its own needs root and `ip`',
   );
 }
 
 /** Opens a terminal whose files all lie in `root`. */
-export async function openTerminal(root: string): Promise<Terminal> {
+export async function openTerminal(root: string, around = alone): Promise<Terminal> {
   const [folder, home, bin] = ['project', 'home', 'bin'].map((name) => path.join(root, name)) as [
     string,
     string,
@@ -47,26 +64,33 @@ export async function openTerminal(root: string): Promise<Terminal> {
   });
   const cache = await ownCache(path.join(home, 'cache'));
   const env = {
-    PATH: `${bin}${path.delimiter}${process.env.PATH}`,
+    ...around.env,
+    PATH: `${bin}${path.delimiter}${around.env.PATH ?? process.env.PATH}`,
     HOME: home,
     THAW_CACHE: cache,
     HF_HUB_CACHE: path.join(home, 'hub'),
     HF_HUB_OFFLINE: '1',
     no_proxy: '*',
   };
-  const network = (await canMakeNetworks()) ? await holdNetwork() : null;
+  const network = (await skipWithoutOwnNetwork()) ? null : await holdNetwork(root, around);
   const started: ThawProcess[] = [];
+  const type = async (line: string): Promise<ThawProcess> => {
+    // Through its links this would empty the machine's cache folder.
+    if (/\bcache gc\b/.test(line)) await removeLinks(cache);
+    const through = [...(network?.through ?? []), 'bash', '-o', 'pipefail', '-c', line];
+    const typed = await startThaw([], { cwd: folder, env, through });
+    started.push(typed);
+    return typed;
+  };
   return {
     folder,
     home,
     cache,
-    async type(line) {
-      // Through its links this would empty the machine's cache folder.
-      if (/\bcache gc\b/.test(line)) await removeLinks(cache);
-      const through = [...(network?.through ?? []), 'bash', '-o', 'pipefail', '-c', line];
-      const typed = await startThaw([], { cwd: folder, env, through });
-      started.push(typed);
-      return typed;
+    type,
+    async run(line) {
+      const { status, stdout, said } = await (await type(line)).ended;
+      assert.equal(status, 0, `${line}: ${said}`);
+      return stdout;
     },
     async close() {
       for (const typed of started) await killAll(typed);
@@ -75,12 +99,18 @@ export async function openTerminal(root: string): Promise<Terminal> {
   };
 }
 
-/** A network lasts as long as a process is in it; this one ends with its input, so also when the test is killed. */
-async function holdNetwork(): Promise<{ readonly through: readonly string[]; release(): void }> {
-  const hold = `ip address add ${ownAddress}/32 dev lo; echo; exec cat`;
-  const holder = spawn(unshare, [...inOwnNetwork, 'sh', '-c', hold], { stdio: ['pipe', 'pipe', 'inherit'] });
+/**
+ * A network, and mounts with names of its own, last as long as a process is in them. This one ends with its input, so
+ * also when the test is killed.
+ */
+async function holdNetwork(root: string, { network }: Surroundings) {
+  await writeFile(path.join(root, 'hosts'), hosts);
+  const hold = ['unshare', '--mount', 'sh', '-c', 'mount --bind hosts /etc/hosts; echo; exec cat'];
+  const [program = '', ...rest] = [...network, ...hold];
+  const holder = spawn(program, rest, { cwd: root, stdio: ['pipe', 'pipe', 'inherit'] });
   await once(holder.stdout, 'data');
-  return { through: networkOf(holder.pid as number), release: () => void holder.stdin.end() };
+  const through = ['nsenter', `--target=${holder.pid}`, '--net', '--mount', `--wdns=${path.join(root, 'project')}`];
+  return { through, release: () => void holder.stdin.end() };
 }
 
 async function removeLinks(folder: string): Promise<void> {

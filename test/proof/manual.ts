@@ -1,0 +1,13 @@
+// The commands of the manual that download much, typed into a shell as they stand.
+// By hand, as root: `node --import tsx test/proof/manual.ts`.
+
+import { it } from 'node:test';
+import { largeScenes } from '../support/manual/large-scenes.ts';
+import { play } from '../support/manual/play.ts';
+import { skipWithoutOwnNetwork } from '../support/manual/terminal.ts';
+
+const withoutNetwork = await skipWithoutOwnNetwork();
+
+for (const scene of largeScenes) {
+  it(scene.name, { skip: scene.needsOwnNetwork && withoutNetwork }, (context) => play(context, scene));
+}
