@@ -1,10 +1,10 @@
 // The commands of the manual that download much, typed into a shell as they stand.
-// By hand, as root: `node --import tsx test/proof/manual.ts`.
+// By hand, as root: `node --import tsx test/proof/manual/downloads.ts`.
 
 import { it } from 'node:test';
-import { largeScenes } from '../support/manual/large-scenes.ts';
-import { play } from '../support/manual/play.ts';
-import { skipWithoutOwnNetwork } from '../support/manual/terminal.ts';
+import { largeScenes } from '../../support/manual/large-scenes.ts';
+import { play } from '../../support/manual/play.ts';
+import { skipWithoutOwnNetwork } from '../../support/manual/terminal.ts';
 
 const withoutNetwork = await skipWithoutOwnNetwork();
 
