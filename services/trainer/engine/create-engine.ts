@@ -35,7 +35,7 @@ export async function createEngine(options: EngineOptions): Promise<Engine> {
   await tf.ready();
   invariant(tf.getBackend() === options.kind, `the backend is ${tf.getBackend()}, not ${options.kind}`);
   const isTensorflow = options.kind === 'tensorflow';
-  const compile = isTensorflow ? compileGraphs(tensorflowBackend(), options.products) : operationByOperation;
+  const compile = isTensorflow ? compileGraphs(tensorflowBackend(), options) : operationByOperation;
   const upload = isTensorflow ? uploadToTensorflow : uploadCopy;
   const load = isTensorflow ? loadIntoTensorflow : uploadCopy;
   return {

@@ -45,6 +45,8 @@ export interface InferenceModel {
    * evaluation.
    */
   readonly threads?: number;
+  /** Whether the process answers a few samples and ends, so that the first answer counts most. */
+  readonly isBrief?: boolean;
 }
 
 /** The sample's file with an absolute path, the part of a file that the sample is, or what its file would hold. */

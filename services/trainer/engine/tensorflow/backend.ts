@@ -39,8 +39,14 @@ interface OpenOperation {
 /** How many operations stay open for the next tensors of the same shapes. */
 const openOperationsMax = 512;
 
-interface Building {
+/** A graph that is being built. */
+export interface Growing {
   readonly graph: GraphBuilder;
+  /** Makes an input of a tensor that would become a constant; undefined where it shall be one. */
+  readonly inputFor?: ((tensor: tf.TensorInfo) => Node | undefined) | undefined;
+}
+
+interface Building extends Growing {
   /** Constants that the graph has already, by the tensor data that they hold. */
   readonly constants: Map<object, Node>;
 }
@@ -124,10 +130,10 @@ export class TensorflowBackend extends tf.KernelBackend {
     return addTo(graph, operation, ({ dataId }) => this.nodeOf(dataId)).map((node) => this.tensorOf(node));
   }
 
-  /** Adds what `build` computes to the graph; where `graph` is null, it is computed at once. */
-  whileBuilding<T>(graph: GraphBuilder | null, build: () => T): T {
+  /** Adds what `build` computes to the graph; without one, it is computed at once. */
+  whileBuilding<T>(growing: Growing | null, build: () => T): T {
     const before = this.#building;
-    this.#building = graph && { graph, constants: new Map() };
+    this.#building = growing && { ...growing, constants: new Map() };
     try {
       return build();
     } finally {
@@ -147,13 +153,17 @@ export class TensorflowBackend extends tf.KernelBackend {
    * in the code, or a frozen weight.
    */
   nodeOf(dataId: object): Node {
-    const { graph, constants } = this.#current();
+    const { graph, inputFor, constants } = this.#current();
     const data = this.#data.get(dataId);
     if (data.kind === 'node') {
       invariant(data.graph === graph, 'a tensor of one graph is used in another one');
       return data.node;
     }
-    const constant = constants.get(dataId) ?? graph.constant({ shape: data.shape, values: valuesOf(data) });
+    const { shape, dtype } = data;
+    const constant =
+      constants.get(dataId) ??
+      inputFor?.({ dataId, shape: [...shape], dtype }) ??
+      graph.constant({ shape, values: valuesOf(data) });
     constants.set(dataId, constant);
     return constant;
   }

@@ -2,25 +2,32 @@
 // first call.
 
 import * as tf from '@tensorflow/tfjs-core';
-import type { Products } from '@thaw/common/job/resolved-job.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import type { EngineOptions } from '../engine.ts';
 import type { Build, Compile, TensorFunction } from '../tensor-function.ts';
 import type { TensorflowBackend } from './backend.ts';
 import { buildGraph, type GraphBuilder, type GraphSession, type Node } from './graph.ts';
 
 interface Program<Argument> {
   /** Makes the value of each of the graph's inputs from the call's argument. */
-  readonly feeds: readonly ((argument: Argument) => tf.Tensor)[];
+  readonly feeds: readonly ((argument: Argument) => tf.TensorInfo)[];
   readonly session: GraphSession;
   dispose(): void;
 }
 
-export function compileGraphs(backend: TensorflowBackend, products?: Products): Compile {
+/** Most numbers of a constant in a graph that runs only a few times. */
+const briefConstantMax = 4096;
+
+export function compileGraphs(
+  backend: TensorflowBackend,
+  { products, isBrief = false }: Pick<EngineOptions, 'products' | 'isBrief'> = {},
+): Compile {
   return <Argument>(build: Build<Argument>): TensorFunction<Argument> => {
     let program: Program<Argument> | null = null;
     return {
       run(argument, into = []) {
         const isFirst = program === null;
-        program ??= compile({ backend, graph: buildGraph(backend.library, products) }, build, argument);
+        program ??= compile({ backend, isBrief, graph: buildGraph(backend.library, products) }, build, argument);
         const { feeds, session } = program;
         const outputs: Float32Array[] = [];
         tf.tidy(() => {
@@ -47,25 +54,37 @@ export function compileGraphs(backend: TensorflowBackend, products?: Products): 
 interface Building {
   readonly backend: TensorflowBackend;
   readonly graph: GraphBuilder;
+  readonly isBrief: boolean;
 }
 
 function compile<Argument>(
-  { backend, graph }: Building,
+  { backend, graph, isBrief }: Building,
   build: Build<Argument>,
   argument: Argument,
 ): Program<Argument> {
-  const feeds: ((argument: Argument) => tf.Tensor)[] = [];
+  const feeds: ((argument: Argument) => tf.TensorInfo)[] = [];
   const inputs: Node[] = [];
-  const feed = (make: (argument: Argument) => tf.Tensor): tf.Tensor => {
-    const { dtype, shape, dataId } = backend.whileBuilding(null, () => make(argument));
+  const addInput = ({ dtype, shape, dataId }: tf.TensorInfo, make: (argument: Argument) => tf.TensorInfo): Node => {
     const node = graph.placeholder(dtype, shape, backend.fedOf(dataId).half);
     feeds.push(make);
     inputs.push(node);
-    return tf.engine().makeTensorFromTensorInfo(backend.tensorOf(node));
+    return node;
+  };
+  const feed = (make: (argument: Argument) => tf.Tensor): tf.Tensor => {
+    const first = backend.whileBuilding(null, () => make(argument));
+    return tf.engine().makeTensorFromTensorInfo(backend.tensorOf(addInput(first, make)));
+  };
+  /** The data of tensors that are fed in place of constants, which the program keeps alive. */
+  const held: object[] = [];
+  const inputFor = (tensor: tf.TensorInfo): Node | undefined => {
+    if (!isBrief || elementsOf(tensor.shape) <= briefConstantMax) return undefined;
+    backend.incRef(tensor.dataId);
+    held.push(tensor.dataId);
+    return addInput(tensor, () => tensor);
   };
   const outputs: Node[] = [];
   const tensors = tf.tidy(() =>
-    backend.whileBuilding(graph, () => {
+    backend.whileBuilding({ graph, inputFor }, () => {
       const built = [...build(feed)];
       // Each output gets a node of its own, so that even what was fed can be asked for.
       for (const { dataId } of built) outputs.push(...graph.operation('Identity', [backend.nodeOf(dataId)]));
@@ -80,6 +99,7 @@ function compile<Argument>(
     dispose() {
       session.dispose();
       graph.dispose();
+      for (const dataId of held) backend.disposeData(dataId);
     },
   };
 }

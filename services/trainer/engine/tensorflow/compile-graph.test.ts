@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import * as tf from '@tensorflow/tfjs-core';
+import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
+import { createEngine } from '../create-engine.ts';
+import { compileGraphs } from './compile-graph.ts';
+import { tensorflowBackend } from './load-tensorflow.ts';
+
+const skip = await skipWithoutTensorflow();
+const size = 5000;
+
+for (const isBrief of [false, true]) {
+  it(`keeps large constants for as long as a ${isBrief ? 'brief' : 'lasting'} graph lives`, { skip }, async () => {
+    await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
+    const backend = tensorflowBackend();
+    const weights = tf.tensor1d(Float32Array.from({ length: size }, (_, i) => i));
+    const program = compileGraphs(backend, { isBrief })<number>((feed) => {
+      const ones = tf.tensor1d(new Float32Array(size).fill(1));
+      const factor = feed((given) => tf.scalar(given));
+      return [tf.add(tf.mul(weights, factor), tf.add(weights, ones))];
+    });
+    assert.equal(program.run(2)[0]?.[10], 31);
+    weights.dispose();
+    assert.equal(program.run(3)[0]?.[size - 1], 4 * (size - 1) + 1);
+    assert.equal(backend.refCount(weights.dataId), isBrief ? 1 : 0);
+    program.dispose();
+    assert.equal(backend.refCount(weights.dataId), 0);
+  });
+}
