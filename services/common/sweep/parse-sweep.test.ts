@@ -55,3 +55,10 @@ test('a file is that of a sweep by its kind alone', () => {
   assert.deepEqual(placeOfSweep('metadata: {namespace: team}', 'rates.yaml'), { name: 'rates', namespace: 'team' });
   assert.throws(() => placeOfSweep('metadata: {name: A b}', 'rates.yaml'), { code: 'JobInvalid' });
 });
+
+test('a sweep may be written as JSON, as kubectl takes it', () => {
+  const sweep = { kind: 'FineTuneSweep', spec: { job: 'job.yaml' } };
+  assert.ok(isSweep(JSON.stringify(sweep)) && isSweep(JSON.stringify(sweep, null, 2)));
+  assert.ok(!isSweep(JSON.stringify({ kind: 'FineTuneJob', metadata: { annotations: sweep } })));
+  for (const text of ['{FineTuneSweep', '{', '']) assert.ok(!isSweep(text));
+});

@@ -1,6 +1,7 @@
 // Reads the file of a sweep, and makes the job of each trial: an ordinary job file, in which the trial's values stand
 // in place of the job's own.
 
+import { parseDocument } from 'yaml';
 import { ThawError } from '../errors/thaw-error.ts';
 import { checkJob, isWithin, printPath } from '../job/parse.ts';
 import type { FieldPath, Problem } from '../job/problem.ts';
@@ -43,9 +44,13 @@ export interface GivenSweep {
   readonly set: readonly string[];
 }
 
+/** Matches the line of a sweep's kind, also in a file with errors, which the reader of sweeps names. */
+const kindLine = new RegExp(`^kind:\\s*["']?${sweepKind}["']?\\s*(#.*)?$`, 'm');
+
 /** Whether a text is the file of a sweep; anything else is left to those who read jobs. */
 export function isSweep(text: string): boolean {
-  return new RegExp(`^kind:\\s*["']?${sweepKind}["']?\\s*(#.*)?$`, 'm').test(text);
+  const isJson = text.trimStart().startsWith('{');
+  return isJson ? parseDocument(text).get('kind') === sweepKind : kindLine.test(text);
 }
 
 /** Path of the job file that the sweep names in place of a job; null where it holds the job itself. */
