@@ -1,5 +1,5 @@
-// The command `thaw results`, which lists the results on a cluster, and copies one into a folder here, where `thaw
-// predict` and other commands work as for a run of this machine. The FineTuneJob may have been deleted.
+// The command `thaw results`, which lists the results on a cluster, deletes one, or copies one into a folder here,
+// where `thaw predict` and other commands work as for a run of this machine. The FineTuneJob may have been deleted.
 
 import { readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -15,7 +15,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { askCommand } from '@thaw/common/tasks.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { claimOutput, type JobMark, readMark } from '@thaw/coordinator/output/output-folder.ts';
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import {
   endOfJob,
   type Named,
@@ -35,6 +35,7 @@ import { withWorkspace } from '../cluster/workspace/with-workspace.ts';
 import { progressLine } from '../results/progress-line.ts';
 import { readStoppedRun } from '../results/stopped-run.ts';
 import { widest } from '../results/text-columns.ts';
+import { servedName } from '../serving/serving-objects.ts';
 import { statusLines } from '../view/status-lines.ts';
 import { writeLines, writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
@@ -44,6 +45,7 @@ interface ResultsOptions extends ClusterPlace {
   readonly out?: string;
   readonly overwrite: boolean;
   readonly blobs: boolean;
+  readonly delete: boolean;
   readonly pvc?: string;
   readonly image?: string;
   readonly json: boolean;
@@ -51,7 +53,7 @@ interface ResultsOptions extends ClusterPlace {
 
 export function resultsCommand(world: World): Command {
   const command = new Command('results')
-    .description('copy the result of a job from the cluster, or list what there is')
+    .description('copy the result of a job from the cluster, delete it there, or list what there is')
     .argument('[job]', 'name of the job, or its file; without one all results are listed')
     .option(
       '--out <folder>',
@@ -59,12 +61,19 @@ export function resultsCommand(world: World): Command {
     )
     .option('--overwrite', 'replace the result that the folder holds', false)
     .option('--blobs', 'also the states and snapshots of a run that has not succeeded', false)
+    .addOption(
+      new Option('--delete', 'delete it from the workspace, and copy nothing')
+        .default(false)
+        .conflicts(['out', 'overwrite', 'blobs']),
+    )
     .option('--pvc <name>', "claim that holds it (default: the job's, else thaw)")
     .option('--image <image>', "image of the pod that reads it (default: the operator's)")
     .option('--json', 'as JSON', false);
-  return addPlaceOptions(command).action((job: string | undefined, options: ResultsOptions) =>
-    job === undefined ? list(world, options) : fetch(world, job, options),
-  );
+  return addPlaceOptions(command).action((job: string | undefined, options: ResultsOptions) => {
+    if (job !== undefined) return (options.delete ? remove : fetch)(world, job, options);
+    if (options.delete) command.error("error: option '--delete': found no job; expected the name of one result");
+    return list(world, options);
+  });
 }
 
 async function list(world: World, { pvc = defaultClaim, image, json, ...place }: ResultsOptions): Promise<void> {
@@ -101,6 +110,28 @@ function resultText(result: StoredResult, cells: number): string {
 
 /** Matches the name of an earlier job's result, which has a number at the end. */
 const earlierForm = /^([^./]+)(\.\d+)$/;
+
+async function remove(world: World, job: string, options: ResultsOptions): Promise<void> {
+  const [, base = job, number = ''] = earlierForm.exec(job) ?? [];
+  const named = await nameOnCluster(world, base, options);
+  if (number === '') await requireUnused(named);
+  const name = `${named.name}${number}`;
+  const { pvc: claim = defaultClaim, image, json } = options;
+  await withWorkspace(world, named.kubectl, { claim, image }, async (workspace) => {
+    await markThere(workspace, name);
+    await workspace.deleteResult(resultFolder(workspace.namespace, name));
+  });
+  writeText(world.stdout, json ? `${JSON.stringify({ deleted: name })}\n` : `deleted the result of ${name}\n`);
+}
+
+/** Throws OutputConflict while the job or a server of its model is there, which may write or read the result. */
+async function requireUnused({ name, kubectl }: Named): Promise<void> {
+  for (const user of [`${resource}/${name}`, `deployments/${servedName(name)}`]) {
+    if ((await kubectl.run(['get', user, '--ignore-not-found', '--output=name'])).trim() === '') continue;
+    const remedy = `\`kubectl delete ${user}${kubectl.flags}\` comes first`;
+    throw new ThawError('OutputConflict', `the result of ${name} is in use; ${remedy}`);
+  }
+}
 
 async function fetch(world: World, job: string, options: ResultsOptions): Promise<void> {
   const [, base = job, number = ''] = earlierForm.exec(job) ?? [];

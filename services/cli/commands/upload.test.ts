@@ -2,7 +2,7 @@
 // pod.
 
 import assert from 'node:assert/strict';
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -138,6 +138,27 @@ it('lists what jobs have left, and copies one result without what only its run n
   });
   await rm(out, { recursive: true });
   await assert.rejects(results('digits'), { message: /there is none in this namespace/ });
+});
+
+it('deletes one result, but not while its job or a server of it is there', async (context) => {
+  const { world, root } = await aCluster(context, {
+    'get finetunejobs': [{ stdout: 'finetunejob.thaw.dev/digits' }, { stdout: '' }],
+    'get deployments/digits-serve': [{ stdout: 'deployment.apps/digits-serve' }, { stdout: '' }],
+  });
+  const jobs = path.join(root, 'jobs', 'team');
+  for (const name of ['digits', 'digits.1', 'digits-2']) {
+    const out = path.join(jobs, name);
+    await writeMark(out, { uid: '01TEST', name, jobDigest: 'sha256:0', pid: null, state: 'Failed' });
+    await writeFile(path.join(out, 'events.jsonl'), '');
+  }
+  const remove = (name: string) => resultsCommand(world).parseAsync([name, '--delete'], { from: 'user' });
+  await assert.rejects(remove('digits'), { code: 'OutputConflict', message: /kubectl delete finetunejobs.*\/digits`/ });
+  await assert.rejects(remove('digits'), /kubectl delete deployments\/digits-serve`/);
+  await remove('digits');
+  assert.equal(world.written(), 'deleted the result of digits\n');
+  assert.deepEqual((await readdir(jobs)).sort(), ['digits-2', 'digits.1']);
+  await remove('digits.1');
+  assert.deepEqual(await readdir(jobs), ['digits-2']);
 });
 
 it('brings the example that a job learns from: pods cannot make it', async (context) => {

@@ -41,7 +41,7 @@ export function servingObjects(model: ServedModel): readonly object[] {
   const { name, namespace } = model;
   const selector = { 'app.kubernetes.io/name': `thaw-${role}`, 'app.kubernetes.io/instance': name };
   const metadata = {
-    name: `${name}-${role}`,
+    name: servedName(name),
     namespace,
     labels: { ...selector, [labels.partOf]: 'thaw' },
   };
@@ -108,4 +108,9 @@ function podSpec(model: ServedModel): object {
       { name: 'cache', emptyDir: { sizeLimit: '1Gi' } },
     ],
   };
+}
+
+/** The name of the Deployment and the Service that serve a job's model. */
+export function servedName(job: string): string {
+  return `${job}-${role}`;
 }

@@ -22,6 +22,10 @@ const firstJob: readonly Step[] = [
   },
   { command: 'kubectl wait --for=condition=Complete ftj/digits --timeout=1h' },
   { command: 'thaw results digits', leaves: ['out/digits/report.html'] },
+  {
+    command: 'kubectl delete ftj/digits && thaw results digits --delete',
+    shownBy: ['thaw results', /no job has left anything/],
+  },
 ];
 
 const ownData: readonly Step[] = [

@@ -18,6 +18,7 @@ export interface Workspace {
   /** Downloads a folder; files that are here already are not fetched again. */
   download(folder: string, withBlobs: boolean, receiver: Receiver): Promise<Exchanged>;
   results(folder: string): Promise<StoredResult[]>;
+  deleteResult(folder: string): Promise<unknown>;
   close(): void;
 }
 
@@ -74,6 +75,7 @@ export async function openWorkspace(kubectl: Kubectl, namespace: string, exec: r
         })(),
       ),
     results: (folder) => spoken(ask({ do: 'results', folder }).then(() => channel.hearAll<StoredResult>())),
+    deleteResult: (folder) => spoken(ask({ do: 'delete', folder }).then(() => channel.hear())),
     close: () => running.stop(),
   };
 }

@@ -1,5 +1,5 @@
-// Answers a command line from a pod with the workspace: it takes files in, gives results out, and tells what there is.
-// One session is one channel; whoever can open one may do all of it.
+// Answers a command line from a pod with the workspace: it takes files in, gives results out or deletes them, and tells what
+// there is. One session is one channel; whoever can open one may do all of it.
 
 import { readdir, readFile, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -35,7 +35,8 @@ export type WorkspaceRequest =
     }
   | { readonly do: 'send'; readonly folder: string; readonly withBlobs: boolean }
   | { readonly do: 'read'; readonly path: string }
-  | { readonly do: 'results'; readonly folder: string };
+  | { readonly do: 'results'; readonly folder: string }
+  | { readonly do: 'delete'; readonly folder: string };
 
 export interface Received extends Exchanged {
   /** How many samples lie there that were not sent; only for a folder. */
@@ -91,6 +92,9 @@ async function answer(channel: Channel, request: WorkspaceRequest, workspace: Wo
       for (const result of await storedResults(inside(root, request.folder))) await channel.say(result);
       return channel.end();
     }
+    case 'delete':
+      await deleteResult(inside(root, request.folder));
+      return channel.say({});
     default:
       throw new ThawError('VersionUnknown', 'the image of the workspace does not know this request; a newer one does');
   }
@@ -179,4 +183,18 @@ async function storedResults(folder: string): Promise<StoredResult[]> {
     results.push({ name, state: mark.state, changedAt, ...(main && { [main.name]: main.value }) });
   }
   return results.sort((a, b) => b.changedAt.localeCompare(a.changedAt));
+}
+
+/** Removes a result. Its report goes first and its mark last, so that what is left of it is listed, and never whole. */
+async function deleteResult(folder: string): Promise<void> {
+  const { jobMark, report } = resultFiles(folder);
+  if ((await readMark(jobMark)) === null) throw new ThawError('SourceNotFound', `${folder} holds no result`);
+  try {
+    const names = await filesBelow(folder, { withHidden: true });
+    const others = names.map((name) => path.join(folder, name)).filter((file) => file !== jobMark);
+    for (const file of [report, ...others]) await rm(file, { force: true });
+    await rm(folder, { recursive: true });
+  } catch (thrown) {
+    throw storageFailed(thrown, folder, 'deleting a result');
+  }
 }
