@@ -131,7 +131,12 @@ const tables = {
     ],
   ),
   serving: each<ServingResult>(
-    ['answers a second beside FastAPI with onnxruntime', 'requests at once', 'ratio', 'processor time of an answer'],
+    [
+      'beside FastAPI with onnxruntime',
+      'requests at once',
+      'share of its answers a second',
+      'processor time of an answer',
+    ],
     ({ network, atOnce, perSecondRatio, thaw, peer }) => [
       network,
       atOnce,

@@ -22,6 +22,10 @@ A job is one YAML document, and only **required** fields have to be in it. Unkno
 that this page does not list. Where an object takes *exactly one key*, that key is the choice:
 \`{dense: {units: 128}}\`.
 
+This page shows the long form, which \`kubectl apply\` needs. The commands also take the short form of the
+[recipes](recipes.md): the fields of \`spec\` alone, with a source in place of \`model\` or \`data\`, and paths without
+\`file:\`.
+
 \`thaw validate JOB\` checks a file, and \`thaw schema\` prints a JSON Schema for editors:
 
 \`\`\`yaml

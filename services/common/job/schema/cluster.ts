@@ -66,7 +66,9 @@ export const podFields = {
     .array(environmentSource)
     .max(32)
     .optional()
-    .describe('Environment variables from Secrets and ConfigMaps, such as AWS_ACCESS_KEY_ID or HF_TOKEN.'),
+    .describe(
+      'Environment variables from Secrets and ConfigMaps. Only the coordinator needs AWS_ACCESS_KEY_ID or HF_TOKEN.',
+    ),
   template: z
     .record(z.string(), z.unknown())
     .optional()

@@ -78,7 +78,7 @@ export const scheduleSchema = z
           'more block in each stage, from the end. full: everything at once. fastai: its fine_tune, with one ' +
           'epoch of the head, then everything at half the rate, falling to a hundredth at the input, both with ' +
           'oneCycle. auto: the head, then up to three blocks, one by one in a measured order. In a language ' +
-          'model the last two blocks replace the head, by default for 3 epochs at most.',
+          'model the last two blocks replace the head.',
       ),
     epochs: count("Epochs of each of a preset's stages.").optional(),
     stages: z.array(stageSchema).min(1).max(64).optional().describe('The stages, in order.'),

@@ -16,14 +16,14 @@ export const clipInputSchema = z
       .min(2)
       .max(framesMax)
       .optional()
-      .describe('Of clips: pictures in one. Default: what the model was made for, else 16.'),
+      .describe('Of clips: pictures in one. Default: 8 for V-JEPA 2, else what the model was made for, else 16.'),
     framesPerSecond: z
       .number()
       .gt(0)
       .max(240)
       .optional()
       .describe(
-        'Of clips: pictures taken from a second of the video, whatever its own rate. They come from the middle of the clip. Default: 12.5.',
+        'Of clips: pictures taken from a second of the video, whatever its own rate. They come from the middle of the clip. Default: 4 for V-JEPA 2, else 12.5.',
       ),
   })
   .describe('Of clips, each frame is prepared so.');

@@ -12,7 +12,9 @@ export type PictureInput = z.infer<typeof pictureInputSchema>;
 
 export const pictureInputSchema = z
   .strictObject({
-    size: side.optional().describe('Height and width in pixels. Default: what the model was made for.'),
+    size: side
+      .optional()
+      .describe('Height and width in pixels. Default: what the model was made for; 112 for V-JEPA 2.'),
     height: side.optional().describe('Height in pixels, where it differs from the width.'),
     width: side.optional().describe('Width in pixels, where it differs from the height.'),
     resize: z
