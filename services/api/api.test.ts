@@ -4,6 +4,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { shellPrograms } from '../setup/testing/shell-programs.ts';
 import { withJobFile } from './job-file.ts';
 import { load } from './model.ts';
 import { plan } from './plan.ts';
@@ -91,4 +92,31 @@ test('a job that a program has made lies in the working folder until the first w
 test('an error has its code beside its message', () => {
   const error = new ThawError('DataInvalid', 'x', { cause: 1 });
   assert.deepEqual([error.name, error.code, error.message, error.cause], ['ThawError', 'DataInvalid', 'x', 1]);
+});
+
+/** Options with which a shell script runs in place of the command line. */
+async function shellForThaw(context: TestContext, script: string) {
+  const node = `[ "$1" != --version ] || { echo v20.19.0; exit; }\n${script}`;
+  const { folder, PATH } = await shellPrograms(context, { node });
+  return { cwd: folder, env: { PATH } };
+}
+
+test('leaving the loop stops the run, and waits until it has stored what was trained', async (context) => {
+  const options = await shellForThaw(context, `trap ': > stored; exit 130' INT\necho '{"kind":"x"}'\nread -r _`);
+  for await (const _event of run('a', options)) break;
+  assert.ok((await readdir(options.cwd)).includes('stored'));
+});
+
+test('a run that a signal has stopped throws Cancelled, with the reason of the signal', async (context) => {
+  const last = JSON.stringify({ kind: 'runEnded', outcome: 'cancelled' }).replaceAll('"', '\\"');
+  const options = await shellForThaw(context, `trap 'echo "${last}"; exit 130' INT\necho '{"kind":"x"}'\nread -r _`);
+  const stopping = new AbortController();
+  const events = run('a', { ...options, signal: stopping.signal });
+  await events.next();
+  stopping.abort('enough');
+  await assert.rejects(events.next(), { code: 'Cancelled', message: 'the run was stopped', cause: 'enough' });
+});
+
+test('a command that cannot be started is an error of Thaw', async () => {
+  await assert.rejects(plan('a', { cwd: '/nowhere' }), { name: 'ThawError', message: /^cannot start \S+thaw: / });
 });

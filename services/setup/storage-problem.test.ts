@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdtemp, open, readFile, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
@@ -29,6 +30,7 @@ describe('a folder that cannot be written is named, with what leads elsewhere', 
       failed('EACCES', 'open', '/srv/a'),
       /^opening a file failed at \/srv\/a: permission denied; the user [^,]*$/,
     ],
+    ['a file in a temporary folder of Thaw', failed('EROFS', 'open', `${tmpdir()}/thaw-video-AbCdEf/a`), /TMPDIR/],
     ['too many files', failed('EMFILE', 'open', '/data/out/a'), /ulimit -n\)$/],
   ] as const) {
     it(what, () => assert.match(storageProblem(thrown, {}, env) ?? '', expected));

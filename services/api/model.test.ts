@@ -1,0 +1,85 @@
+// A shell script stands for the process of `thaw serve`, and names a server of the test's own.
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import path from 'node:path';
+import { text } from 'node:stream/consumers';
+import { type TestContext, test } from 'node:test';
+import { writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { shellPrograms } from '../setup/testing/shell-programs.ts';
+import { load, predict } from './model.ts';
+
+/** A status with its answer; null where the connection is cut. */
+type Reply = readonly [number, object] | null;
+
+const version = '[ "$1" != --version ] || { echo v20.19.0; exit; }';
+
+async function aServer(context: TestContext, reply: (body: string, type: string) => Reply) {
+  const server = createServer(async (request, response) => {
+    const isAsked = request.method === 'POST' && request.url === '/predict';
+    const answer = isAsked ? reply(await text(request), request.headers['content-type'] ?? '') : null;
+    if (answer) response.writeHead(answer[0]).end(JSON.stringify(answer[1]));
+    else request.socket.destroy();
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  context.after(() => server.close().closeAllConnections());
+  const first = JSON.stringify({ url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, task: 'any' });
+  const node = `${version}\ntrap ': > ended; exit 0' INT\necho '${first}'\nread -r _`;
+  const { folder, PATH, calls } = await shellPrograms(context, { node });
+  return { options: { cwd: folder, env: { PATH } }, calls, isEnded: () => existsSync(path.join(folder, 'ended')) };
+}
+
+async function aModel(context: TestContext, reply: Parameters<typeof aServer>[1]) {
+  const server = await aServer(context, reply);
+  const model = await load('out/a', { ...server.options, bodyMegabytes: 5 });
+  context.after(() => model.close());
+  return { ...server, model };
+}
+
+test('a model is served on loopback, and gets files and bytes as they are and texts as JSON', async (context) => {
+  const { model, options, calls } = await aModel(context, (body, type) => [200, { body, type }]);
+  assert.equal(model.task, 'any');
+  assert.match((await calls()).at(-1) ?? '', / serve out\/a --listen 127\.0\.0\.1:0 --json --body-megabytes 5$/);
+  await writeFiles(options.cwd, { 'a.png': 'picture' });
+  assert.deepEqual(await model.predictAll(['a.png', Buffer.from('some bytes').subarray(5), { text: 'words' }]), [
+    { body: 'picture', type: 'application/octet-stream' },
+    { body: 'bytes', type: 'application/octet-stream' },
+    { body: '{"text":"words"}', type: 'application/json' },
+  ]);
+  await assert.rejects(model.predict('b.png'), { code: 'SourceNotFound', message: /^b\.png: cannot be read/ });
+});
+
+test('an unreadable sample is an answer, a busy model is asked again, and the rest is thrown', async (context) => {
+  const replies: Reply[] = [
+    [422, { error: 'no picture' }],
+    [503, {}],
+    [200, { label: 'cat' }],
+    [413, { code: 'DataInvalid', error: 'too large' }],
+    [500, { code: 'toString' }],
+  ];
+  const { model } = await aModel(context, () => replies.shift() ?? null);
+  const ask = () => model.predict({ text: '' });
+  assert.deepEqual([await ask(), await ask()], [{ error: 'no picture' }, { label: 'cat' }]);
+  await assert.rejects(ask(), { code: 'DataInvalid', message: 'too large' });
+  await assert.rejects(ask(), { code: 'Internal', message: 'the model did not answer' });
+  await model.close();
+  await assert.rejects(ask(), { code: 'Cancelled', message: 'the model was closed' });
+});
+
+test('more samples than are sent together are answered in their order, and the process has ended then', async (context) => {
+  const { options, isEnded } = await aServer(context, (body) => [200, JSON.parse(body)]);
+  const samples = Array.from({ length: 33 }, (_, i) => ({ text: String(i) }));
+  assert.deepEqual(await predict('out/a', samples, options), samples);
+  assert.ok(isEnded());
+});
+
+test('a process that ends before it names its address is an error', async (context) => {
+  const { PATH } = await shellPrograms(context, { node: version });
+  await assert.rejects(load('out/a', { env: { PATH } }), {
+    code: 'Internal',
+    message: "out/a: the model's process ended before it answered",
+  });
+});

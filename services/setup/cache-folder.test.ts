@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import os from 'node:os';
+import path from 'node:path';
+import { test } from 'node:test';
+import { cacheDirectory } from './cache-folder.mjs';
+
+test('the cache folder is the one that is named, else in that of the user, and an empty name is none', (context) => {
+  context.mock.method(os, 'homedir', () => '/users/ann');
+  for (const [env, folder] of [
+    [{ THAW_CACHE: 'near', XDG_CACHE_HOME: '/caches' }, path.resolve('near')],
+    [{ THAW_CACHE: '', XDG_CACHE_HOME: '/caches' }, '/caches/thaw'],
+    [{ XDG_CACHE_HOME: '' }, '/users/ann/.cache/thaw'],
+  ] as const) {
+    assert.equal(cacheDirectory(env), folder);
+  }
+});
+
+test('a user whom the system does not know is at home in the root', (context) => {
+  context.mock.method(os, 'homedir', () => assert.fail('no such user'));
+  assert.equal(cacheDirectory({}), '/.cache/thaw');
+});

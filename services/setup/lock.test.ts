@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import { readdir, readlink, rm, symlink, writeFile } from 'node:fs/promises';
+import os from 'node:os';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { withLock } from './lock.mjs';
+import { SetupError } from './run.mjs';
+
+/** The number of a process that does not exist: Linux gives none as large. */
+const nobody = 4_194_305;
+const gone = `process ${nobody} started 1 on ${os.hostname()}`;
+const own = new RegExp(`^process ${process.pid} started \\d+ on `);
+
+async function aFolder(context: TestContext) {
+  const folder = await temporaryFolder(context);
+  return { folder, lock: path.join(folder, 'set-up.lock') };
+}
+
+/** Resolves with the next text on stderr, which is not shown. */
+function nextComplaint(context: TestContext): Promise<string> {
+  return new Promise((resolve) => context.mock.method(process.stderr, 'write', resolve));
+}
+
+test('the lock names its owner during the work, and is gone after it, however that ends', async (context) => {
+  const folder = path.join(await temporaryFolder(context), 'not', 'there');
+  const failing = withLock(folder, async () => {
+    throw new Error(await readlink(path.join(folder, 'set-up.lock')));
+  });
+  await assert.rejects(failing, { message: own });
+  assert.deepEqual(await readdir(folder), []);
+});
+
+const stale: Readonly<Record<string, (lock: string) => Promise<unknown>>> = {
+  'of a process that is gone': (lock) => symlink(gone, lock),
+  'of an earlier process with the number of this one': (lock) =>
+    symlink(`process ${process.pid} started 1 on ${os.hostname()}`, lock),
+  'that is a plain file': (lock) => writeFile(lock, ''),
+  'whose take-over was cut off': (lock) => Promise.all([symlink(gone, lock), symlink(gone, `${lock}.takeover`)]),
+};
+
+for (const [what, leave] of Object.entries(stale)) {
+  test(`a lock ${what} is taken over`, { timeout: 60_000 }, async (context) => {
+    const { folder, lock } = await aFolder(context);
+    await leave(lock);
+    let owner = '';
+    await withLock(folder, async () => {
+      owner = await readlink(lock);
+    });
+    assert.match(owner, own);
+    assert.deepEqual(await readdir(folder), []);
+  });
+}
+
+test('a second set-up says whom it waits for, and begins when the first has ended', async (context) => {
+  const { folder } = await aFolder(context);
+  const order: string[] = [];
+  let second = Promise.resolve();
+  await withLock(folder, async () => {
+    const said = nextComplaint(context);
+    second = withLock(folder, async () => void order.push('second'));
+    assert.match(String(await Promise.race([said, second])), /^thaw set-up: waiting for another set-up \(process \d+ /);
+    order.push('first');
+  });
+  await second;
+  assert.deepEqual(order, ['first', 'second']);
+});
+
+test('an owner on another host is never taken for gone, and is waited for an hour', async (context) => {
+  const { folder, lock } = await aFolder(context);
+  const owner = `process ${nobody} started 1 on not-${os.hostname()}`;
+  await symlink(owner, lock);
+  let now = 0;
+  context.mock.method(performance, 'now', () => now);
+  context.mock.method(process.stderr, 'write', () => {
+    now = 3_600_001;
+  });
+  await assert.rejects(withLock(folder, assert.fail), {
+    message: `waited 60 minutes for another set-up (${owner}); if it is gone, remove ${lock}`,
+  });
+  assert.equal(await readlink(lock), owner);
+});
+
+test('a lock that somebody else has taken meanwhile stays', async (context) => {
+  const { folder, lock } = await aFolder(context);
+  await withLock(folder, () => rm(lock).then(() => symlink(gone, lock)));
+  assert.equal(await readlink(lock), gone);
+});
+
+test('a folder that cannot be made is named, with the reason', async (context) => {
+  const { folder } = await aFolder(context);
+  await writeFile(path.join(folder, 'file'), '');
+  const thrown = await withLock(path.join(folder, 'file', 'cache'), assert.fail).catch((error: unknown) => error);
+  assert.ok(thrown instanceof SetupError);
+  assert.match(thrown.message, /^making a folder failed at \S+\/file\/cache: a part of the path is a file/);
+});

@@ -1,0 +1,85 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { checkNode } from './node-version.mjs';
+import { run, SetupError, saidIfSlow, timed } from './run.mjs';
+import { toolVersion } from './tools.mjs';
+
+const shell = (script: string, options = {}) => run('/bin/sh', ['-c', script], options);
+
+function complaintsOf(context: TestContext): string[] {
+  const said: string[] = [];
+  context.mock.method(process.stderr, 'write', (text: string) => said.push(text));
+  return said;
+}
+
+test('a program runs in the given folder and environment, and its stdout alone is the result', async (context) => {
+  const cwd = await temporaryFolder(context);
+  assert.equal(await shell('echo "$PWD $WORD"; echo aside >&2', { cwd, env: { WORD: 'here' } }), `${cwd} here\n`);
+});
+
+test('of a program that fails, twenty lines are shown: the first ten and the last ten', async () => {
+  const numbers = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, i) => from + i);
+  for (const [count, shown] of [
+    [20, numbers(1, 20)],
+    [21, [...numbers(1, 10), '…', ...numbers(12, 21)]],
+  ] as const) {
+    await assert.rejects(shell(`printf '%s\\n' ${numbers(1, count).join(' ')} >&2; exit 3`), {
+      message: ['/bin/sh -c failed (exit 3):', ...shown].join('\n'),
+    });
+  }
+});
+
+test('a program that is not there is named, in the words of the caller where there are some', async () => {
+  await assert.rejects(run('/nowhere/pip', []), { message: /^\/nowhere\/pip could not be started: .*ENOENT/ });
+  await assert.rejects(run('/nowhere/pip', [], { missing: 'install it' }), new SetupError('install it'));
+});
+
+test('a program that takes too long is ended with what it has started', async () => {
+  await assert.rejects(shell('sleep 30; exit 0', { secondsMax: 0.02 }), {
+    message: /^\/bin\/sh -c failed \(SIGTERM\)/,
+  });
+});
+
+test('signals are heeded from the start of the first program to the end of the last one', async () => {
+  const counts = () => ['exit', 'SIGHUP'].map((name) => process.listenerCount(name));
+  const [exit = 0, hangUp = 0] = counts();
+  const both = Promise.all([shell(':'), shell(':')]);
+  assert.deepEqual(counts(), [exit + 1, Math.max(1, hangUp)]);
+  await both;
+  assert.deepEqual(counts(), [exit, hangUp]);
+});
+
+test('a part of set-up says what it is, and then how long it took', async (context) => {
+  const said = complaintsOf(context);
+  let now = 500;
+  context.mock.method(performance, 'now', () => now);
+  await timed('ffmpeg', async () => {
+    await Promise.resolve();
+    now = 2800;
+  });
+  assert.deepEqual(said, ['thaw set-up: ffmpeg …\n', 'thaw set-up: ffmpeg: done in 2.3 s\n']);
+});
+
+test('a part that is quick as a rule says what it is only after three seconds', async (context) => {
+  context.mock.timers.enable({ apis: ['setTimeout'] });
+  const said = complaintsOf(context);
+  await saidIfSlow('quick', async () => context.mock.timers.tick(2999));
+  await saidIfSlow('slow', async () => context.mock.timers.tick(3000));
+  assert.deepEqual(
+    said.filter((text) => text.startsWith('thaw')),
+    ['thaw set-up: slow …\n'],
+  );
+});
+
+test('the version of a tool is the first line that it prints', async () => {
+  assert.equal(await toolVersion({ command: '/bin/sh', args: ['-c', 'echo; echo 10.2; echo more'] }, {}), '10.2');
+  assert.equal(await toolVersion({ command: '/nowhere/npm', args: [] }, {}), null);
+});
+
+test('Node is taken from 20.19 on', () => {
+  for (const version of ['20.19.0', '20.100.1', '21.0.0']) assert.doesNotThrow(() => checkNode(version));
+  for (const version of ['20.18.9', '20.2.0', '19.20.0']) {
+    assert.throws(() => checkNode(version), { message: new RegExp(`^found Node ${version}; Thaw needs 20.19 or`) });
+  }
+});
