@@ -83,3 +83,34 @@ test('an image is known by its id, and pushed under the digest that its own regi
   const call = (await calls()).at(-1);
   assert.match(call ?? '', /^docker build .*SOURCE_DATE_EPOCH=0 .*BASE=node:22 --tag thaw:dev \/context$/);
 });
+
+test('a base that is not here is pulled, or else refused with the last words of the builder', async (context) => {
+  const buildah = 'case "$*" in "pull gone") echo trying; echo no such image; exit 1;; inspect*) echo 7;; esac';
+  const { env, calls } = await programs(context, { buildah });
+  const builder = await findBuilder('buildah', env);
+  assert.equal(await builder.pull('node:22'), '7');
+  assert.deepEqual((await calls()).slice(1), [
+    'buildah pull node:22',
+    'buildah inspect --type image --format {{.FromImageID}} node:22',
+  ]);
+  await assert.rejects(builder.pull('gone'), {
+    code: 'SourceNotFound',
+    message: /^the base image gone is not here, and could not be fetched: no such image; expected --base/,
+  });
+});
+
+test('podman builds without times, and pushes without TLS to this machine alone', async (context) => {
+  const { env, calls } = await programs(context, { podman: '[ "$1" != push ] || echo sha256:3 > "$3"' });
+  const builder = await findBuilder('podman', env);
+  await builder.build('/context', { base: 'node:22', tag: 'thaw:dev' });
+  assert.match((await calls()).at(-1) ?? '', /^podman build .*--timestamp 0 --file \/context\/Containerfile /);
+  for (const [host, flag] of [
+    ['localhost:5000', '--tls-verify=false '],
+    ['127.0.0.1', '--tls-verify=false '],
+    ['localhost.example.com', ''],
+  ]) {
+    assert.equal(await builder.push('thaw:dev', `${host}/thaw:dev`), 'sha256:3');
+    const call = (await calls()).at(-1)?.replace(/--digestfile \S+ /, '');
+    assert.equal(call, `podman push ${flag}thaw:dev docker://${host}/thaw:dev`);
+  }
+});

@@ -1,0 +1,127 @@
+// What a builder is given: small files stand for the large parts, and one small package for those of an image.
+
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { readdir, readFile, stat } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { withoutEngine } from '../../setup/engine.mjs';
+import { cachedFfmpeg, cachedNatsServer, engineDirectory } from '../../setup/locations.mjs';
+import { programsOnPath } from '../../setup/testing/shell-programs.ts';
+import { filesBelow } from '../cluster/workspace/files-below.ts';
+import { buildImage } from './build-image.ts';
+import type { Builder } from './builder.ts';
+import { thawImage, trainerImage } from './image-list.ts';
+import { partsKey, writeParts } from './image-parts.ts';
+
+const image = { ...thawImage, packages: ['commander'], hasExamples: false };
+const trainer = { ...trainerImage, packages: [] };
+const skip = withoutEngine({}) ?? false;
+
+async function aCache(context: TestContext) {
+  const env = { THAW_CACHE: await temporaryFolder(context), THAW_TENSORFLOW_GPU: '0' };
+  await writeFiles('/', { [cachedFfmpeg(env)]: 'decoder', [cachedNatsServer(env)]: 'broker' });
+  return env;
+}
+
+/** A builder that has no image at first, and keeps the files of each context. */
+function aBuilder(context: TestContext) {
+  // The compiled programs have many megabytes, and their copying is tested by itself.
+  const copying = context.mock.method(fs, 'cpSync', () => undefined);
+  syncBuiltinESMExports();
+  context.after(() => {
+    copying.mock.restore();
+    syncBuiltinESMExports();
+  });
+  const built: { base: string; tag: string; files: Map<string, string> }[] = [];
+  const builder: Builder = {
+    name: 'podman',
+    idOf: async (name) => (built.some(({ tag }) => tag === name) ? 'sha256:1' : null),
+    pull: async (name) => `id of ${name}`,
+    push: () => assert.fail('nothing is pushed'),
+    async build(folder, names) {
+      assert.equal((await stat(path.join(folder, 'Containerfile'))).mtimeMs, 0);
+      const files = new Map<string, string>();
+      for (const name of await filesBelow(folder)) files.set(name, await readFile(path.join(folder, name), 'utf8'));
+      built.push({ ...names, files });
+    },
+  };
+  return { builder, built };
+}
+
+test('the parts are built once on the base, and each image on the parts', async (context) => {
+  const env = { ...(await aCache(context)), THAW_WITHOUT_TENSORFLOW: '1' };
+  const { builder, built } = aBuilder(context);
+  assert.equal(await buildImage(image, builder, { base: 'node:22', tag: 'a', env }), 'localhost/thaw:a');
+  await buildImage(image, builder, { base: 'node:22', tag: 'b', env });
+  await buildImage(image, builder, { base: 'node:24', tag: 'c', env });
+  const [parts, whole, , otherParts] = built;
+  assert.ok(parts && whole && otherParts);
+  assert.match(parts.tag, /^localhost\/thaw-parts:[0-9a-f]{16}$/);
+  assert.deepEqual(
+    built.map(({ base, tag }) => [base, tag]),
+    [
+      ['node:22', parts.tag],
+      [parts.tag, 'localhost/thaw:a'],
+      [parts.tag, 'localhost/thaw:b'],
+      ['node:24', otherParts.tag],
+      [otherParts.tag, 'localhost/thaw:c'],
+    ],
+  );
+  assert.deepEqual(await readdir(path.join(env.THAW_CACHE, 'images')), []);
+
+  assert.equal(parts.files.get('video/bin/ffmpeg'), 'decoder');
+  assert.equal(parts.files.get('packages/bin/nats-server'), 'broker');
+  assert.ok(parts.files.has('packages/node_modules/commander/package.json') && parts.files.has('check-base.cjs'));
+  assert.match(parts.files.get('Containerfile') ?? '', /parts\nCOPY video\/ \/thaw\/\nCOPY packages\/ \/thaw\/\n\n/);
+
+  const start = /^#!\/bin\/sh\nexec node \/thaw\/dist\/programs\/\w+\/coordinator\.cjs "\$@"\n$/;
+  assert.match(whole.files.get('programs/bin/thaw-coordinator') ?? '', start);
+  const messages = [...whole.files.keys()].filter((name) => name.startsWith('programs/proto/'));
+  assert.deepEqual(new Set(messages.map((name) => name.split('/')[2])), new Set(['grpc', 'thaw']));
+  assert.ok(messages.every((name) => name.endsWith('.proto')));
+  const { name, programs, trainerEngines } = JSON.parse(whole.files.get('programs/image.json') ?? '');
+  assert.deepEqual([name, programs, trainerEngines], ['thaw', thawImage.programs, ['wasm']]);
+});
+
+test('trainers get the libraries of the engine, stripped once, and no broker', { skip }, async (context) => {
+  const env = await aCache(context);
+  const { calls } = await programsOnPath(context, { strip: 'printf "less of %s" "$(basename "$4")" > "$3"' });
+  const [first, second] = ['tensorflow/libtensorflow_cc.so.2', 'tensorflow/libtensorflow_framework.so.2'];
+  await writeFiles(engineDirectory(env), {
+    [`${first}.stripped`]: 'from before',
+    'nvidia/a.so.1': '',
+    'nvidia/a.h': '',
+  });
+  const folder = await temporaryFolder(context);
+  await writeParts(trainer, env, folder);
+  const inEngine = (name: string): string => `engine/engine/${name}`;
+  assert.deepEqual((await filesBelow(folder)).sort(), [
+    ...['Containerfile', 'check-base.cjs'],
+    ...['nvidia/a.so.1', first, second].map(inEngine),
+    'video/bin/ffmpeg',
+  ]);
+  const read = (name: string) => readFile(path.join(folder, name), 'utf8');
+  assert.equal(await read(inEngine(first)), 'from before');
+  assert.equal(await read(inEngine(second)), 'less of libtensorflow_framework.so.2');
+  assert.equal((await calls()).length, 1);
+  assert.match(await read('Containerfile'), /COPY video\/ .*\nCOPY engine\/ .*\nCOPY packages\//);
+});
+
+test('the key of the parts changes with the packages and with the engine', { skip }, async (context) => {
+  const env = await aCache(context);
+  const keys = [
+    await partsKey(trainer, env),
+    await partsKey({ ...trainer, packages: ['commander'] }, env),
+    await partsKey(trainer, { ...env, THAW_TENSORFLOW_GPU: '1' }),
+    await partsKey(trainer, { ...env, THAW_WITHOUT_TENSORFLOW: '1' }),
+  ];
+  assert.equal(new Set(keys).size, 4);
+  assert.equal(await partsKey(trainer, env), keys[0]);
+});
+
+test('an image with a broker is refused where set-up has none', async (context) => {
+  await assert.rejects(partsKey(image, { THAW_CACHE: await temporaryFolder(context) }), { code: 'SetupMissing' });
+});
