@@ -45,3 +45,24 @@ test('an end is told by its signal, also where a shell has made a number of it',
   const lost = lossOf({ code: null, signal: 'SIGKILL', shortMemory: short }, 'TrainerLost', 'gone');
   assert.deepEqual([lost.code, lost.message.startsWith('gone; ')], ['OutOfMemory', true]);
 });
+
+const shell = (script: string) => startChild({ name: 'child', command: '/bin/sh', args: ['-c', script], env: {} });
+
+test('a process that does not end when it is asked to is killed, and memory is not blamed', async () => {
+  const child = shell("trap '' TERM; echo ready; read -r _");
+  await new Promise((resolve) => child.onLine(resolve));
+  await child.stop(1);
+  assert.deepEqual(child.exit, { code: null, signal: 'SIGKILL', shortMemory: null });
+});
+
+test('the newest twenty lines of stderr are kept', async () => {
+  const numbers = Array.from({ length: 21 }, (_, i) => String(i));
+  const child = shell(`printf '%s\\n' ${numbers.join(' ')} >&2`);
+  await child.exited;
+  assert.deepEqual(child.lastLines(), numbers.slice(1));
+});
+
+test('a program that is not there has ended at once', async () => {
+  const child = startChild({ name: 'child', command: '/nowhere/program', args: [], env: {} });
+  assert.equal(describeExit(await child.exited), 'could not be started');
+});

@@ -238,3 +238,12 @@ const ready = { kind: 'trainerReady', trainer: 'trainer-0' };
 function joined(pid: number): object {
   return { kind: 'trainerJoined', trainer: 'trainer-0', pid };
 }
+
+it('ends the process that the job goes on without, and no other one', async (context) => {
+  const run = keeping(context, 2);
+  const [, second] = run.children;
+  run.says('Training', 2, begun, { kind: 'trainerLost', trainer: 'trainer-1', pid: second?.pid });
+  await second?.exited;
+  assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
+  assert.equal(run.children.length, 3);
+});

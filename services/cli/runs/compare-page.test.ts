@@ -33,3 +33,39 @@ test('runs without a figure are sorted as the worst, whichever way is better', (
   };
   assert.deepEqual([Number(sortedAs('accuracy')), Number(sortedAs('loss'))], [-Number.MAX_VALUE, Number.MAX_VALUE]);
 });
+
+/** Where the dots of the first chart of a setting stand, from left to right, each with the name of its run. */
+function dotsOf(values: readonly unknown[]): { readonly x: number; readonly name: string }[] {
+  const html = page(values.map((rate, i) => run(i + 1, 1 - i / 100, { rate })));
+  const dots = [...html.matchAll(/<circle class="(?:best line-2|soft-1)" cx="([\d.]+)"[^>]*><title>run (\d+): rate/g)];
+  return dots.map(([, x, name = '']) => ({ x: Number(x), name })).toSorted((a, b) => a.x - b.x);
+}
+
+test('few values stand in columns, numbers by their size and words with the numbers in them', () => {
+  const order = (...values: readonly unknown[]) =>
+    dotsOf(values)
+      .map(({ name }) => name)
+      .join();
+  assert.equal(order(0.5, 0.25, 10, 2), '2,1,4,3');
+  assert.equal(order('block10', 'block9', 'all'), '3,2,1');
+});
+
+test('more than eight numbers stand along an axis, which is logarithmic over a wide range', () => {
+  const placeOfSecond = (values: readonly number[]): number => {
+    const [first = 0, second = 0, ...others] = dotsOf(values).map(({ x }) => x);
+    return Math.round((100 * (second - first)) / ((others.at(-1) ?? 0) - first));
+  };
+  assert.equal(placeOfSecond([10, 16, 17, 18, 19, 20, 21, 22]), 14, 'the second of eight columns');
+  assert.equal(placeOfSecond([10, 16, 17, 18, 19, 20, 21, 21.5, 22]), 50);
+  assert.equal(placeOfSecond([1, 10, 20, 30, 40, 50, 60, 70, 100]), 50, '10 is halfway from 1 to 100');
+  assert.equal(placeOfSecond([0, 10, 20, 30, 40, 50, 60, 70, 100]), 10, '0 has no logarithm');
+});
+
+test('where all runs are tested, mean and spread stand in place of the best, and each run has its test', () => {
+  const runs = [{ ...run(1, 0.9), test: { loss: 0.5, accuracy: 0.75 } }, run(2, 0.5)];
+  const tested = { figures: [{ name: 'accuracy', mean: 0.8, deviation: 0.05 }] };
+  const text = textOf(comparePage({ title: '', lead: '', metric: 'accuracy', runs, bestJob: null, tested }));
+  assert.match(text, /standard deviation accuracy 80\.0 % ± 5\.0 % /);
+  assert.match(text, /run 1 90\.0 % loss 0\.5000, accuracy 75\.0 % 2 1:10 .* run 2 50\.0 % – 2 1:10 /);
+  assert.doesNotMatch(text, /The best|All answers/);
+});

@@ -28,3 +28,21 @@ test('a sweep is planned by what its trials share, and by how many see all epoch
     'epochs     at most 7; 3 whole runs take 15 (46.7 %)',
   ]);
 });
+
+test('a range for the first stage shares nothing, and takes half the time on a machine that is twice as fast', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyJob(folder, { images: { perClass: 10, classes: ['a', 'b'], size: 8 } });
+  const parameters = { 'train.schedule.stages[0].learningRate': { logUniform: { min: 0.001, max: 0.1 } } };
+  const spec = { job: 'job.yaml', parameters, trials: 4, atOnce: 1, testAll: true };
+  await writeFiles(folder, { 'rates.yaml': stringify({ kind: 'FineTuneSweep', spec }) });
+  const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
+  const { text, seconds } = await planSweep(world, 'rates.yaml', { set: [], paceOf: async () => 2 });
+  assert.deepEqual(text.split('\n').slice(1, 5), [
+    '   train.schedule.stages[0].learningRate: a range',
+    'trials     4, chosen by bayesian search, 1 at once',
+    'judged by  accuracy on the validation set; all are tested',
+    'epochs     at most 20; 4 whole runs take 20 (100.0 %)',
+  ]);
+  // Each of the four trials takes eight seconds to start at the usual pace, and less than that to train.
+  assert.ok(seconds !== null && seconds > 16 && seconds < 32, `${seconds} s`);
+});

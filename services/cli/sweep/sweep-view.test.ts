@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
 import { fakeTerminal } from '../view/testing/fake-terminal.ts';
+import { overTheWire } from '../view/testing/played-run.ts';
 import { createSweepView, type SweepEnding } from './sweep-view.ts';
 
 const commands = { predict: 'thaw predict', resume: 'thaw run --resume out', page: 'out/page', bestJob: 'out/best' };
@@ -131,4 +132,49 @@ test('only a sweep that has begun is said to go on after an error', () => {
     shown('plain', (view) => view.end({ kind: 'failed', code: 'JobInvalid', message: 'no', isBegun }, commands)).err;
   assert.equal(said(false), 'error [JobInvalid] no\n');
   assert.equal(said(true), 'error [JobInvalid] no\n`thaw run --resume out` goes on where it is mended\n');
+});
+
+test('a terminal has a line for each trial under way below those that are done, until they are stopped', () => {
+  const { stream, screen } = fakeTerminal({ columns: 41, rows: 24 });
+  const guards = process.listenerCount('SIGTSTP');
+  const view = createSweepView('live', { stdout: stream, stderr: stream });
+  const progress = { stage: 0, stages: 2, stageName: 'head', epochInStage: 0, epochsInStage: 3 };
+  const update = overTheWire({ status: { state: 'Training', progress } });
+  const screens = [
+    () => [1, 2].map((number) => view.of(trial(number)).update(update)),
+    () => view.ended(trial(1, { state: 'failed', failure: 'no' })),
+    () => [view.of(trial(2)).stopping('stopping'), view.of(trial(2)).update(update)],
+  ].map((play) => {
+    play();
+    return screen.lines();
+  });
+  view.end({ kind: 'stopped' }, commands);
+  const [first, second] = [1, 2].map((number) => `  trial ${number}: stage 1 of 2 "head", epoch 1…`);
+  const done = '  1  failed: no  rate 0.1';
+  assert.deepEqual(screens, [
+    [first, second],
+    [done, second],
+    [done, 'stopping'],
+  ]);
+  assert.deepEqual([screen.cursorVisible, process.listenerCount('SIGTSTP')], [true, guards]);
+});
+
+test('a sweep that is taken up says how many trials it had, and which one it tests', () => {
+  const { err } = shown('plain', (view) => {
+    view.begin({ ...(beginning as object), trials: [best], rules: { trials: 4, rungs: [] } } as never);
+    view.finishing(best);
+  });
+  const first = 'rates: 4 trials, of which 1 were begun before; each is trained to its end';
+  assert.equal(err, `${first}\ntrial 2 is the best: testing it\n`);
+});
+
+test('a program gets the rules first, and words for people beside its events', () => {
+  const { out, err } = shown('json', (view) => {
+    view.begin(beginning);
+    view.of(trial(3)).warn('too hot');
+    view.of(trial(4)).stopping('stopping');
+  });
+  const { kind, name, atOnce, trials, rungs, metric } = JSON.parse(out ?? '');
+  assert.deepEqual([kind, name, atOnce, trials, rungs, metric], ['sweepBegun', 'rates', 2, 4, [1, 3], 'accuracy']);
+  assert.equal(err, 'trial 3: warning: too hot\ntrial 4: stopping\n');
 });

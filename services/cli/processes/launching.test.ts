@@ -1,0 +1,158 @@
+// What the launcher tells the processes of a run, and what it makes of their words. The processes are played.
+
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { availableMemory } from '@thaw/common/system/available-memory.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { programsOnPath } from '../../setup/testing/shell-programs.ts';
+import { type PlayedProcess, playedBrokerPort, playProcesses } from '../testing/played-processes.ts';
+import type { Child } from './child.ts';
+import { type LocalRunOptions, startLocalRun, stopInOrder } from './local-run.ts';
+import { needParts } from './needed-parts.ts';
+import { watchSignals } from './signals.ts';
+
+/** A coordinator that gets ready once it knows its broker. */
+async function getReady(coordinator: PlayedProcess): Promise<void> {
+  for (const said of [{ fetching: 'a model' }, { cutting: 'videos' }, { warning: 'few samples' }, { claimed: true }]) {
+    coordinator.say(said);
+  }
+  const { natsUrls } = await coordinator.told();
+  assert.match((natsUrls as { trainer: string }).trainer, new RegExp(`^nats://.+@127.0.0.1:${playedBrokerPort}$`));
+  coordinator.say({ ready: true, grpcPort: 7100, pageAddress: '127.0.0.1:7103' });
+}
+
+async function aLauncher(context: TestContext, changes: Partial<LocalRunOptions> = {}, coordinate = getReady) {
+  const machine = await playProcesses(context, coordinate);
+  const out = await temporaryFolder(context);
+  await writeFiles('/', { [resultFiles(out).token]: 'secret\n' });
+  const said: string[] = [];
+  const children: Child[] = [];
+  const options: LocalRunOptions = {
+    ...{ jobFile: 'job.yaml', out, overwrite: true, stagesSince: 5, resume: false, trainersOverride: undefined },
+    ...{ set: [], trainers: 1, threads: 1, gpus: 0, engine: 'wasm', env: machine.env, cacheDirectory: '/cache' },
+    wire: { listen: '127.0.0.1:0', certificates: null, isPlaintextAllowed: false },
+    starting: (what) => said.push(what),
+    warn: (message) => said.push(`warning: ${message}`),
+    stopping: { asked: false },
+    ...changes,
+  };
+  const newest = (name: string) => machine.started.findLast((one) => one.name === name) as PlayedProcess;
+  return { ...machine, out, said, children, newest, start: () => startLocalRun(options, children) };
+}
+
+const overridesOf = ({ env }: PlayedProcess): unknown => JSON.parse(env.THAW_JOB_OVERRIDES ?? '');
+
+test('a run says how far its start is, and ends trainers first and the broker last', async (context) => {
+  const { start, said, children, stopped } = await aLauncher(context);
+  const { address, pageAddress, access } = await start();
+  assert.deepEqual([address, pageAddress, access.token], ['127.0.0.1:7100', '127.0.0.1:7103', 'secret']);
+  assert.deepEqual(said, [
+    'reading the model and the data',
+    'reading the model and the data: fetching a model',
+    'reading the model and the data: cutting videos',
+    'warning: few samples',
+    'starting nats-server',
+    'starting the coordinator',
+  ]);
+  await stopInOrder(children.toReversed(), 0);
+  assert.deepEqual(stopped, ['trainer-0', 'coordinator', 'nats-server']);
+});
+
+test('a coordinator that takes over has the addresses of the first one, and begins nothing anew', async (context) => {
+  const pause = { stage: 1, epochs: 3 };
+  const { start, newest } = await aLauncher(context, { trainersOverride: 2, set: ['train.seed=2'], pause });
+  const run = await start();
+  const first = newest('coordinator');
+  const kept = { trainers: 2, fresh: 5, pause };
+  assert.deepEqual(overridesOf(first), { ...kept, overwrite: true, resume: false, set: ['train.seed=2'] });
+  assert.deepEqual([first.env.THAW_JOB_FILE, first.env.THAW_INSECURE_PLAINTEXT], ['job.yaml', '']);
+  const { child, ready } = await run.startCoordinator();
+  await ready;
+  const second = newest('coordinator');
+  assert.deepEqual(overridesOf(second), { ...kept, takeOver: true });
+  const { THAW_JOB_FILE, THAW_LISTEN, THAW_PAGE_LISTEN } = second.env;
+  assert.deepEqual([THAW_JOB_FILE, THAW_LISTEN, THAW_PAGE_LISTEN], ['', '127.0.0.1:7100', '127.0.0.1:7103']);
+  assert.equal(run.jobEnd(), null);
+  second.say({ ended: { phase: 'Succeeded', failure: null } });
+  second.end(0);
+  await child.exited;
+  assert.equal(run.jobEnd()?.phase, 'Succeeded');
+});
+
+test('a broker that is started again has the port and the passwords that its clients know', async (context) => {
+  const { start, out } = await aLauncher(context);
+  const read = (name: string) => readFile(path.join(resultFiles(out).broker, name), 'utf8');
+  const run = await start();
+  const { trainer } = JSON.parse(await read('passwords.json'));
+  assert.ok(!(await read('nats.conf')).includes(`${playedBrokerPort}`));
+  await run.startBroker();
+  const config = await read('nats.conf');
+  assert.ok(config.includes(`${playedBrokerPort}`) && config.includes(trainer), config);
+});
+
+test('a trainer that waits is sent to the coordinator once, and a later one has less memory', async (context) => {
+  const { start, started, newest } = await aLauncher(context, { engine: 'tensorflow', threads: 3 });
+  const run = await start();
+  const trainers = () => started.map(({ name }) => name).filter((name) => name.startsWith('trainer-'));
+  run.startTrainer('trainer-0');
+  assert.deepEqual(trainers(), ['trainer-0']);
+  assert.deepEqual(await newest('trainer-0').told(), { THAW_COORDINATOR: '127.0.0.1:7100', THAW_TOKEN: 'secret' });
+  for (const name of ['trainer-0', 'trainer-3']) run.startTrainer(name);
+  assert.deepEqual(trainers(), ['trainer-0', 'trainer-0', 'trainer-3']);
+  const [first, fourth] = [newest('trainer-0').env, newest('trainer-3').env];
+  assert.deepEqual(
+    [first.THAW_THREADS_AHEAD, Number(first.THAW_FEATURE_BYTES), Number(fourth.THAW_FEATURE_BYTES)],
+    ['3', Math.floor(0.4 * availableMemory()), Math.floor((0.4 * availableMemory()) / 4)],
+  );
+});
+
+const failures: readonly (readonly [string, (coordinator: PlayedProcess) => void, object])[] = [
+  [
+    'refuses the job',
+    ({ say }) => say({ ready: false, code: 'DataInvalid', message: 'no samples' }),
+    { code: 'DataInvalid', message: 'no samples' },
+  ],
+  [
+    'ends without a word',
+    ({ end }) => end(3),
+    { code: 'CoordinatorLost', message: /^the coordinator ended with exit code 3 before it was ready/ },
+  ],
+];
+
+for (const [what, fail, error] of failures) {
+  test(`no broker starts where the coordinator ${what}`, async (context) => {
+    const { start, newest } = await aLauncher(context, {}, async (coordinator) => fail(coordinator));
+    await assert.rejects(start(), error);
+    assert.equal(newest('nats-server'), undefined);
+  });
+}
+
+test('no process starts once a stop is asked for', async (context) => {
+  const { start, started } = await aLauncher(context, { stopping: { asked: true } });
+  await assert.rejects(start(), { code: 'Cancelled', message: 'asked to stop before coordinator was started' });
+  assert.deepEqual(started, []);
+});
+
+test('a part that is missing is announced, and what keeps it from coming is an error of set-up', async (context) => {
+  const { folder } = await programsOnPath(context, { python3: 'exit 1' });
+  const said: string[] = [];
+  const needing = needParts(['ffmpeg'], { THAW_CACHE: folder }, (what) => said.push(what));
+  await assert.rejects(needing, { code: 'SetupMissing', message: /imageio-ffmpeg/ });
+  assert.deepEqual(said, ['fetching ffmpeg (68 MB), once']);
+});
+
+test('the first signal asks for an end, each later one insists, and under nohup SIGHUP is none', async () => {
+  const before = process.listenerCount('SIGHUP');
+  let insisted = 0;
+  const [usual, underNohup] = [watchSignals({}, () => insisted++), watchSignals({ THAW_NOHUP: '1' })];
+  process.emit('SIGHUP', 'SIGHUP');
+  const afterFirst = [usual.asked, underNohup.asked, insisted];
+  process.emit('SIGINT', 'SIGINT');
+  for (const stopping of [usual, underNohup]) stopping.release();
+  assert.deepEqual(afterFirst, [true, false, 0]);
+  assert.deepEqual([await usual.requested, await underNohup.requested, insisted], ['SIGHUP', 'SIGINT', 1]);
+  assert.equal(process.listenerCount('SIGHUP'), before);
+});

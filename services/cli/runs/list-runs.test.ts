@@ -1,0 +1,67 @@
+// Sweeps among runs, and on their page. Ordinary runs are tested with the command `thaw runs`.
+
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
+import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { resolvedTinyJob } from '../../../test/support/fixtures/resolved-tiny-job.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import type { SweepRecord } from '../sweep/sweep-folder.ts';
+import { aTrial, rateField, storeSweep } from '../sweep/testing/stored-sweep.ts';
+import { listRuns } from './list-runs.ts';
+import { sweepComparison } from './sweep-comparison.ts';
+
+const trials = [aTrial(1, 0.5), aTrial(2, 0.9)];
+const tested = trials.map((trial) => ({ ...trial, test: { loss: 1, accuracy: trial.number / 4 } }));
+
+/** The sweep as it is listed. The report of its second trial has an accuracy of 0.5. */
+async function listed(context: TestContext, changes: Partial<SweepRecord>, mark: string) {
+  const { out } = await storeSweep(await temporaryFolder(context), changes, mark);
+  const second = sweepFiles(out).trial(2);
+  await writeMark(second, { uid: '02TEST', name: 'rates-2', jobDigest: 'sha256:0', pid: null, state: 'Succeeded' });
+  await writeFiles('/', {
+    [resultFiles(second).givenJob]: JSON.stringify({ version: 1, resolved: resolvedTinyJob() }),
+    [resultFiles(second).report]: JSON.stringify({ test: { loss: 1, accuracy: 0.5, count: 4 } }),
+  });
+  const { runs } = await listRuns(path.dirname(out));
+  return runs.map((run) => [run.name, run.state, run.trials, run.test?.accuracy, run.settings]);
+}
+
+for (const [what, changes, mark, expected] of [
+  ['that was killed has no test', { trials }, 'Running', ['Stopped', 2, undefined, {}]],
+  [
+    'has test and settings of its best trial',
+    { trials, winner: 2 },
+    'Succeeded',
+    ['Succeeded', 2, 0.5, { [rateField]: 0.002 }],
+  ],
+  [
+    'that has tested all trials has their mean',
+    { trials: tested, winner: 2 },
+    'Succeeded',
+    ['Succeeded', 2, 0.375, {}],
+  ],
+] as const) {
+  test(`in the list of runs a sweep ${what}`, async (context) => {
+    assert.deepEqual(await listed(context, changes, mark), [['rates', ...expected]]);
+  });
+}
+
+test('the page of a sweep says how it is judged, and leads to the best job once there is one', async (context) => {
+  const folder = await temporaryFolder(context);
+  const { out, record } = await storeSweep(folder, { trials, winner: 2 });
+  const { title, lead, bestJob, tested: figures } = await sweepComparison(out, record, folder);
+  assert.deepEqual(
+    [title, lead, bestJob, figures],
+    [
+      'rates',
+      '2 trials in 1:30, judged by accuracy on the validation set (higher is better).',
+      'out/rates/best.yaml',
+      undefined,
+    ],
+  );
+  const open = await sweepComparison(out, { ...record, winner: null, shape: { ...record.shape, metric: 'loss' } }, out);
+  assert.deepEqual([open.lead.endsWith('(lower is better).'), open.bestJob], [true, null]);
+});

@@ -1,0 +1,216 @@
+// Sweeps on this machine, from their files to their last words. The trials are played.
+
+import assert from 'node:assert/strict';
+import { readFile, readlink } from 'node:fs/promises';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
+import { endless } from '@thaw/common/sweep/advance.ts';
+import { readMark } from '@thaw/coordinator/output/output-folder.ts';
+import { parse } from 'yaml';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import type { RunOptions } from '../commands/run-options.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { isForSweep, sweepFolder, sweepHere } from './sweep-command.ts';
+import { readSweepRecord } from './sweep-folder.ts';
+import { type Outcome, playTrials, writeTrained } from './testing/played-trials.ts';
+import { aSweepFile, aTrial, rateField, storeSweep } from './testing/stored-sweep.ts';
+
+const usual: RunOptions = {
+  ...{ kube: false, set: [], overwrite: false, fresh: false, detach: false, json: true },
+  ...{ listen: '127.0.0.1:0', insecurePlaintext: false },
+};
+const waitsForOthers = { timeout: 60_000 };
+
+async function aMachine(context: TestContext, ...played: [Parameters<typeof playTrials>[1], object?]) {
+  const folder = await temporaryFolder(context);
+  const { env, starts } = await playTrials(context, ...played);
+  const run = async (file: string | undefined, options: Partial<RunOptions> = {}) => {
+    const world = { ...capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') }), env };
+    const status = await sweepHere(world, file, { ...usual, ...options });
+    const lines = world.written().trim().split('\n');
+    const events = lines.map((line) => JSON.parse(line));
+    return { status, events, end: events.at(-1) };
+  };
+  const resume = (options: Partial<RunOptions> = {}) => run(undefined, { resume: 'out/rates', ...options });
+  return { folder, starts, run, resume, numbers: () => starts.map(({ number }) => number) };
+}
+
+async function stored(out: string) {
+  const [mark, record] = [await readMark(resultFiles(out).jobMark), await readSweepRecord(out)];
+  assert.ok(mark && record);
+  return { ...record, mark: [mark.state, mark.pid], states: record.trials.map(({ state }) => state) };
+}
+
+test('all trials train to the first rung, the best one goes on, and only that is tested', async (context) => {
+  const { folder, starts, run } = await aMachine(context, ({ number }) => [5, 9, 7][number - 1] as number);
+  await writeTinyJob(folder, { images: { perClass: 10, classes: ['a', 'b'], size: 8 } });
+  const parameters = { [rateField]: { values: [0.001, 0.002, 0.004] } };
+  await writeFiles(folder, { 'rates.yaml': aSweepFile({ parameters, halving: { factor: 2 } }) });
+  const { status, events, end } = await run('rates.yaml');
+  const begun = { hasFile: true, overwrite: true, resume: false, fresh: 0, pause: { stage: 1, epochs: 1 } };
+  const goesOn = { number: 2, hasFile: false, overwrite: false, resume: true, fresh: 0 };
+  assert.deepEqual(starts, [
+    ...[1, 2, 3].map((number) => ({ number, ...begun })),
+    { ...goesOn, pause: { stage: 1, epochs: endless } },
+    goesOn,
+  ]);
+  assert.deepEqual(
+    events.slice(1, -1).map(({ kind, number, state = '' }) => `${kind} ${number} ${state}`.trim()),
+    [...[1, 2, 3].map((number) => `trialCompared ${number} paused`), 'trialCompared 2 trained', 'sweepDecided 2'],
+  );
+  assert.deepEqual(
+    [status, end.number, end.weightsDigest, end.predictCommand],
+    [0, 2, 'sha256:9', 'thaw predict out/rates/best FILE'],
+  );
+  const out = path.join(folder, 'out', 'rates');
+  const { mark, winner, together } = await stored(out);
+  assert.deepEqual([mark, winner, together], [['Succeeded', null], 2, undefined]);
+  const files = sweepFiles(out);
+  assert.equal(await readlink(files.best), 'trials/002');
+  const { metadata, spec } = parse(await readFile(files.bestJob, 'utf8'));
+  assert.deepEqual(
+    [metadata.name, spec.train.schedule.stages[1].learningRate, spec.data.source],
+    ['rates-best', 0.002, `file:${folder}/images`],
+  );
+  assert.match(await readFile(files.page, 'utf8'), /<a href="trials\/002\/report\.html">trial 2<\/a>/);
+});
+
+test('every fold of a job is tested, and their answers are judged together', async (context) => {
+  const { folder, starts, run } = await aMachine(context, ({ number }) => [6, 9, 9][number - 1] as number);
+  await writeTinyJob(folder, {
+    images: { perClass: 10, classes: ['a', 'b'], size: 8 },
+    changes: { spec: { data: { split: undefined } } },
+  });
+  const { status, end } = await run('job.yaml', { folds: 3, out: 'folds', set: ['train.seed=3'] });
+  assert.equal(status, 0, end.message);
+  assert.deepEqual(
+    starts.map(({ number, pause }) => [number, pause]),
+    [1, 2, 3].map((number) => [number, undefined]),
+  );
+  assert.deepEqual([end.number, end.together.count, end.together.accuracy], [2, 30, 0.8]);
+  const files = sweepFiles(path.join(folder, 'folds'));
+  const { spec } = parse(await readFile(files.trialJob(3), 'utf8'));
+  assert.deepEqual([spec.data.split.fold, spec.train.seed], ['3/3', 3]);
+  const page = (await readFile(files.page, 'utf8')).replaceAll(/(<[^>]*>|\s)+/g, ' ');
+  assert.match(page, / all answers .* accuracy 80\.0 % ± 17\.3 % 80\.0 % .* 30 samples, each tested once /);
+});
+
+test('Ctrl-C stops a sweep with its trial, which goes on when the sweep is taken up', async (context) => {
+  const outcomes: Outcome[] = ['interrupted', 9, 9];
+  const { folder, starts, run, resume } = await aMachine(context, () => outcomes.shift() as Outcome);
+  const { out } = await storeSweep(folder, { trials: [aTrial(1, 0.5)] });
+  const listeners = process.listenerCount('SIGINT');
+  const { status, end } = await resume();
+  assert.deepEqual([status, end.outcome, process.listenerCount('SIGINT')], [130, 'cancelled', listeners]);
+  const { mark, states, seconds } = await stored(out);
+  assert.deepEqual([...mark, ...states], ['Cancelled', null, 'trained', 'running']);
+  assert.ok(seconds > 90 && seconds < 390, `${seconds} s after 90 s before`);
+
+  await writeFiles(folder, { 'rates.yaml': aSweepFile(), 'job.yaml': aTinyJob() });
+  assert.equal(
+    (await run('rates.yaml')).end.message,
+    'out/rates holds a sweep that was stopped after 2 trials; go on with `thaw run --resume out/rates`, or begin anew with --overwrite',
+  );
+  const before = Date.now();
+  assert.equal((await resume({ trainers: 2, fresh: true })).end.number, 2);
+  const { number, resume: goesOn, trainers, fresh = 0 } = starts[1] ?? {};
+  assert.deepEqual([number, goesOn, trainers, fresh >= before], [2, true, 2, true]);
+});
+
+test('a sweep fails with more failed trials than it allows, and tries those again when taken up', async (context) => {
+  const outcomes: Outcome[] = ['fails', 9, 5, 9];
+  const { folder, numbers, resume } = await aMachine(context, () => outcomes.shift() as Outcome);
+  const { out } = await storeSweep(folder, { text: aSweepFile({ failuresMax: 0 }) });
+  const { status, end } = await resume();
+  assert.deepEqual([status, end.code, (await stored(out)).mark], [1, 'SweepFailed', ['Failed', null]]);
+  assert.match(end.message, /\ntrial 1: \[NonFinite\] the loss became NaN$/);
+  assert.equal((await resume()).status, 0);
+  assert.deepEqual(numbers(), [1, 1, 2, 1]);
+  assert.equal((await stored(out)).trials[0]?.failure, undefined);
+});
+
+test('a failure that is allowed stays, and a best trial that fails its test is named', async (context) => {
+  const { folder, numbers, resume } = await aMachine(context, () => 'fails');
+  const trials = [aTrial(1, 0, { state: 'failed', standings: [] }), aTrial(2, 0.9)];
+  const { out } = await storeSweep(folder, { text: aSweepFile({ failuresMax: 1 }), trials });
+  const { end } = await resume();
+  assert.deepEqual([end.code, end.message], ['NonFinite', 'trial 2, the best one: the loss became NaN']);
+  assert.deepEqual([numbers(), (await stored(out)).winner], [[2], null]);
+});
+
+test('a result that was not stored yet is taken as it is, also in a project that has moved', async (context) => {
+  const { folder, numbers, resume } = await aMachine(context, () => 'fails');
+  const trials = [aTrial(1, 0.9), aTrial(2, 0.5)];
+  const { out } = await storeSweep(folder, { trials, baseDir: path.join(folder, 'earlier') });
+  await writeFiles(folder, { 'model/model.json': '', 'images/a.png': '' });
+  await writeTrained(sweepFiles(out).trial(1), 8);
+  assert.deepEqual([(await resume()).end.test.accuracy, numbers()], [0.8, []]);
+  assert.equal(parse(await readFile(sweepFiles(out).bestJob, 'utf8')).spec.model.source, `file:${folder}/model`);
+});
+
+test(
+  'a second trial begins as soon as the first has trained the stage that they share',
+  waitsForOthers,
+  async (context) => {
+    let begin = (): void => undefined;
+    const hasBegun = new Promise<void>((resolve) => {
+      begin = resolve;
+    });
+    const { folder, numbers, resume } = await aMachine(context, async ({ number }) => {
+      if (number === 2) begin();
+      await hasBegun;
+      return number;
+    });
+    await storeSweep(folder, { text: aSweepFile({ atOnce: 2 }) });
+    assert.equal((await resume()).status, 0);
+    assert.deepEqual(numbers(), [1, 2, 2]);
+  },
+);
+
+test('a trial that has the machine to itself takes the trainers that are advised', waitsForOthers, async (context) => {
+  let scale = (_replicas: number): void => undefined;
+  const scaled = new Promise<number>((resolve) => {
+    scale = resolve;
+  });
+  const status = () => ({ state: 'Training', trainersAsked: 1, advice: { trainers: 3 }, progress: { stage: 1 } });
+  const view = { status, scale: (replicas: number) => scale(replicas) ?? null };
+  const { folder, resume } = await aMachine(context, () => scaled, view);
+  const named = { text: aTinyJob({ spec: { trainers: { replicas: undefined } } }), fileName: 'job.yaml' };
+  await storeSweep(folder, { named, trials: [aTrial(1, 0.9), aTrial(2, 0.5)] });
+  assert.deepEqual([(await resume()).status, await scaled], [0, 3]);
+});
+
+test('a sweep is known by its file, its folder or its folds, and has its own folder', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const world = capturedWorld({ cwd, cacheDirectory: cwd });
+  await writeFiles(cwd, { 'rates.yaml': aSweepFile(), 'job.yaml': aTinyJob({ spec: { data: { split: undefined } } }) });
+  await storeSweep(cwd);
+  for (const [file, options, folder] of [
+    ['rates.yaml', {}, 'out/rates'],
+    ['rates.yaml', { out: 'there' }, 'there'],
+    [undefined, { resume: 'out/rates' }, 'out/rates'],
+    ['job.yaml', { folds: 3 }, 'out/tiny-folds'],
+    ['job.yaml', {}, null],
+    ['none.yaml', {}, null],
+    ['rates.yaml', { resume: 'job.yaml' }, null],
+  ] as const) {
+    assert.equal(await isForSweep(world, file, { ...usual, ...options }), folder !== null);
+    if (folder) assert.equal(await sweepFolder(world, file, { ...usual, ...options }), path.join(cwd, folder));
+  }
+  await assert.rejects(sweepFolder(world, 'rates.yaml', { ...usual, folds: 3 }), {
+    code: 'JobInvalid',
+    message: /^--folds: found the FineTuneSweep rates\.yaml; expected a job/,
+  });
+});
+
+test('the record of a later version is refused', async (context) => {
+  const out = await temporaryFolder(context);
+  await writeFiles(out, { 'sweep.json': '{"version":2}' });
+  await assert.rejects(readSweepRecord(out), {
+    code: 'VersionUnknown',
+    message: /has version 2; this Thaw knows version 1$/,
+  });
+});

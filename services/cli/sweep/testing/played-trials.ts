@@ -1,0 +1,100 @@
+// Trials of the tiny job without training: each coordinator is played, and leaves the files that a real one would.
+
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import type { TestContext } from 'node:test';
+import { sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
+import { newTally } from '@thaw/common/evaluation/totals.ts';
+import type { PausePoint } from '@thaw/common/job/job-plan.ts';
+import { unscaled } from '@thaw/common/objectives/objective.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { type TestedFold, testedFoldVersion } from '@thaw/common/results/tested-fold.ts';
+import { objectiveOf } from '@thaw/common/tasks.ts';
+import { startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
+import type { JobView } from '@thaw/coordinator/adapters/jobs-service.ts';
+import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
+import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
+import { writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { playProcesses } from '../../testing/played-processes.ts';
+
+/** What a coordinator was started with. */
+export interface TrialStart {
+  readonly number: number;
+  /** Whether it was given a job file, and does not take the job that the trial was begun with. */
+  readonly hasFile: boolean;
+  readonly pause?: PausePoint;
+  readonly resume: boolean;
+  readonly overwrite: boolean;
+  readonly fresh: number;
+  readonly trainers?: number;
+}
+
+/** The accuracy of a run, in tenths; or that it fails, or that the user presses Ctrl-C during it. */
+export type Outcome = number | 'fails' | 'interrupted';
+
+const task = 'imageClassification';
+const samples = 10;
+const lastEpochs = 2;
+
+/** Plays every run by `outcomeOf`. Its coordinator reports that it is in the last stage, unless `view` says otherwise. */
+export async function playTrials(
+  context: TestContext,
+  outcomeOf: (start: TrialStart) => Outcome | Promise<Outcome>,
+  view: Partial<JobView> = {},
+) {
+  const status = () => ({ state: 'Training', progress: { stage: 1 } });
+  const services = quietServices({ status, ended: () => true, ...view });
+  const server = await startGrpcServer('127.0.0.1:0', services, openAccess);
+  context.after(() => server.close());
+  const starts: TrialStart[] = [];
+  const { env } = await playProcesses(context, async (coordinator) => {
+    const { THAW_OUT: out = '', THAW_JOB_FILE: file = '', THAW_JOB_OVERRIDES: overrides = '' } = coordinator.env;
+    const start: TrialStart = { number: Number(path.basename(out)), hasFile: file !== '', ...JSON.parse(overrides) };
+    starts.push(start);
+    const jobText = file && (await readFile(file, 'utf8'));
+    if (jobText) await writeFiles('/', { [resultFiles(out).givenJob]: JSON.stringify({ version: 1, jobText }) });
+    coordinator.say({ claimed: true });
+    await coordinator.told();
+    coordinator.say({ ready: true, grpcPort: server.port, pageAddress: `127.0.0.1:${server.port}` });
+    const outcome = await outcomeOf(start);
+    if (outcome === 'interrupted') return void process.emit('SIGINT', 'SIGINT');
+    if (outcome !== 'fails') await writeTrained(out, outcome, start.pause);
+    const failure = outcome === 'fails' ? { code: 'NonFinite', message: 'the loss became NaN' } : null;
+    coordinator.say({ ended: { phase: failure ? 'Failed' : start.pause ? 'Cancelled' : 'Succeeded', failure } });
+    coordinator.end(0);
+  });
+  return { env, starts };
+}
+
+/** Writes the events of a run up to its pause, and the result of one that has none. `right`: of ten samples. */
+export async function writeTrained(out: string, right: number, pause?: PausePoint): Promise<void> {
+  const files = resultFiles(out);
+  const figures = { loss: 1, accuracy: right / samples, count: samples };
+  const epochs = Math.min(lastEpochs, pause?.epochs ?? lastEpochs);
+  const events = [
+    { kind: 'jobStarted', stages: ['head', 'last-block'] },
+    { kind: 'stageEnded', stage: 0 },
+    ...Array.from({ length: epochs }, (_, i) => ({ kind: 'epochEvaluated', stage: 1, epoch: i, validation: figures })),
+    ...(epochs === lastEpochs ? [{ kind: 'stageEnded', stage: 1 }] : []),
+  ];
+  const lines = events.map((event, i) => `${JSON.stringify({ sequence: i + 1, ...event })}\n`);
+  await writeFiles('/', { [files.events]: lines.join('') });
+  if (pause) return;
+  await writeFiles('/', {
+    [files.report]: JSON.stringify({ task, weightsDigest: `sha256:${right}`, test: figures }),
+    [files.testedFold]: JSON.stringify(testedFold(right)),
+  });
+}
+
+function testedFold(right: number): TestedFold {
+  const network = { outputs: 2, scale: unscaled };
+  const part = newTally();
+  const counting = objectiveOf(task).evaluation.counting({ ...network, samples, temperatures: [], isTest: true });
+  for (let sample = 0; sample < samples; sample++) {
+    part.add('loss', 1);
+    counting.add(part, { sample, label: sample < right ? 0 : 1, loss: 1, outputs: Float32Array.of(0.9, 0.1) });
+  }
+  const parts = [{ part: 0, count: samples, badSamples: 0, ...part.totals() }];
+  const sums = sumEvaluated([{ parts, counts: counting.counts() }]);
+  return { version: testedFoldVersion, task, names: ['a', 'b'], ...network, sums };
+}

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { prepareJob } from '@thaw/plan/prepare-job.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { aTinyJob, type Fields, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { usableProcessors } from '../processes/processors.ts';
+import { roomFor } from './trial-room.ts';
+import { trialTimes } from './trial-times.ts';
+
+test('trainers divide the passes and the test of a trial, and its features follow from its samples', async (context) => {
+  const baseDir = await temporaryFolder(context);
+  await writeTinyJob(baseDir, { images: { perClass: 10, classes: ['a', 'b'], size: 8 } });
+  const timesOf = async (spec: Fields) =>
+    trialTimes(
+      await prepareJob({ jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir, cacheDirectory: baseDir }),
+    );
+  const [one, two] = [await timesOf({}), await timesOf({ trainers: { replicas: 2 } })];
+  const [head, block] = one?.stages ?? [];
+  assert.ok(one && head && block && head.passSeconds > block.passSeconds && head.trainSeconds > 0);
+  assert.deepEqual([two?.testSeconds, two?.stages[0]?.passSeconds], [one.testSeconds / 2, head.passSeconds / 2]);
+  assert.notEqual(head.features, block.features);
+  assert.equal(two?.stages[0]?.features, head.features);
+  const otherSplit = await timesOf({ data: { split: { train: 0.6, validation: 0.2, test: 0.2 } } });
+  assert.notEqual(otherSplit?.stages[0]?.features, head.features);
+  assert.equal(await timesOf({ trainers: { engine: 'wasm' } }), null);
+});
+
+test('trials share the processors, but folds and trials of unknown needs have the machine alone', () => {
+  const needs = { trainers: 1, processors: 1, memoryBytes: 1 };
+  const all = usableProcessors();
+  assert.equal(roomFor({ needs, order: [] }), all);
+  const alone = [
+    roomFor({ needs: { ...needs, processors: all }, order: [] }),
+    roomFor({ needs: { ...needs, memoryBytes: 2 ** 50 }, order: [] }),
+    roomFor({ needs, order: [] }, all + 1),
+    roomFor({ needs, order: ['data.split.fold'] }),
+    roomFor({ order: [] }),
+  ];
+  assert.deepEqual(alone, [1, 1, 1, 1, 1]);
+});
