@@ -2,11 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { isOperator, servesAll } from '../commands/k8s/operators.ts';
 import { untilRolledOut } from '../commands/k8s/rollout.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
+import { playedKubectl } from '../testing/played-kubectl.ts';
 import { applyJob, objectUnderWay } from './apply-job.ts';
 import { nameInFile, resource, sweepResource } from './cluster-job.ts';
 import type { Kubectl } from './kubectl.ts';
@@ -212,5 +214,17 @@ test('a Deployment is rolled out once all its pods are new and at work', async (
     { availableReplicas: 1 },
   ]) {
     assert.equal(await waited(status), 'its pod is starting');
+  }
+});
+
+test('a job under way that cannot be changed is a conflict, and any other refusal stays as it is', async () => {
+  for (const [held, said, code] of [
+    [aFineTuneJob(), 'spec.data cannot be changed', 'OutputConflict'],
+    [aFineTuneJob(), 'spec.data is unknown', 'JobInvalid'],
+    ['', 'spec.data cannot be changed', 'JobInvalid'],
+  ] as const) {
+    const { kubectl } = playedKubectl({ get: held, apply: new ThawError('JobInvalid', said) });
+    const applying = applyJob({ ...job, kubectl }, parseJobFile(aTinyJob(), 'job.yaml'), { overwrite: false });
+    await assert.rejects(applying, { code, message: new RegExp(`^${said}`) });
   }
 });

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { shellPrograms } from '../../setup/testing/shell-programs.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedCluster } from '../testing/scripted-kubectl.ts';
 import { createKubectl } from './kubectl.ts';
 import { kubectlError } from './kubectl-error.ts';
@@ -77,3 +79,27 @@ for (const { stderr, code, message } of complaints) {
     assert.deepEqual([error.code, error.message], [code, message]);
   });
 }
+
+it('makes only the calls that clean up, once it is closed', async (context) => {
+  const { folder, calls } = await shellPrograms(context, { kubectl: 'echo gone' });
+  const { stderr } = capturedWorld({ cwd: folder, cacheDirectory: folder });
+  const kubectl = createKubectl({ env: { PATH: folder }, stderr }, {});
+  kubectl.close();
+  await assert.rejects(kubectl.run(['get', 'pods']), { code: 'Cancelled' });
+  assert.throws(() => kubectl.start(['logs']), { code: 'Cancelled' });
+  assert.equal(await kubectl.run(['delete', 'pods'], { isLast: true }), 'gone\n');
+  assert.deepEqual(await calls(), ['kubectl delete pods']);
+});
+
+it('shows what a call says that takes its time, as a login does, and nothing of a quick one', async (context) => {
+  const { folder } = await shellPrograms(context, { kubectl: 'echo "log in for $1" >&2' });
+  const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
+  const kubectl = createKubectl({ ...world, env: { PATH: folder } }, {});
+  context.mock.timers.enable({ apis: ['setTimeout'] });
+  for (const milliseconds of [1999, 2000]) {
+    const running = kubectl.run([String(milliseconds)], { input: '' });
+    context.mock.timers.tick(milliseconds);
+    await running;
+  }
+  assert.equal(world.complaints(), 'log in for 2000\n');
+});

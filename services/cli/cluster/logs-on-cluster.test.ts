@@ -1,8 +1,15 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { logsCommand } from '../commands/logs.ts';
+import type { TimedLine } from '../logs/log-files.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { playedKubectl, workspaceAnswers } from '../testing/played-kubectl.ts';
 import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
+import { type ClusterObject, resource } from './cluster-job.ts';
+import { printPodLogs } from './logs-on-cluster.ts';
+import { followPodLogs } from './pod-logs.ts';
 
 const job = 'get finetunejobs.thaw.dev digits';
 const pod = (role: string, name: string, restartCount = 0) => ({
@@ -87,4 +94,50 @@ it('shows lines of a job that goes on as they come, until its reader has seen en
   process.emit('SIGINT');
   await followed;
   assert.equal(world.status(), 130);
+});
+
+/** The messages that are printed where no pod is left. `files`: the logs in the workspace. */
+async function keptLogs(context: TestContext, found: ClusterObject | null, files = {}, only?: string) {
+  const root = await temporaryFolder(context);
+  await writeFiles(`${root}/jobs/team/digits/logs`, files);
+  const { kubectl } = playedKubectl({ ...workspaceAnswers, 'get pods': { items: [] } }, root);
+  const printed: TimedLine[] = [];
+  const world = capturedWorld({ cwd: root, cacheDirectory: root });
+  const named = { name: 'digits', resource, kubectl };
+  await printPodLogs(world, { named, found }, { follow: false, trainer: only }, (lines) => void printed.push(...lines));
+  return printed.map(({ message }) => message);
+}
+
+it('reads the logs of a job without pods from the workspace, also after the job was deleted', async (context) => {
+  const entry = (second: number, msg: string) =>
+    `${JSON.stringify({ level: 30, time: `2026-01-05T12:00:0${second}Z`, msg })}\n`;
+  const files = { 'coordinator.jsonl': entry(2, 'second'), 'trainer-a.jsonl': entry(1, 'first') };
+  assert.deepEqual(await keptLogs(context, null, files), ['first', 'second']);
+  assert.deepEqual(await keptLogs(context, aFineTuneJob(), files, 'trainer-a'), ['first']);
+  await assert.rejects(keptLogs(context, null, files, 'trainer-b'), {
+    message: /^found no log of trainer-b; there is/,
+  });
+});
+
+it('says where logs were looked for, and for a sweep how those of a trial are shown', async (context) => {
+  await assert.rejects(keptLogs(context, aFineTuneJob({ spec: { workspace: { pvc: 'mine' } } as never })), {
+    message: 'digits has no pods any more, and no logs in pvc/mine',
+  });
+  await assert.rejects(keptLogs(context, { ...aFineTuneJob(), kind: 'FineTuneSweep' } as never), {
+    message: /^no trial of digits has pods now; `thaw logs digits-1 --kube -n team` shows/,
+  });
+});
+
+it('asks a pod for its lines from the last one on, and shows none twice', async () => {
+  const [first, second] = [line('01.000', 'a', 'first'), line('02.000', 'a', 'second')];
+  const { kubectl, calls } = playedKubectl({ logs: [first, first + second] });
+  const followed = followPodLogs(kubectl);
+  for (const expected of ['first', 'second']) {
+    await followed.catchUp([{ pod: 'a', container: 'trainer', process: 'trainer-a', hasEarlier: false }]);
+    assert.deepEqual(
+      followed.lines().map(({ message }) => message),
+      [expected],
+    );
+  }
+  assert.match(calls[1] ?? '', / --since-time=2026-01-05T12:00:01\.000Z$/);
 });

@@ -7,8 +7,12 @@ import type { Command } from 'commander';
 import { statusCommand } from '../commands/status.ts';
 import { cancelCommand, resumeCommand, scaleCommand, suspendCommand } from '../commands/steer.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { type Answers, playedKubectl } from '../testing/played-kubectl.ts';
 import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
+import { paint } from '../view/styled-line.ts';
 import type { World } from '../world.ts';
+import { clusterRun } from './cluster-run.ts';
 
 const resource = 'finetunejobs.thaw.dev';
 
@@ -194,3 +198,38 @@ for (const { what, args, script, code, message } of refusals) {
     await assert.rejects(ask(context, scaleCommand, args, script), { code, message });
   });
 }
+
+function runOf(job: FineTuneJob, answers: Answers = {}) {
+  const { kubectl } = playedKubectl(answers);
+  return clusterRun(capturedWorld({ cwd: '/', cacheDirectory: '/' }), { name: 'digits', resource, kubectl }, job);
+}
+
+it('scales to both limits of a job, which are its shards where it names none', async () => {
+  const job = aFineTuneJob({ spec: { trainers: { ...training.spec.trainers, min: 2, max: undefined } as never } });
+  const run = runOf(job, { scale: '' });
+  for (const to of [2, 8]) assert.deepEqual(await run.scale(to), { from: 2, isSuspended: false });
+  for (const to of [1, 9]) await assert.rejects(run.scale(to), { message: `found ${to} trainers; expected 2 to 8` });
+});
+
+it('neither resumes a job that trains, nor steers one that has ended', async () => {
+  await assert.rejects(runOf(training).resume(), { code: 'JobInvalid', message: 'digits is not suspended' });
+  await assert.rejects(runOf(cancelled).suspend(''), { message: /^digits is not under way: it ended as Cancelled;/ });
+  const ending = runOf(training, { patch: training, get: { type: 'MODIFIED', object: complete } });
+  await assert.rejects(ending.suspend(''), { message: 'not suspended, because the job ended first: Trained' });
+});
+
+it('names the live page of a job that repeats while its newest run trains', async () => {
+  const job = aFineTuneJob({
+    spec: { repeat: {} as never },
+    status: { repeat: { isUnderWay: true, lastRun: 'digits-7' } },
+  });
+  const pageWith = async (run: FineTuneJob): Promise<string | undefined> => {
+    const newest = { ...run, metadata: { ...run.metadata, name: 'digits-7' } };
+    const { lines } = await runOf(job, { [`get ${resource} digits-7`]: newest }).status();
+    return /deploy\/\S+/.exec(lines.map((spans) => paint(spans, false)).join('\n'))?.[0];
+  };
+  assert.deepEqual(
+    [await pageWith(training), await pageWith(complete)],
+    ['deploy/digits-7-0123a-coordinator', undefined],
+  );
+});

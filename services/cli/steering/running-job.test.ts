@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
+import { type ServiceError, status } from '@grpc/grpc-js';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { writeRunAddress } from '@thaw/coordinator/output/run-address.ts';
@@ -12,6 +13,7 @@ import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { scaleCommand } from '../commands/steer.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { type ServedOptions, type ServedRun, serveRun } from '../testing/served-run.ts';
+import { ask } from './running-job.ts';
 
 const job = { uid: '01TEST', name: 'digits', jobDigest: 'sha256:0' };
 /** No process has it: Linux numbers end before. */
@@ -158,5 +160,20 @@ it('does not understand a number of trainers that is none', async (context) => {
   const folder = await temporaryFolder(context);
   for (const number of ['0', '-1', 'two', '1.5']) {
     await assert.rejects(scale(folder, 'out', '--', number), { name: 'CommanderError' }, number);
+  }
+});
+
+it('tells a refusal of the coordinator from its absence and from its silence', async () => {
+  for (const [failure, code, message] of [
+    [status.UNIMPLEMENTED, 'NotSupported', 'why'],
+    [status.UNAUTHENTICATED, 'AccessDenied', 'why'],
+    [status.PERMISSION_DENIED, 'AccessDenied', 'why'],
+    [status.UNAVAILABLE, 'NotRunning', 'nobody listens there any more: why'],
+    [status.DEADLINE_EXCEEDED, 'CoordinatorLost', 'the coordinator gave no answer within 5 s (why); see its log'],
+  ] as const) {
+    await assert.rejects(
+      ask((_options, done) => done({ code: failure, details: 'why' } as ServiceError)),
+      { code, message },
+    );
   }
 });

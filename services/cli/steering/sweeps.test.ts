@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import { readFile, rename } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
@@ -21,6 +22,8 @@ import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
 import type { World } from '../world.ts';
+import { localSweep } from './local-sweep.ts';
+import { findRun } from './running-job.ts';
 
 const file = 'kind: FineTuneSweep\nspec:\n  job: tiny.yaml\n  parameters: {train.seed: {values: [1, 2, 3]}}\n';
 const standings = [{ epochs: 3, value: 0.924, loss: 0.5 }];
@@ -275,4 +278,17 @@ it('says what can be done where a sweep cannot do it', async (context) => {
     message:
       'a sweep on this machine can be stopped, but not suspended: `thaw cancel out/rates` stores what was trained, and then `thaw run --resume out/rates` goes on',
   });
+});
+
+it('watches a sweep on this machine until it is over, and says how it goes on', async (context) => {
+  const { out, world } = await aLocalSweep(context, process.pid);
+  const found = await findRun(world, 'out/rates');
+  const shown: (string | null)[] = [];
+  const last = await localSweep(world, found).watch(({ line }) => {
+    shown.push(line);
+    writeFileSync(resultFiles(out).jobMark, JSON.stringify({ ...found.mark, pid: null, state: 'Cancelled' }));
+  });
+  assert.deepEqual(shown, ['rates training, 1/3 trials']);
+  assert.deepEqual([last?.facts.state, last?.facts.training], ['Cancelled', 0]);
+  assert.equal(last?.lines.at(-1)?.at(-1)?.text, '`thaw run --resume out/rates` goes on');
 });

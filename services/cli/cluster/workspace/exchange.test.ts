@@ -140,3 +140,28 @@ it('does not take a file for unchanged because it looks like it', async (context
   await utimes(path.join(pod.root, 'data/1.png'), mtime, mtime);
   assert.equal((await upload(pod, files)).files, 1);
 });
+
+it('keeps nothing of a large file that is not the one that was announced', async (context) => {
+  const [file] = await filesIn(await temporaryFolder(context), { 'data/large.bin': some['data/large.bin'] });
+  const pod = await served(context);
+  await assert.rejects(upload(pod, [{ ...(file as FileToSend), sha256: 'ab'.repeat(32) }]), { code: 'BlobCorrupt' });
+  assert.deepEqual(await filesBelow(pod.root), []);
+  const unnamed = upload(await served(context), [{ ...(file as FileToSend), sha256: 'no digest' }]);
+  await assert.rejects(unnamed, { code: 'ProtocolViolation', message: /expected SHA-256 in hex$/ });
+});
+
+it('says that a file has become shorter since it was offered', async (context) => {
+  const [file] = await filesIn(await temporaryFolder(context), { 'data/1.png': Buffer.from('one') });
+  const pod = await served(context);
+  await assert.rejects(upload(pod, [{ ...(file as FileToSend), bytes: 4 }]), { message: /1\.png has become shorter/ });
+  pod.cut();
+  await pod.ended;
+});
+
+it('says that a request is of a later version, and what came in place of a message', async (context) => {
+  const { channel } = await served(context);
+  await channel.say({ do: 'compress' });
+  await assert.rejects(channel.hear(), { code: 'VersionUnknown' });
+  const greeting = openChannel(new PassThrough().end('Welcome\n'), new PassThrough());
+  await assert.rejects(greeting.hear(), { message: 'the workspace said "Welcome"; expected JSON' });
+});

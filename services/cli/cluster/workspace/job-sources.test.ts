@@ -177,3 +177,13 @@ it('leaves what lies in the workspace already where it is', () => {
   const sources = fileSources(parsed({ model: { source: 'file:jobs/team/digits' }, data: { source: 'file:data' } }));
   assert.deepEqual(sources.map(isOfCluster), [true, false]);
 });
+
+it('refuses a source that is not there, and a sample that lies outside of the folder of the job', async (context) => {
+  const spec = { model: { source: 'file:net.h5' }, data: { source: 'file:list.csv' } };
+  await assert.rejects(pathsOf(context, spec, []), {
+    code: 'SourceNotFound',
+    message: /^spec\.model\.source: file:net\.h5 does not exist \(looked at \S+\/jobs\/net\.h5\)$/,
+  });
+  const list = { 'list.csv': 'path,label\n1.png,a\n../2.png,b\n' };
+  await assert.rejects(pathsOf(context, spec, ['net.h5', '1.png', '../2.png'], list), { code: 'DataInvalid' });
+});

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Stopping } from '../processes/signals.ts';
+import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
+import { playedKubectl } from '../testing/played-kubectl.ts';
+import type { RunView } from '../view/run-view.ts';
+import { resource } from './cluster-job.ts';
+import { coordinatorPod, followOnCluster } from './follow-on-cluster.ts';
+
+const pod = (name: string, phase = 'Running', more = {}) => ({ metadata: { name, ...more }, status: { phase } });
+const never = { asked: false, requested: new Promise(() => undefined) } as Stopping;
+
+test('the pod of a coordinator is the one that runs and is not on its way out', async () => {
+  const items = [pod('new', 'Pending'), pod('old', 'Running', { deletionTimestamp: 'now' }), pod('right')];
+  assert.equal(await coordinatorPod(playedKubectl({ 'get pods': { items } }).kubectl, aFineTuneJob()), 'right');
+});
+
+test('a user who may not forward a port is told so once, and sees the trouble of the job until its end', async () => {
+  const troubled = aFineTuneJob({ conditions: [{ type: 'Resizing', reason: 'Unschedulable', message: 'no room' }] });
+  const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
+  const { kubectl, calls } = playedKubectl({
+    [`get ${resource} digits --watch`]: { type: 'MODIFIED', object: over },
+    'get pods': { items: [pod('coordinator')] },
+    'port-forward pod/coordinator :7001': new ThawError('AccessDenied', 'forbidden'),
+  });
+  const warnings: string[] = [];
+  const view = { warn: (message: string) => warnings.push(message), starting: () => undefined } as unknown as RunView;
+  const heard = await followOnCluster({ name: 'digits', resource, kubectl }, troubled, { view, stopping: never });
+  assert.deepEqual([heard.job?.status?.conditions, heard.last], [over.status?.conditions, null]);
+  assert.deepEqual(warnings, ['Unschedulable: no room', 'only the state of the FineTuneJob is shown: forbidden']);
+  assert.equal(calls.filter((call) => call.startsWith('port-forward')).length, 1);
+});

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { FineTuneJob, RepeatStatus } from '@thaw/common/cluster/fine-tune-job.ts';
+import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
+import { playedKubectl } from '../testing/played-kubectl.ts';
+import { resource } from './cluster-job.ts';
+import { runNow } from './repeated-runs.ts';
+
+const repeating = (repeat: RepeatStatus, condition = {}, spec = {}): FineTuneJob =>
+  aFineTuneJob({ spec, status: { repeat }, conditions: [{ status: 'False', reason: 'Scheduled', ...condition }] });
+const before = { isUnderWay: false, lastRun: 'digits-1' };
+const begun = repeating({ isUnderWay: true, lastRun: 'digits-2' });
+
+/** A cluster whose job has this change when it is watched. */
+function aCluster(type: string, object: FineTuneJob) {
+  const { kubectl, calls } = playedKubectl({
+    [`get ${resource} digits --watch`]: { type, object },
+    [`get ${resource} digits-2`]: { metadata: { name: 'digits-2' } },
+    [`annotate ${resource} digits thaw.dev/run-now=`]: '',
+  });
+  const isAsked = (): boolean => calls.some((call) => call.startsWith('annotate'));
+  return { named: { name: 'digits', resource, kubectl }, isAsked };
+}
+
+for (const [what, job, isAskedFor] of [
+  ['is asked for where the last one is over', repeating(before), true],
+  ['that is under way is taken as it is', begun, false],
+  ['that is the first one begins by itself', repeating({ isUnderWay: false }), false],
+  [
+    'is not hindered by what held for an earlier file',
+    repeating(before, { reason: 'No', observedGeneration: 0 }),
+    true,
+  ],
+] as const) {
+  test(`a run ${what}`, async () => {
+    const { named, isAsked } = aCluster('MODIFIED', begun);
+    const run = await runNow(named, job);
+    assert.deepEqual([run.named.name, run.found.metadata.name, isAsked()], ['digits-2', 'digits-2', isAskedFor]);
+  });
+}
+
+test('a suspended job is asked for no run, and says why none begins', async () => {
+  const { named, isAsked } = aCluster('MODIFIED', begun);
+  const suspended = repeating(before, { reason: 'Suspended', message: 'by its user' }, { suspend: true });
+  await assert.rejects(runNow(named, suspended), { code: 'JobInvalid', message: 'digits begins no run: by its user' });
+  assert.equal(isAsked(), false);
+});
+
+test('no run is waited for once the job is deleted, or another one has its name', async () => {
+  const other = { ...begun, metadata: { ...begun.metadata, uid: 'another' } };
+  for (const { named } of [aCluster('DELETED', begun), aCluster('ADDED', other)]) {
+    const error = { code: 'NotRunning', message: 'the FineTuneJob digits was deleted' };
+    await assert.rejects(runNow(named, repeating(before)), error);
+  }
+});

@@ -1,0 +1,146 @@
+// A workspace as a command has it, with the real server on a folder at the other end.
+
+import assert from 'node:assert/strict';
+import { readFile, utimes } from 'node:fs/promises';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { capturedWorld } from '../../testing/captured-world.ts';
+import { type Answers, playedKubectl, workspaceAnswers } from '../../testing/played-kubectl.ts';
+import type { Workspace } from './open-workspace.ts';
+import { withWorkspace } from './with-workspace.ts';
+
+/** `answers.exec`: what the pod says in place of the server. */
+async function aCluster(context: TestContext, answers: Answers = {}) {
+  const root = await temporaryFolder(context);
+  const world = capturedWorld({ cwd: root, cacheDirectory: root });
+  const { kubectl, calls } = playedKubectl({ ...workspaceAnswers, ...answers }, answers.exec ? undefined : root);
+  const use = <T>(work: (workspace: Workspace) => Promise<T>) => withWorkspace(world, kubectl, { claim: 'thaw' }, work);
+  const isPodDeleted = (): boolean => /^delete pods thaw-workspace-\w{8} /.test(calls.at(-1) ?? '');
+  return { root, world, use, isPodDeleted };
+}
+
+test('files of the workspace are read one after the other, and none beside it', async (context) => {
+  const { root, use } = await aCluster(context);
+  await writeFiles(root, { 'a.txt': 'zwölf\nzeilen', 'b.txt': 'two' });
+  assert.deepEqual(await use(async ({ read }) => [await read('a.txt'), await read('b.txt')]), ['zwölf\nzeilen', 'two']);
+  for (const [file, code] of [
+    ['c.txt', 'SourceNotFound'],
+    [`../${path.basename(root)}-2/a.txt`, 'ProtocolViolation'],
+  ] as const) {
+    await assert.rejects(
+      use(({ read }) => read(file)),
+      { code },
+    );
+  }
+});
+
+test('a result comes without secrets, with blobs where they are asked for, and its report last', async (context) => {
+  const { root, use } = await aCluster(context);
+  const own = ['.thaw/token', '.thaw/claim', '.thaw/coordinator.json', '.thaw/broker/passwords.json'];
+  const sent = ['.thaw/tokens.txt', 'tensorboard/a', 'report.json'];
+  const names = [...own, ...sent, '.thaw/blobs/state'];
+  await writeFiles(path.join(root, 'digits'), Object.fromEntries(names.map((name) => [name, name])));
+  const here = await temporaryFolder(context);
+  const offered = async (withBlobs: boolean): Promise<string[]> => {
+    let paths: string[] = [];
+    const digests = async (files: readonly { readonly path: string }[]) => {
+      paths = files.map((file) => file.path);
+      return paths.map(() => null);
+    };
+    await use(({ download }) => download('digits', withBlobs, { root: here, unfinished: here, digests }));
+    return paths;
+  };
+  assert.deepEqual(await offered(false), sent);
+  assert.equal(await readFile(path.join(here, 'tensorboard', 'a'), 'utf8'), 'tensorboard/a');
+  assert.deepEqual(await offered(true), ['.thaw/blobs/state', ...sent]);
+});
+
+test('results are listed with the newest first, and only one that has succeeded with its figure', async (context) => {
+  const { root, use } = await aCluster(context);
+  await writeFiles(root, { 'jobs/notes.txt': '' });
+  for (const [name, state, second] of [
+    ['a', 'Succeeded', 1],
+    ['b', 'Failed', 2],
+  ] as const) {
+    const out = path.join(root, 'jobs', name);
+    await writeMark(out, { uid: name, name, jobDigest: 'sha256:0', pid: null, state });
+    await writeFiles(out, { 'report.json': '{"test":{"loss":1,"accuracy":0.75}}' });
+    await utimes(resultFiles(out).jobMark, second, second);
+  }
+  assert.deepEqual(await use(async ({ results }) => [await results('none'), await results('jobs')]), [
+    [],
+    [
+      { name: 'b', state: 'Failed', changedAt: '1970-01-01T00:00:02.000Z' },
+      { name: 'a', state: 'Succeeded', changedAt: '1970-01-01T00:00:01.000Z', accuracy: 0.75 },
+    ],
+  ]);
+});
+
+const waitingPod = (reason: string) => ({
+  metadata: {},
+  status: { containerStatuses: [{ state: { waiting: { reason, message: 'why' } } }] },
+});
+
+const refusals: readonly (readonly [string, Answers, string, RegExp])[] = [
+  [
+    'an image of another version',
+    { exec: { version: 2 } },
+    'VersionUnknown',
+    /speaks version 2, and this command speaks 1;/,
+  ],
+  [
+    'an image without the command',
+    { exec: new ThawError('ClusterFailed', "kubectl: unknown command 'workspace'") },
+    'VersionUnknown',
+    /^the workspace's image is older than this command/,
+  ],
+  [
+    'a user who may not enter the pod',
+    { exec: new ThawError('AccessDenied', 'forbidden') },
+    'AccessDenied',
+    /^forbidden$/,
+  ],
+  [
+    'a pod that will never start',
+    { 'get pod thaw-workspace': waitingPod('InvalidImageName') },
+    'ClusterFailed',
+    /^the pod that mounts the workspace does not start; InvalidImageName: why$/,
+  ],
+];
+
+for (const [what, answers, code, message] of refusals) {
+  test(`the workspace is not opened with ${what}, and its pod is deleted`, async (context) => {
+    const { use, isPodDeleted } = await aCluster(context, answers);
+    await assert.rejects(
+      use(async () => assert.fail('it was opened')),
+      { code, message },
+    );
+    assert.ok(isPodDeleted());
+  });
+}
+
+test('a pod that may still start is waited for, with the reason', async (context) => {
+  const pods = [waitingPod('ImagePullBackOff'), workspaceAnswers['get pod thaw-workspace']];
+  const { use, world } = await aCluster(context, { 'get pod thaw-workspace': pods });
+  assert.equal(await use(async ({ namespace }) => namespace), 'team');
+  assert.equal(world.complaints(), 'ImagePullBackOff: why\n');
+});
+
+test('no claim is made to look into it', async (context) => {
+  const { use } = await aCluster(context, { 'get persistentvolumeclaims': '' });
+  await assert.rejects(
+    use(async () => null),
+    { code: 'SourceNotFound', message: /no job has left anything$/ },
+  );
+});
+
+test('Ctrl-C ends the work, and the pod with it', async (context) => {
+  const { use, isPodDeleted } = await aCluster(context);
+  const endless = use(() => new Promise(() => process.emit('SIGINT', 'SIGINT')));
+  await assert.rejects(endless, { code: 'Cancelled', message: 'SIGINT; the same command goes on from there' });
+  assert.ok(isPodDeleted());
+});

@@ -1,0 +1,77 @@
+// A kubectl inside the test's own process, for tests of what is made of its answers. Its `exec` into a workspace's pod
+// leads to the real server, on a folder of the test.
+
+import path from 'node:path';
+import { PassThrough } from 'node:stream';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Kubectl, Started } from '../cluster/kubectl.ts';
+import { openChannel } from '../cluster/workspace/channel.ts';
+import { serveWorkspace } from '../cluster/workspace/serve-workspace.ts';
+
+/** What kubectl prints, or the error with which it ends. */
+type Answer = string | object | ThawError;
+
+/** Answers by the beginning of the arguments. A list has those for the first call, the second and so on. */
+export type Answers = Readonly<Record<string, Answer | readonly Answer[]>>;
+
+export interface PlayedKubectl {
+  readonly kubectl: Kubectl;
+  /** The arguments of every call. */
+  readonly calls: readonly string[];
+}
+
+/** A call that is started prints its answer and stays, unless that is an error. `workspace`: the folder that pods mount. */
+export function playedKubectl(answers: Answers, workspace?: string): PlayedKubectl {
+  const calls: string[] = [];
+  const answerTo = (words: readonly string[]): string | ThawError => {
+    const args = words.join(' ');
+    const key = Object.keys(answers).find((start) => args.startsWith(start));
+    const turn = calls.filter((call) => call.startsWith(key ?? '')).length;
+    calls.push(args);
+    if (key === undefined) return new ThawError('ClusterFailed', `the test has no answer for ${args}`);
+    const all = [answers[key]].flat();
+    const answer = all[Math.min(turn, all.length - 1)];
+    return typeof answer === 'string' || answer instanceof ThawError ? answer : `${JSON.stringify(answer)}\n`;
+  };
+  const kubectl: Kubectl = {
+    flags: ' -n team',
+    async run(words) {
+      const answer = answerTo(words);
+      if (answer instanceof ThawError) throw answer;
+      return answer;
+    },
+    start(words) {
+      const { started, end } = aCall();
+      const answer = answerTo(words);
+      if (workspace !== undefined && words.includes('serve')) {
+        const place = { root: workspace, cacheDirectory: path.join(workspace, 'cache') };
+        void serveWorkspace(openChannel(started.input, started.output), place).then(started.stop);
+      } else if (answer instanceof ThawError) end(answer);
+      else started.output.write(answer);
+      return started;
+    },
+    close: () => undefined,
+  };
+  return { kubectl, calls };
+}
+
+function aCall() {
+  const [input, output] = [new PassThrough(), new PassThrough()];
+  let end = (_error: ThawError | null): void => undefined;
+  const ended = new Promise<ThawError | null>((resolve) => {
+    end = (error) => {
+      for (const stream of [input, output]) stream.end();
+      resolve(error);
+    };
+  });
+  return { started: { input, output, ended, stop: () => end(null) } satisfies Started, end };
+}
+
+/** The answers of a cluster whose namespace `team` has a workspace, and starts a pod for it at once. */
+export const workspaceAnswers: Answers = {
+  'get persistentvolumeclaims': { metadata: { namespace: 'team' } },
+  'get configmap thaw-operator': { data: { image: 'thaw:7' } },
+  'create --filename=-': '',
+  'get pod thaw-workspace': { metadata: {}, status: { containerStatuses: [{ state: { running: {} } }] } },
+  'delete pods': '',
+};
