@@ -104,3 +104,62 @@ it('colours only where the stream takes it', () => {
     assert.equal(screen.colours > 0, colours);
   }
 });
+
+const textLines = (ending: RunEnding): string[] => endingLines(ending, 200).map((spans) => paint(spans, false));
+const gain = { read: 30, computed: 10, savedSeconds: 12, writtenBytes: 0, corrupt: 0 };
+const features = 'features     computed 10 times, read 30 times: about 12.0 s of computing saved';
+const calibrated = { temperature: 1.5, errorBefore: 0.25, errorAfter: 0.125 };
+
+for (const [what, changes, added] of [
+  ['features that were read', { featureCache: gain }, [features]],
+  ['no features that were only computed', { featureCache: { ...gain, read: 0 } }, []],
+  [
+    'features that were kept or damaged',
+    { featureCache: { ...gain, writtenBytes: 2_000_000, corrupt: 1 } },
+    [`${features}; 2.0 MB kept for the next run; damaged on disk and computed again: 1`],
+  ],
+  [
+    'the calibration',
+    { test: { ...report.test, calibrated } },
+    ['calibration  temperature 1.5, expected calibration error 0.2500 → 0.1250'],
+  ],
+  ['why a run is served', { serving: { isServed: true, reason: 'it is better' } }, ['served       it is better']],
+  ['why a run is not served', { serving: { isServed: false, reason: 'it is worse' } }, ['not served   it is worse']],
+  ['advice without a command', { advice: { reason: 'train longer' } }, ['better: train longer']],
+] as const) {
+  it(`tells of ${what}`, () => {
+    const usual = textLines(succeeded);
+    const lines = textLines({ ...succeeded, report: { ...report, ...changes } as typeof report });
+    assert.deepEqual(
+      lines.filter((text) => !usual.includes(text)),
+      added,
+    );
+  });
+}
+
+it('names the command that follows the advice, the checks of exports, and a stage that was rolled back', () => {
+  const stages = report.stages.map((stage, i) => (i === 1 ? { ...stage, rolledBack: {} } : stage));
+  const checks = [{ format: 'gguf', program: 'llama.cpp', outcome: 'unchecked', reason: 'it is missing' }] as const;
+  const text = textLines({
+    ...succeeded,
+    report: { ...report, stages, advice: { reason: 'train longer' } } as typeof report,
+    betterCommand: 'thaw run more.yaml',
+    checked: { checks, command: 'thaw model check' },
+  }).join('\n');
+  assert.match(text, /\nbetter: train longer:\n {2}thaw run more\.yaml$/);
+  assert.match(text, /^export +gguf in llama\.cpp was not checked: it is missing; `thaw model check` does it later$/m);
+  assert.match(text, /^head +\d.*\nblock5 \(rolled back\) +\d/m);
+});
+
+it('gives what is known of a result on a cluster whose report cannot be read, as a result', () => {
+  const { stream, writes } = fakeTerminal({ columns: 80, rows: 40 });
+  const facts = { name: 'digits', out: 'pvc/thaw', weightsDigest: 'sha256:9', why: 'forbidden', next: 'thaw results' };
+  writeEnding({ kind: 'succeededUnread', ...facts }, { stdout: stream, stderr: null as never });
+  assert.deepEqual(writes.join('').split('\n').filter(Boolean), [
+    'succeeded digits',
+    'result       pvc/thaw',
+    'weights      sha256:9',
+    'Its report could not be read from here: forbidden',
+    'next: thaw results',
+  ]);
+});

@@ -49,6 +49,11 @@ const endings: readonly { readonly ending: RunEnding; readonly line: object }[] 
     ending: { kind: 'failed', code: 'BrokerLost', message: 'two\nlines', kept: 'out', logLines: ['a'] },
     line: { outcome: 'failed', code: 'BrokerLost', message: 'two\nlines', kept: 'out', logLines: ['a'] },
   },
+  {
+    ending: { kind: 'succeededUnread', name: 'a', out: 'pvc/thaw', weightsDigest, why: 'no', next: 'thaw results a' },
+    line: { outcome: 'succeeded', out: 'pvc/thaw', weightsDigest, next: 'thaw results a' },
+  },
+  { ending: { kind: 'left', name: 'a', next: [] }, line: { kind: 'viewLeft', name: 'a' } },
 ];
 
 for (const { ending, line } of endings) {
@@ -58,3 +63,14 @@ for (const { ending, line } of endings) {
     assert.deepEqual(JSON.parse(stdout.writes.join('')), { kind: 'runEnded', ...line });
   });
 }
+
+it('names the live page in the first event alone, unless it takes a command to see it', () => {
+  const pagesOf = (place: { url: string; command?: string }): unknown[] => {
+    const { view, stdout } = aView();
+    view.page(place);
+    view.update({ status: null, events: run.updates.flatMap(({ update }) => update.events).slice(0, 2) });
+    return stdout.writes.map((text) => JSON.parse(text).page);
+  };
+  assert.deepEqual(pagesOf({ url: 'http://a/' }), ['http://a/', undefined]);
+  assert.deepEqual(pagesOf({ url: 'http://a/', command: 'kubectl port-forward' }), [undefined, undefined]);
+});

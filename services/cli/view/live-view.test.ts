@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { RunEnding } from './ending.ts';
 import { createLiveView } from './live-view.ts';
+import { createRunView } from './open-run-view.ts';
 import { type FakeTerminal, fakeTerminal } from './testing/fake-terminal.ts';
 import { playRun } from './testing/played-run.ts';
 
@@ -140,4 +141,22 @@ it('listens to the process and the terminal while it is live, and no longer', ()
   );
   view.end(cancelled);
   assert.deepEqual(counts(), before);
+});
+
+it('shows what is being started and where the page is, ten times a second until the end', (context) => {
+  context.mock.timers.enable({ apis: ['setInterval'] });
+  const { stream, screen, writes } = fakeTerminal({ columns: 80, rows: 24 });
+  const clock = { monotonic: () => 0, wall: () => run.began };
+  const view = createRunView({ mode: 'live', stdout: stream, stderr: stream, clock });
+  view.page({ url: 'http://127.0.0.1:7003/' });
+  view.starting('starting 2 trainers');
+  context.mock.timers.tick(99);
+  const early = writes.length;
+  context.mock.timers.tick(1);
+  const shown = screen.lines().join('\n');
+  view.end(cancelled);
+  context.mock.timers.tick(100);
+  assert.equal(early, 0);
+  assert.match(shown, /^live page: http:\/\/127\.0\.0\.1:7003\/\n.*starting 2 trainers/s);
+  assert.equal(screen.lines().at(-1), 'nothing was kept');
 });

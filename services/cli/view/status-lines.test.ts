@@ -75,3 +75,8 @@ test('a line of a log has the stage, or the reason why nothing trains', () => {
     'digits suspended: [Unschedulable] by its user, 0/2 trainers',
   );
 });
+
+test('a sweep that has tested all trials tells of them together, and not of the best one', () => {
+  const sweep = { name: 'a', running: false, state: 'Succeeded', tested: 'accuracy 80.0 % ± 5.0 %', test: { loss: 1 } };
+  assert.deepEqual(linesOf(sweep, {}), ['a succeeded', 'test        accuracy 80.0 % ± 5.0 %, over all trials']);
+});
