@@ -6,6 +6,8 @@ import { after, before, describe, it } from 'node:test';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { textChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
+import { scriptedModels } from '../testing/scripted-processes.ts';
+import { writeTextResult } from '../testing/text-results.ts';
 import { evaluateCommand } from './evaluate.ts';
 import { generateCommand } from './generate.ts';
 import { predictCommand } from './predict.ts';
@@ -108,5 +110,30 @@ describe('refuses', () => {
       code: 'ModelInvalid',
       message: /imageClassification, which writes no texts; expected one of languageModeling/,
     });
+  });
+});
+
+it('asks a chat model behind the words of the system, with room for a long answer, which stands alone', async (context) => {
+  const cwd = path.join(folder, 'chat');
+  await writeTextResult(cwd, 'chat');
+  const asked: unknown[] = [];
+  scriptedModels(context, {
+    generate({ request }, tell) {
+      asked.push(request);
+      tell({ kind: 'written', text: 'Ada' });
+      return { written: { text: 'Ada', tokens: 3, givenTokens: 8, sparedTokens: 0, isEnded: true, seconds: 1 } };
+    },
+  });
+  const world = capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'Who?\r\n' });
+  const args = ['out', '--system', 'Be kind.', '--top-p', '1', '--temperature', '0', '--seed', '0', '--engine', 'cpu'];
+  await generateCommand(world).parseAsync(args, { from: 'user' });
+  const text = [
+    { role: 'system', content: 'Be kind.' },
+    { role: 'user', content: 'Who?' },
+  ];
+  assert.deepEqual([asked, world.written()], [[{ text, tokens: 1000, temperature: 0, topP: 1, seed: 0 }], 'Ada\n']);
+  await assert.rejects(generate(['This', '--system', 'Be kind.']), {
+    code: 'ModelInvalid',
+    message: /knows no system/,
   });
 });

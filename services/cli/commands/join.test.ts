@@ -1,7 +1,17 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
+import os from 'node:os';
+import type { TestContext } from 'node:test';
 import { it } from 'node:test';
+import { apartText } from '@thaw/common/results/event-text.ts';
+import { startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
+import type { JobView } from '@thaw/coordinator/adapters/jobs-service.ts';
+import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
+import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
+import { scriptedPrograms, withoutPauses } from '../testing/scripted-processes.ts';
 import { joinCommand } from './join.ts';
 
 for (const data of ['nowhere', 'list.csv']) {
@@ -18,3 +28,125 @@ for (const data of ['nowhere', 'list.csv']) {
     });
   });
 }
+
+const name = `${os.hostname()}-${process.pid}`;
+
+/** A run that wants a token, and a machine that has a copy of it. */
+async function aRun(context: TestContext, view: Partial<JobView> = {}) {
+  const services = quietServices({ status: () => ({ name: 'digits', state: 'Training', message: 'step 7' }), ...view });
+  const server = await startGrpcServer('127.0.0.1:0', services, { ...openAccess, token: 'sesame' });
+  context.after(() => server.close());
+  const cwd = await temporaryFolder(context);
+  await writeFiles(cwd, { token: 'sesame\n', 'copy/list.csv': '' });
+  const env: NodeJS.ProcessEnv = { THAW_WITHOUT_TENSORFLOW: '1', THAW_TOKEN: ' sesame\n' };
+  const world = { ...capturedWorld({ cwd, cacheDirectory: `${cwd}/cache` }), env };
+  const join = (...args: string[]) => joinCommand(world).parseAsync(args, { from: 'user' });
+  return { world, join, address: `127.0.0.1:${server.port}`, pauses: withoutPauses(context) };
+}
+
+it('starts a guest with the address, the token and the data, and takes it out again at Ctrl-C', async (context) => {
+  const { world, join, address } = await aRun(context);
+  Object.assign(world.env, { THAW_TOKEN: 'of another run', HF_TOKEN: 'mine' });
+  const started = scriptedPrograms(context, () => process.emit('SIGINT', 'SIGINT'));
+  const listeners = process.listenerCount('SIGINT');
+  await join(address, '--token', 'token', '--data', 'copy');
+  const env = Object.entries(started[0]?.env ?? {}).filter(([variable]) => /^(THAW|HF)_/.test(variable));
+  assert.deepEqual(Object.fromEntries(env), {
+    THAW_WITHOUT_TENSORFLOW: '1',
+    THAW_LAUNCHED: '1',
+    THAW_GUEST: '1',
+    THAW_COORDINATOR: address,
+    THAW_TRAINER_NAME: name,
+    THAW_TOKEN: 'sesame',
+    THAW_GRACE_SECONDS: '20',
+    THAW_CERTS: '',
+    THAW_DATA: `${world.cwd}/copy`,
+    THAW_INSECURE_PLAINTEXT: '',
+    THAW_TRAINER_LISTEN: '127.0.0.1:0',
+    THAW_LOG_LEVEL: 'warn',
+    THAW_CACHE: world.cacheDirectory,
+  });
+  assert.deepEqual(world.written().split('\n'), [
+    `${name} joins digits at ${address}; Ctrl-C takes it out again`,
+    `${name} has left; digits goes on without it`,
+    '',
+  ]);
+  assert.deepEqual([started.map(({ child }) => child.signal), world.status()], [['SIGTERM'], 0]);
+  assert.equal(process.listenerCount('SIGINT'), listeners);
+});
+
+const ready = (trainer: string, computesApart: boolean) => ({ kind: 'trainerReady', trainer, computesApart });
+
+for (const [what, events, said] of [
+  ['once that it computes apart', [ready(name, true), ready(name, true)], [`${name} ${apartText}`]],
+  ['nothing of others that compute apart', [ready('trainer-0', true), ready(name, false)], []],
+] as const) {
+  it(`ends its trainer with the run, and says ${what}`, async (context) => {
+    const lines = events.map((event, i) => JSON.stringify({ sequence: i + 1, ...event }));
+    const started = scriptedPrograms(context, () => undefined);
+    const { world, join, address } = await aRun(context, {
+      status: () => ({ name: 'digits', state: started.length > 0 ? 'Succeeded' : 'Training', message: 'all done' }),
+      events: () => ({ lines, next: lines.length }),
+      ended: () => true,
+    });
+    await join(address);
+    const end = `digits is over for ${name}: succeeded, all done`;
+    assert.deepEqual(world.written().split('\n').slice(1, -1), [...said, end]);
+    assert.deepEqual([started.map(({ child }) => child.signal), world.status()], [['SIGTERM'], 0]);
+  });
+}
+
+it('does not start a trainer again that was let go', async (context) => {
+  const { world, join, address } = await aRun(context);
+  const started = scriptedPrograms(context, ({ child }) => child.end(0));
+  await join(address);
+  assert.deepEqual([started.length, world.status(), world.complaints()], [1, 0, '']);
+  assert.match(world.written(), /\ndigits is over for /);
+});
+
+it('fails with the reason that its trainer gives', async (context) => {
+  const { join, address } = await aRun(context);
+  const stderr = 'error [EngineClassMismatch] other bits\n';
+  const started = scriptedPrograms(context, ({ child }) => child.end(1, { stderr }));
+  await assert.rejects(join(address), { code: 'EngineClassMismatch', message: `${name}: other bits` });
+  assert.equal(started.length, 1);
+});
+
+it('starts a trainer that dies again, ever later, and gives up after five times', async (context) => {
+  const { world, join, address, pauses } = await aRun(context);
+  const started = scriptedPrograms(context, ({ child }) => child.end(3));
+  await assert.rejects(join(address), { code: 'TrainerLost', message: /exit code 3, after .* again 5 times/ });
+  assert.deepEqual([started.length, pauses.slice(0, 4)], [6, [1000, 2000, 4000, 8000]]);
+  assert.equal(world.complaints().match(/^warning: .* starting it again/gm)?.length, 5);
+});
+
+it('starts no trainer for a run that is over, or without its token', async (context) => {
+  const { world, join, address } = await aRun(context, { status: () => ({ name: 'digits', state: 'Failed' }) });
+  const started = scriptedPrograms(context, ({ child }) => child.end(0));
+  await assert.rejects(join(address), { code: 'NotRunning', message: `digits at ${address} is over: Failed` });
+  await assert.rejects(join(address, '--token', 'gone'), { code: 'SourceNotFound', message: /^--token gone: ENOENT/ });
+  world.env.THAW_TOKEN = 'of another run';
+  await assert.rejects(join(address), { code: 'AccessDenied' });
+  assert.deepEqual(started, []);
+});
+
+it('says so where no coordinator answers', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  context.after(() => server.close());
+  await once(server, 'listening');
+  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const joining = joinCommand(capturedWorld({ cwd, cacheDirectory: cwd })).parseAsync([address], { from: 'user' });
+  await assert.rejects(joining, { code: 'NotRunning', message: /^127\S+: no coordinator answers there/ });
+});
+
+it('goes on with an address beyond loopback only with certificates, or where plain text is allowed', async (context) => {
+  const { world, join, address } = await aRun(context);
+  // The file of the token is missing, so that the command ends before it dials.
+  const args = [address.replace('127.0.0.1', '0.0.0.0'), '--token', 'gone'];
+  await assert.rejects(join(...args), { code: 'AccessDenied', message: /on another machine, and no certificates/ });
+  await assert.rejects(join(...args, '--insecure-plaintext'), { code: 'SourceNotFound' });
+  await assert.rejects(join(...args, '--certs', 'certs'), { code: 'SourceNotFound' });
+  world.env.THAW_CERTS = 'certs';
+  await assert.rejects(join(...args), { code: 'SourceNotFound' });
+});

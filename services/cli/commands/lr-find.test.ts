@@ -8,6 +8,7 @@ import { describe, it } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
+import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
 import { lrFindCommand } from './lr-find.ts';
 
 function lrFind(...args: string[]): Promise<unknown> {
@@ -46,4 +47,26 @@ it('thaw lr-find refuses data that is not on this machine', async (context) => {
   const command = lrFindCommand(capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') }));
   const refused = { code: 'NotSupported', message: /spec\.data\.source: found http.*; expected files of this machine/ };
   await assert.rejects(command.parseAsync(['job.yaml'], { from: 'user' }), refused);
+});
+
+it('thaw lr-find tests the range on the first stage, and suggests where the loss falls fastest', async (context) => {
+  const cwd = await temporaryFolder(context);
+  await writeTinyJob(cwd, { images: { perClass: 10 }, changes: { spec: { trainers: { engine: 'cpu' } } } });
+  const range = { from: 0.001, to: 2, steps: 20 };
+  const losses = [9, 9, 9, 9, 9, 9, 8, 5, 2, 1, 1, 1, 1, 1, 1, 1, 1, 1];
+  const points = losses.map((loss, step) => ({ learningRate: (step + 1) / 100, loss, smoothedLoss: loss }));
+  scriptedModels(context, {
+    testRange({ subject }, tell) {
+      assert.deepEqual(subject.range, range);
+      for (const id of ['a', 'b', 'a']) tell({ kind: 'badSample', id, reason: 'torn' });
+      return { result: { points, ended: 'notFinite', engineClass } };
+    },
+  });
+  const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
+  await lrFindCommand(world).parseAsync('job.yaml --from 1e-3 --to 2 --steps 20 --json'.split(' '), { from: 'user' });
+  assert.deepEqual(JSON.parse(world.written()), {
+    ...{ name: 'tiny', stage: 'head', optimizer: 'adam', engine: 'cpu', batch: 4 * 8, learningRate: 0.02 },
+    ...{ range, points, ended: 'notFinite', suggestion: 0.08 },
+  });
+  assert.match(world.complaints(), /^warning: 2 samples cannot be decoded, and are left out$/m);
 });

@@ -77,3 +77,28 @@ it('refuses gguf before training for a setting that llama.cpp lacks, and for oth
     message: /found gguf for a model that is no whole language model of the families Llama, Mistral, Qwen2, Qwen3/,
   });
 });
+
+it('says how to write a format that it is to check and does not find', async () => {
+  await assert.rejects(checkCommand(worldWith('none')).parseAsync(['out', '--format', 'onnx'], { from: 'user' }), {
+    code: 'SourceNotFound',
+    message: 'out: found no onnx; `thaw model export out --format onnx` writes it',
+  });
+});
+
+it('takes nothing from a run whose check cannot be made', async (context) => {
+  const out = path.join(folder, 'out');
+  const questions = await readFile(path.join(out, 'questions.json'));
+  context.after(() => writeFiles(out, { 'questions.json': questions }));
+  await writeFiles(out, { 'questions.json': '{' });
+  const world = worldWith('none');
+  const ending = await checkedEnding(world, out, await successOf(world, out), {} as RunView);
+  assert.ok(ending.kind === 'succeeded');
+  assert.deepEqual(
+    ending.checked?.checks.map(({ outcome }) => outcome),
+    ['unchecked', 'unchecked'],
+  );
+  await rm(path.join(out, 'questions.json'));
+  await assert.rejects(checkCommand(world).parseAsync(['out'], { from: 'user' }), {
+    message: /^out: found no questions\.json/,
+  });
+});

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { textClassChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
+import { scriptedModels } from '../testing/scripted-processes.ts';
 import { evaluateCommand } from './evaluate.ts';
 import { predictCommand } from './predict.ts';
 
@@ -87,4 +88,16 @@ it('reads texts to their end that are longer than those of training, and says wh
   assert.equal(JSON.parse(evaluated.written()).accuracy, right / 4);
   const warning = /^warning: 2 of 4 texts have more tokens than the model sees: the first 48 were read$/m;
   assert.match(evaluated.complaints(), warning);
+});
+
+it('writes the texts of a list beside their answers into a spreadsheet', async (context) => {
+  const predicted = { kind: 'predicted', outputs: Float32Array.of(0.25, 0.75) } as const;
+  scriptedModels(context, { predict: ({ samples }) => ({ predictions: samples.map(() => predicted) }) });
+  await writeFile(path.join(folder, 'two.csv'), 'text\nOne.\nTwo!\n');
+  assert.equal((await predict(['two.csv', '--csv', 'answers.csv'])).complaints(), '2 answers in answers.csv\n');
+  assert.deepEqual((await readFile(path.join(folder, 'answers.csv'), 'utf8')).split('\n').slice(1), [
+    '"two.csv:2","One.","loud",0.75,0.25,0.75',
+    '"two.csv:3","Two!","loud",0.75,0.25,0.75',
+    '',
+  ]);
 });

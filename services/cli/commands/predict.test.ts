@@ -123,3 +123,8 @@ it('asks for a file where none is named and somebody sits at the keyboard', asyn
     message: 'found no file; expected a picture, a folder of them, or one on stdin',
   });
 });
+
+it('asks no question of a model that tells classes', async () => {
+  const message = '--question: found a model of imageClassification; expected one of questionAnswering';
+  await assert.rejects(predict('job/out', 'torn.png', '--question', 'Who?'), { code: 'ModelInvalid', message });
+});

@@ -1,13 +1,16 @@
 // What `thaw run` refuses before it starts anything.
 
 import assert from 'node:assert/strict';
+import { writeSync } from 'node:fs';
 import { access, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { h100, scriptCards } from '../../../test/support/fixtures/scripted-cards.ts';
-import { writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
+import { scriptedPrograms } from '../testing/scripted-processes.ts';
 import { runCommand } from './run.ts';
 
 let folder = '';
@@ -18,6 +21,9 @@ before(async () => {
 after(() => rm(folder, { recursive: true, force: true }));
 
 for (const { args, message } of [
+  { args: ['job.yaml', '--finish'], message: /--finish ends a run that was stopped: found no --resume/ },
+  { args: ['--resume', 'out', '--epochs', '2'], message: /found --set or --epochs too/ },
+  { args: ['--resume', 'out', '--folds', '2'], message: /found --folds too/ },
   { args: [], message: /missing required argument 'job'/ },
   { args: ['--resume', 'out', '--overwrite'], message: /--resume keeps .*--overwrite replaces it: found both/ },
   { args: ['--resume', 'out', '--out', 'other'], message: /--resume names the output folder already: found --out too/ },
@@ -55,4 +61,27 @@ it('begins no run with more trainers than cards', async () => {
   assert.equal(world.status(), 1);
   assert.match(world.complaints(), /EngineUnavailable.*2 trainers with a GPU each, and nvidia-smi lists 1/);
   await assert.rejects(access(path.join(folder, 'out')), { code: 'ENOENT' });
+});
+
+it('says how to follow a run that goes on without this terminal, or why it has not begun', async (context) => {
+  const cwd = await temporaryFolder(context);
+  await writeFiles(cwd, { 'job.yaml': aTinyJob() });
+  const started = scriptedPrograms(context, ({ child, stdio }) => {
+    if (started.length === 1) return setImmediate(() => child.emit('message', 'underWay'));
+    writeSync((stdio as number[])[2] as number, 'no room\n');
+    return child.end(3);
+  });
+  const detach = async () => {
+    const world = capturedWorld({ cwd, cacheDirectory: cwd });
+    await runCommand(world).parseAsync(['job.yaml', '--detach', '--out', 'my run'], { from: 'user' });
+    return [world.status(), world.written(), world.complaints()];
+  };
+  const lines = [
+    'my run is under way, without this terminal',
+    "status  thaw status 'my run' --watch",
+    "stop    thaw cancel 'my run'",
+    'log     my run.log',
+  ];
+  assert.deepEqual(await detach(), [0, `${lines.join('\n')}\n`, '']);
+  assert.deepEqual(await detach(), [3, '', 'no room\n']);
 });

@@ -144,7 +144,7 @@ async function openRoute(model: ModelQueueOptions, bodyMegabytes: number): Promi
 }
 
 /** What the model answers about, and a command that asks it. */
-function howToAsk(result: Result, url: string): string {
+export function howToAsk(result: Result, url: string): string {
   const { task } = result;
   if (objectiveOf(task).labels === 'replies') {
     const asked = `'{"messages": [{"role": "user", "content": "Who…?"}]}'`;

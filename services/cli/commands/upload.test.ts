@@ -9,10 +9,14 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { openSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
 import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
+import { stringify } from 'yaml';
 import { compiledProgram } from '../../../test/support/compiled-program.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { filesBelow } from '../cluster/workspace/files-below.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
 import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
+import { scriptedAnswers } from '../testing/scripted-processes.ts';
 import { resultsCommand } from './results.ts';
 import { uploadCommand } from './upload.ts';
 
@@ -175,4 +179,21 @@ it('brings the example that a job learns from: pods cannot make it', async (cont
   assert.match(world.written(), /^example:licences: 2 of 2 files sent/m);
   const there = path.join(root, 'cache', 'examples', 'licences-v1');
   assert.deepEqual((await filesBelow(there)).sort(), ['licences.csv', 'mit.txt']);
+});
+
+it("leaves a model to the cluster that it cannot get itself, also that of a sweep's job", async (context) => {
+  const cwd = await temporaryFolder(context);
+  const hub = await smallHub({});
+  hub.refusal = 404;
+  context.after(() => hub.close());
+  const calls = scriptedAnswers(context, {});
+  const job = { task: 'imageClassification', model: 'hf:owner/net', data: 's3://bucket/pets' };
+  const spec = { job, parameters: { 'train.l2': { values: [0, 0.1] } } };
+  const sweep = { apiVersion: 'thaw.dev/v1alpha1', kind: 'FineTuneSweep', metadata: { name: 'decay' }, spec };
+  await writeFiles(cwd, { 'sweep.yaml': stringify(sweep) });
+  const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), hub: { endpoint: hub.endpoint } };
+  await uploadCommand(world).parseAsync(['sweep.yaml'], { from: 'user' });
+  assert.equal(world.written(), 'decay: names no file of this machine; there is nothing to upload\n');
+  assert.match(world.complaints(), /^warning: the cluster has to fetch its model by itself: /m);
+  assert.deepEqual([calls, world.status()], [[], 0]);
 });

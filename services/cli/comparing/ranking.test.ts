@@ -56,3 +56,29 @@ quick:
 `,
   );
 });
+
+it('of equally good networks the smaller is the best, and of several quick ones the quickest is recommended', () => {
+  const small = { ...best, source: 'small', parameters: 1e6 };
+  const found = ranked([aNetwork('quick', near, 0.02), best, aNetwork('quicker', near, 0.01), small], 'accuracy');
+  assert.deepEqual([found.networks[0]?.source, found.recommended], ['small', 'quicker']);
+});
+
+it("tells networks apart over many folds by Student's t", () => {
+  // Differences of m ± 1 over 16 folds have t = m √15, and 2.131 is the critical value.
+  const isLikeBest = (m: number) => {
+    const other = aNetwork(
+      'other',
+      Array.from({ length: 16 }, (_, i) => 90 - m + (i % 2 ? 1 : -1)),
+    );
+    return ranked([aNetwork('best', Array(16).fill(90)), other], 'accuracy').networks[1]?.isLikeBest;
+  };
+  assert.deepEqual([isLikeBest(0.54), isLikeBest(0.56)], [true, false]);
+});
+
+it('says so where all samples were taken, and one network is clearly the best', () => {
+  const data = { name: 'photos', task: 'imageClassification', metric: 'accuracy', command: 'thaw run' } as const;
+  const ranking = ranked([best, aNetwork('poor', [50, 52, 51, 49, 48])], 'accuracy');
+  const text = comparisonText({ ...data, folds: 5, samples: 90, available: 90, groups: null, ...ranking }, 80);
+  assert.match(text, /^photos: the 90 pictures outside of the test set\n5 folds\n/);
+  assert.match(text, /\n\* best, by more than chance explains; .*\nGo on with the best:\n/s);
+});

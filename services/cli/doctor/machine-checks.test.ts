@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import os from 'node:os';
 import { describe, it } from 'node:test';
 import { processorLimit } from '../processes/processors.ts';
 import { checkNodeVersion } from './installed-parts.ts';
+import { checkMemory } from './machine-checks.ts';
 
 describe('the limit on processors', () => {
   const own = '/proc/self/cgroup';
@@ -43,5 +45,22 @@ describe('Node', () => {
     ['24.0.0', 'ok'],
   ] as const) {
     it(`${version} is ${state}`, () => assert.equal(checkNodeVersion(version).state, state));
+  }
+});
+
+describe('memory', () => {
+  for (const [limit, state, found] of [
+    [0, 'ok', '8.0 GB, 3.0 GB free, no limit'],
+    [2 ** 63, 'ok', '8.0 GB, 3.0 GB free, no limit'],
+    [2e9, 'ok', '2.0 GB, 2.0 GB free, limit of the control group (the machine has 8.0 GB)'],
+    [1.9e9, 'note', '1.9 GB, 1.9 GB free, limit of the control group (the machine has 8.0 GB)'],
+  ] as const) {
+    it(`with a limit of ${limit} bytes is ${state}`, ({ mock }) => {
+      mock.method(process, 'constrainedMemory', () => limit);
+      mock.method(os, 'totalmem', () => 8e9);
+      mock.method(os, 'freemem', () => 3e9);
+      const check = checkMemory();
+      assert.deepEqual([check.state, check.found], [state, found]);
+    });
   }
 });

@@ -78,3 +78,11 @@ test('only the first process computes on several processors, and only a large ne
   );
   assert.equal(threadsOf(0, 'tensorflow', large), usableProcessors());
 });
+
+test('a compressed body is refused, not read as something else', async () => {
+  const encoded = (encoding: string) =>
+    Object.assign(request(1) as object, { headers: { 'content-encoding': encoding } }) as never;
+  const { read } = createBodies(10, '');
+  assert.equal(await read(encoded('Identity'), lengthOf), 1);
+  await assert.rejects(read(encoded('gzip'), lengthOf), { code: 'DataInvalid', message: /compressed as gzip/ });
+});

@@ -4,9 +4,11 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { openResult, type Result } from '../results/open-result.ts';
+import { scriptedModels, withoutPauses } from '../testing/scripted-processes.ts';
 import { openModelQueue } from './model-queue.ts';
 
 let folder = '';
@@ -59,4 +61,35 @@ test('asks the first process first, and another one while it works', async () =>
   assert.equal(await long, 0);
   assert.equal(await queue.ask('short'), 0);
   await queue.close();
+});
+
+test('is unhealthy and refuses who waits while no process opens, and answers again once one does', async (context) => {
+  const models = scriptedModels(context);
+  const pauses = withoutPauses(context);
+  let hasRoom = true;
+  const lost: string[] = [];
+  const open = () =>
+    openModelQueue<string, string>(
+      { ...options, result, processes: 1, onLost: ({ code }) => lost.push(code) },
+      {
+        atOnce: 1,
+        warmUp: () => (hasRoom ? Promise.resolve() : Promise.reject(new ThawError('OutOfMemory', 'no room'))),
+        answer: async (waiting) => waiting.shift()?.resolve('answer'),
+      },
+    );
+  const queue = await open();
+  context.after(() => queue.close());
+  assert.equal(queue.unhealthy(), null);
+  hasRoom = false;
+  await models[0]?.end(1);
+  while (lost.length === 0) await turn();
+  await assert.rejects(queue.ask('asked'), { message: 'no room' });
+  assert.equal(queue.unhealthy(), 'no room');
+  await assert.rejects(open(), { message: 'no room' });
+  hasRoom = true;
+  while (queue.unhealthy() !== null) await turn();
+  assert.deepEqual(
+    [await queue.ask('asked'), lost.slice(0, 2), pauses[0]],
+    ['answer', ['EngineUnavailable', 'OutOfMemory'], 1000],
+  );
 });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
 import { request } from 'node:http';
 import { after, before, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -145,4 +146,57 @@ test('sends away who comes when many wait', async (t) => {
   t.after(() => busy.close());
   const response = await fetch(`http://${busy.address}/predict`, { method: 'POST', body: 'a' });
   assert.deepEqual([response.status, response.headers.get('retry-after')], [503, '1']);
+});
+
+test('tells its health, and counts what was posted by its status', async (t) => {
+  let reason: string | null = null;
+  const own = await start('imageClassification', { ...lengths, unhealthy: () => reason, waiting: () => 3 });
+  t.after(() => own.close());
+  const get = async (path: string) => {
+    const response = await fetch(`http://${own.address}${path}`);
+    return `${response.status} ${await response.text()}`;
+  };
+  assert.equal(await get('/healthz?probe'), '200 ok\n');
+  reason = 'no memory';
+  assert.equal(await get('/healthz'), '503 no memory\n');
+  await post(form(['a.png', 'a'], ['b.png', 'b']), undefined, `http://${own.address}`);
+  await post('', 'image/png', `http://${own.address}`);
+  const lines = (await get('/metrics')).split('\n');
+  for (const line of [
+    'waiting_samples 3',
+    'samples_total 2',
+    'request_seconds_count{status="200"} 1',
+    'request_seconds_count{status="400"} 1',
+  ]) {
+    assert.ok(lines.includes(`thaw_serve_${line}`), line);
+  }
+});
+
+test('a model that is replaced answers who has asked it, and is closed only then', async () => {
+  const happened: string[] = [];
+  const gate = new EventEmitter();
+  const named = (name: string, wait = async (): Promise<unknown> => null): AnswerQueue => ({
+    ...lengths,
+    ask: () => wait().then(() => [{ name }]),
+    close: async () => void happened.push(`${name} is closed`),
+  });
+  const task = 'imageClassification';
+  const replace = (name: string) =>
+    own.replace({ result: { name, task }, route: predictRoute({ task, queue: named(name), bodyBytesMax: 9 }) });
+  const own = await start(
+    task,
+    named('old', () => Promise.all([once(gate, 'answer'), gate.emit('asked')])),
+  );
+  const ask = async () => happened.push(JSON.stringify((await post('a', 'image/png', `http://${own.address}`))[1]));
+  const early = ask();
+  await once(gate, 'asked');
+  const replaced = replace('new');
+  await ask();
+  const before = happened.splice(0);
+  gate.emit('answer');
+  await Promise.all([early, replaced]);
+  await own.close();
+  await replace('late');
+  assert.deepEqual(before, ['{"name":"new"}']);
+  assert.deepEqual(happened.sort(), ['late is closed', 'new is closed', 'old is closed', '{"name":"old"}']);
 });

@@ -13,3 +13,19 @@ test('a model that judges two texts together takes both, as transformers names t
   await assert.rejects(ask({ text: 'It rains.' }, true), /expected .*\{"text": "…", "text_pair": "…"\}/);
   await assert.rejects(ask(pair, false), /expected .*\{"text": "…"\}/);
 });
+
+test('a request has at most 256 samples, and a form one question', async () => {
+  const texts = (count: number) => Buffer.from(JSON.stringify(Array(count).fill({ text: 'a' })));
+  assert.equal((await samplesOf(texts(256), '', { task: 'textClassification' })).samples.length, 256);
+  await assert.rejects(
+    samplesOf(texts(257), '', { task: 'textClassification' }),
+    /found 257 samples; expected at most 256/,
+  );
+  const twice = Buffer.from('question=a&context=b&context=c');
+  const form = 'application/x-www-form-urlencoded';
+  await assert.rejects(samplesOf(twice, form, { task: 'questionAnswering' }), /some of them several times/);
+  await assert.rejects(
+    samplesOf(twice, 'text/plain; charset=runes', { task: 'questionAnswering' }),
+    /the unknown encoding runes/,
+  );
+});

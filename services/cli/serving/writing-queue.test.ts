@@ -6,7 +6,7 @@ import { after, before, test } from 'node:test';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { textChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
 import { openResult } from '../results/open-result.ts';
-import { openWritingQueue, type WritingQueue } from './writing-queue.ts';
+import { openWritingQueue, requireRoom, type WritingQueue } from './writing-queue.ts';
 
 let folder = '';
 let queue: WritingQueue;
@@ -44,4 +44,15 @@ test('ends a text that nobody wants any more, and begins none for who has left',
   const waiting = assert.rejects(queue.write(request, { tell: () => undefined, signal }), { code: 'Cancelled' });
   assert.ok((await long).tokens < 100_000);
   await waiting;
+});
+
+test('counts the texts that wait, and has no room beside 64 of them', async () => {
+  const listener = { tell: () => undefined, signal: AbortSignal.abort() };
+  const write = () => queue.write(request, listener).catch(() => null);
+  const waiting = Array.from({ length: 63 }, write);
+  requireRoom(queue);
+  waiting.push(write());
+  assert.throws(() => requireRoom(queue), /others wait already/);
+  await Promise.all(waiting);
+  assert.equal(queue.waiting(), 0);
 });

@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { capturedWorld } from '../../testing/captured-world.ts';
 import { type Script, type ScriptedCall, scriptedCluster } from '../../testing/scripted-kubectl.ts';
+import { scriptedAnswers } from '../../testing/scripted-processes.ts';
 import { k8sCommand } from './k8s.ts';
 
 const revision = (number: string) => ({ 'deployment.kubernetes.io/revision': number });
@@ -264,3 +267,56 @@ it('a list with something else than names is refused before anything is applied'
   );
   assert.ok((await cluster.calls()).every(({ args }) => !args.includes('apply')));
 });
+
+/** Runs a command against the usual cluster with other answers, without a process for each call. */
+async function answered(context: TestContext, changes: Readonly<Record<string, string | object>>, ...args: string[]) {
+  const cwd = await temporaryFolder(context);
+  await writeFiles(cwd, { 'kustomization.yaml': '' });
+  const usual = Object.entries(script).map(([start, answer]) => [start, ('stdout' in answer && answer.stdout) || '']);
+  const calls = scriptedAnswers(context, { ...Object.fromEntries(usual), ...changes });
+  const world = capturedWorld({ cwd, cacheDirectory: cwd });
+  await k8sCommand(world).parseAsync([...args, '--overlay', '.'], { from: 'user' });
+  const applied = calls.filter((call) => call.args.includes('apply')).map(({ child }) => String(child.stdin.read()));
+  return { world, applied: applied.flatMap(idsIn) };
+}
+
+const forbidden = new Error('Error from server (Forbidden): namespaces is forbidden: User "team"');
+
+it('makes no namespace for a user who may not look at any', async (context) => {
+  const { applied } = await answered(context, { 'get namespace': forbidden }, 'install');
+  assert.deepEqual(applied, [...definition, ...own]);
+});
+
+it('names the namespaces of its list, and those of them that another operator serves too', async (context) => {
+  const listing = (namespace: string, value: string) =>
+    operator({ namespace, env: [{ name: 'THAW_ONLY_NAMESPACE', value }] });
+  const others = { 'get deployments': list(listing('ops', 'b,c'), listing('far', 'd')).stdout };
+  const { world } = await answered(context, others, 'install', '--for', 'a,b');
+  assert.match(world.written(), /^thaw-operator runs in thaw-system, from registry\/thaw:7, for a, b\n/);
+  assert.match(world.complaints(), /^warning: an operator in ops serves b, too; .*\n$/);
+});
+
+const settings = named('ConfigMap', 'thaw-operator', { data: { trainerImage: 'thaw-trainer:latest' } });
+
+for (const [what, changes, args, message] of [
+  [
+    "a placeholder for the trainers' image",
+    { kustomize: yaml(operator(), settings) },
+    [],
+    /"thaw-trainer:latest" is a placeholder/,
+  ],
+  [
+    'a list for an operator of one namespace',
+    { kustomize: yaml(ofList) },
+    ['--for', 'a'],
+    /^--for: found an overlay without/,
+  ],
+  [
+    'to guess where a namespace cannot be read',
+    { 'get namespace': new Error('error: etcd is down') },
+    [],
+    /etcd is down/,
+  ],
+] as const) {
+  it(`refuses ${what}`, (context) => assert.rejects(answered(context, changes, 'install', ...args), { message }));
+}

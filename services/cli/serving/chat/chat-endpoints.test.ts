@@ -3,11 +3,13 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeTinyResult } from '../../../../test/support/fixtures/tiny-result.ts';
 import { chatChanges, writeTinyChat } from '../../../../test/support/fixtures/tiny-texts.ts';
 import { openResult } from '../../results/open-result.ts';
 import { generateRoute } from '../generate-route.ts';
 import { type ModelServer, startModelServer } from '../model-server.ts';
+import type { WritingQueue } from '../writing-queue.ts';
 import { openWritingQueue } from '../writing-queue.ts';
 import { chatEndpoints } from './chat-endpoints.ts';
 
@@ -112,4 +114,20 @@ test('lists its model', async () => {
   const { data } = await bodyOf(fetch(`http://${server.address}/v1/models`));
   assert.deepEqual(data, [await bodyOf(fetch(`http://${server.address}/v1/models/tiny`))]);
   assert.equal(data[0].id, 'tiny');
+});
+
+test('ends a stream that breaks off with the error, and not as a whole one', async (context) => {
+  const breaking: WritingQueue = {
+    async write(_request, { tell }) {
+      tell('A');
+      throw new ThawError('OutOfMemory', 'no room');
+    },
+    ...{ waiting: () => 0, unhealthy: () => null, close: async () => undefined },
+  };
+  const route = { ...generateRoute(breaking), others: chatEndpoints(breaking, 'tiny') };
+  const own = await startModelServer({ result: { name: 'tiny', task: 'chat' }, route, listen: '127.0.0.1:0' });
+  context.after(() => own.close());
+  const body = JSON.stringify({ messages: asking('Who?'), stream: true });
+  const text = await (await fetch(`http://${own.address}/v1/chat/completions`, { method: 'POST', body })).text();
+  assert.match(text, /"content":"A".*\n\ndata: \{"error":\{"message":"no room",.*\n\n$/);
 });

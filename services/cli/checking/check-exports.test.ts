@@ -1,0 +1,176 @@
+import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import path from 'node:path';
+import { json } from 'node:stream/consumers';
+import { after, it, type TestContext } from 'node:test';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { checkCommand, checkWritten } from '../commands/model-check.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { type Spawned, scriptedModels, scriptedPrograms } from '../testing/scripted-processes.ts';
+import { writeTextResult } from '../testing/text-results.ts';
+import { checkExports } from './check-exports.ts';
+import type { ProgramAnswer } from './export-program.ts';
+
+const folder = await temporaryFolder({ after });
+const { out } = await writeTextResult(folder, 'chat');
+const files = resultFiles(out);
+
+/** The model has 48 places, a token for each byte, and this one, which ends an answer. */
+const end = 256;
+const tokensOf = (text: string): number[] => [...Buffer.from(text)];
+const turns = [{ role: 'user', content: 'A' }];
+const questions = [
+  { turns, text: 'u:Aa:', tokens: tokensOf('u:Aa:') },
+  { text: 'Hi', tokens: tokensOf('Hi') },
+  { text: 'a long question of thirty signs', tokens: tokensOf('a long question of thirty signs') },
+];
+await writeFile(files.questions, JSON.stringify({ version: 1, questions }));
+
+const [y, n] = tokensOf('yn') as [number, number];
+const sure = (token: number, less = 0) => [[token, -0.25 - less], [n, -4]] as const; // biome-ignore format: a table
+const aWorld = () => capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
+
+/** Thaw's model answers "y" to everything. Returns what it was asked to read. */
+function thawSaysYes(context: TestContext): readonly unknown[] {
+  const read: unknown[] = [];
+  scriptedModels(context, {
+    likeliest({ written }) {
+      read.push(written);
+      return { likeliest: [sure(y), sure(end)] };
+    },
+  });
+  return read;
+}
+
+/** Plays a program that reads its questions from a file, and writes its answers to another one. */
+async function answerByFiles({ args, child }: Spawned, changes: readonly Partial<ProgramAnswer>[] = []) {
+  const [asked = '', answered = ''] = args.slice(-2);
+  const wanted = JSON.parse(await readFile(asked, 'utf8'));
+  const answers = questions.map(({ text, tokens }, i) => {
+    return { text, question: tokens, answer: [y, end], likeliest: [sure(y), sure(end)], isEnded: true, ...changes[i] };
+  });
+  await writeFile(answered, JSON.stringify(answers));
+  await child.end(0);
+  return wanted;
+}
+
+const check = (count: number, ...formats: ('safetensors' | 'onnx' | 'gguf')[]) =>
+  checkExports(aWorld(), out, { formats, questions: count, engine: 'cpu', tell: () => undefined });
+
+it('asks each program the same, with room for 32 tokens, and has Thaw read equal answers once', async (context) => {
+  await writeFiles('/', { [files.writerOnnx]: '' });
+  const read = thawSaysYes(context);
+  const asked: Promise<Record<string, unknown>>[] = [];
+  scriptedPrograms(context, (spawned) => asked.push(answerByFiles(spawned)));
+  const same = { outcome: 'same', questions: 2, tokens: 4, ties: 0, largestDifference: 0, differences: [] };
+  assert.deepEqual(await check(2, 'safetensors', 'onnx'), [
+    { format: 'safetensors', program: 'transformers', ...same },
+    { format: 'onnx', program: 'transformers.js', ...same },
+  ]);
+  assert.deepEqual(
+    read,
+    questions.slice(0, 2).map(({ tokens }) => ({ question: tokens, answer: [y, end], listed: 8 })),
+  );
+  const wanted = [
+    { asked: turns, tokensMax: 32 },
+    { asked: 'Hi', tokensMax: 32 },
+  ];
+  for (const one of await Promise.all(asked)) {
+    assert.deepEqual([one.folder, one.questions, one.places, one.listed], [files.modelFolder, wanted, 5 + 32, 8]);
+  }
+  await check(3, 'onnx');
+  assert.equal((await asked[2])?.places, 48 - 1);
+});
+
+it('numbers the questions that differ, and counts no tokens of one that was read otherwise', async (context) => {
+  thawSaysYes(context);
+  const changes = [
+    { likeliest: [sure(y, 0.5), sure(end)] },
+    { likeliest: [sure(y, 1 / 64), sure(end)] },
+    { question: [1] },
+  ];
+  scriptedPrograms(context, (spawned) => answerByFiles(spawned, changes));
+  const [found] = await check(3, 'safetensors');
+  assert.ok(found?.outcome === 'differs');
+  assert.deepEqual([found.questions, found.tokens, found.largestDifference], [3, 4, 0.5]);
+  assert.deepEqual(
+    found.differences.map(({ question, fault }) => `${question} ${fault}`),
+    ['1 weights', '3 tokenizer'],
+  );
+  const message =
+    /^safetensors in transformers differs from Thaw in 2 of 3 questions, and the weights .*: question 1, /;
+  await assert.rejects(checkWritten(aWorld(), out, ['safetensors']), { code: 'ExportDiffers', message });
+});
+
+it('leaves an export unchecked whose program was killed, and ends that program at Ctrl-C', async (context) => {
+  const started = scriptedPrograms(context, ({ child }) =>
+    setImmediate(() => (started.length === 1 ? child.kill('SIGKILL') : process.emit('SIGINT', 'SIGINT'))),
+  );
+  const [found] = await check(1, 'safetensors');
+  assert.ok(found?.outcome === 'unchecked');
+  assert.match(found.reason, /^python3 was ended by SIGKILL/);
+  await assert.rejects(check(1, 'safetensors'), { code: 'Cancelled', message: 'SIGINT stopped the check' });
+  assert.equal(started[1]?.child.signal, 'SIGKILL');
+});
+
+interface Sent {
+  readonly content: string;
+  readonly prompt: readonly number[];
+  readonly grammar?: string;
+}
+
+/** Plays llama-server. `complete`: its reply to a request for one token; null where it fails. */
+function llamaServer(context: TestContext, complete: (sent: Sent) => object | null): readonly Spawned[] {
+  return scriptedPrograms(context, ({ args }) => {
+    const server = createServer(async (request, response) => {
+      if (request.url === '/health') return void response.end('{}');
+      const sent = (await json(request)) as Sent;
+      if (request.url === '/apply-template') return void response.end('{"prompt": "u:Aa:"}');
+      const reply = request.url === '/tokenize' ? { tokens: tokensOf(sent.content) } : complete(sent);
+      response.writeHead(reply ? 200 : 500).end(JSON.stringify(reply));
+    }).listen(args[args.indexOf('--host') + 1]);
+    context.after(() => server.close());
+  });
+}
+
+function completed(token: number, likeliest = token): object {
+  const listed = sure(likeliest).map(([id, logprob]) => ({ id, logprob }));
+  return {
+    tokens: [token],
+    stop_type: token === end ? 'eos' : 'limit',
+    completion_probabilities: [{ top_logprobs: listed }],
+  };
+}
+
+it('asks llama.cpp token by token up to the end, without the settings of its user', async (context) => {
+  await writeFile(files.gguf, '');
+  thawSaysYes(context);
+  const prompts: string[] = [];
+  const started = llamaServer(context, ({ prompt }) => {
+    prompts.push(Buffer.from(prompt).toString());
+    return completed(prompt.at(-1) === y ? end : y);
+  });
+  const world = { ...aWorld(), env: { LLAMA_API_KEY: 'mine', LANG: 'C' } };
+  await checkCommand(world).parseAsync(['out', '--format', 'gguf', '--questions', '2', '--engine', 'cpu'], {
+    from: 'user',
+  });
+  assert.equal(world.written(), 'gguf in llama.cpp answers 2 questions as Thaw does, 4 tokens\n');
+  assert.deepEqual(prompts, ['u:Aa:', 'u:Aa:y', 'Hi', 'Hiy']);
+  assert.deepEqual(
+    started.map(({ env, child }) => [env, child.signal]),
+    [[{ LANG: 'C' }, 'SIGKILL']],
+  );
+  assert.ok(started[0]?.args.join(' ').includes(`--model ${files.gguf} --ctx-size 37 `));
+});
+
+it('takes the likeliest token where llama.cpp lists none unless it is made to write a letter', async (context) => {
+  await writeFile(files.gguf, '');
+  const read = thawSaysYes(context);
+  llamaServer(context, ({ prompt, grammar }) =>
+    prompt.at(-1) === y ? completed(end) : grammar ? completed(97, y) : null,
+  );
+  assert.equal((await check(1, 'gguf'))[0]?.outcome, 'same');
+  assert.deepEqual(read, [{ question: tokensOf('u:Aa:'), answer: [y, end], listed: 8 }]);
+});

@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { chmod, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { it, type TestContext } from 'node:test';
+import { parse } from 'yaml';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { repositoryRoot } from '../../../setup/locations.mjs';
+import { capturedWorld } from '../../testing/captured-world.ts';
+import { imagesCommand } from './images.ts';
+
+/** It has every image and pushes nowhere. The digest of an image is the last part of its name. */
+const podman = `#!/bin/sh
+[ "$1" = push ] || exit 0
+echo "$4 $5" >> "\${0%/*}/pushed"
+echo "sha256:\${4##*/}" > "$3"
+`;
+
+async function images(context: TestContext, ...args: string[]) {
+  const cwd = await temporaryFolder(context);
+  await writeFiles(cwd, { podman });
+  await chmod(path.join(cwd, 'podman'), 0o755);
+  const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), env: { PATH: cwd } };
+  const command = imagesCommand(world);
+  for (const one of command.commands) one.exitOverride().configureOutput({ writeErr: () => undefined });
+  await command.parseAsync(args, { from: 'user' });
+  return world;
+}
+
+const pushing = ['push', 'registry.test:5000/team', '--with', 'podman', '--overlay', 'ours'];
+
+it('pushes both images under their tag, and writes an overlay that names them by their digests', async (context) => {
+  const world = await images(context, ...pushing, '--tag', 'v1.2');
+  const read = (name: string) => readFile(path.join(world.cwd, name), 'utf8');
+  const names = ['thaw', 'thaw-trainer'];
+  const pushed = names.map((name) => `localhost/${name}:v1.2 docker://registry.test:5000/team/${name}:v1.2\n`);
+  assert.equal(await read('pushed'), pushed.join(''));
+  const [image, trainerImage] = names.map((name) => `registry.test:5000/team/${name}@sha256:${name}:v1.2`);
+  assert.equal(world.written(), `${image}\n${trainerImage}\n\nnext: thaw k8s install --overlay ours\n`);
+  const { resources, patches } = parse(await read('ours/kustomization.yaml'));
+  assert.deepEqual(parse(patches[0].patch).data, { image, trainerImage });
+  assert.equal(path.resolve(world.cwd, 'ours', resources[0]), path.join(repositoryRoot, 'deploy/k8s/base'));
+});
+
+it('says the same as JSON, of the tag dev where none is given', async (context) => {
+  const world = await images(context, ...pushing, '--json');
+  assert.deepEqual(JSON.parse(world.written()), {
+    images: ['thaw', 'thaw-trainer'].map((name) => `registry.test:5000/team/${name}@sha256:${name}:dev`),
+    overlay: path.join(world.cwd, 'ours/kustomization.yaml'),
+  });
+});
+
+for (const [what, args, message] of [
+  ['a registry with a scheme', pushing.with(1, 'https://registry.test'), /expected HOST, HOST:PORT or HOST\/PATH/],
+  ['a registry that ends in a slash', pushing.with(1, 'registry.test/'), /expected HOST, HOST:PORT or HOST\/PATH/],
+  ['a tag that begins with a dot', [...pushing, '--tag', '.a'], /expected letters, digits/],
+  ['a tag of 129 letters', [...pushing, '--tag', 'a'.repeat(129)], /128 at most/],
+  ['to build with a program that is not there', ['build', '--with', 'buildah'], /^nothing here builds images: buildah/],
+] as const) {
+  it(`refuses ${what}`, (context) => assert.rejects(images(context, ...args), { message }));
+}

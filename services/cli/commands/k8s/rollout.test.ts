@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { it, type TestContext } from 'node:test';
+import type { Kubectl } from '../../cluster/kubectl.ts';
+import { withoutPauses } from '../../testing/scripted-processes.ts';
+import { untilRolledOut } from './rollout.ts';
+
+const done = { observedGeneration: 2, replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
+
+/** Waits for a Deployment that has these changes of its status, a minute each. Returns what was told meanwhile. */
+async function rollOut(context: TestContext, changes: readonly object[]): Promise<string[]> {
+  withoutPauses(context);
+  let looks = 0;
+  context.mock.method(performance, 'now', () => looks * 60_000);
+  const run: Kubectl['run'] = async ([, kind]) => {
+    if (kind !== 'deployment') return '{"items": []}';
+    const metadata = { name: 'operator', namespace: 'ops', generation: 2 };
+    const spec = { selector: { matchLabels: {} }, template: { spec: { containers: [] } } };
+    return JSON.stringify({ metadata, spec, status: { ...done, ...changes[looks++] } });
+  };
+  const told: string[] = [];
+  await untilRolledOut({ run } as Kubectl, {
+    name: 'operator',
+    namespace: 'ops',
+    waiting: (why) => void told.push(why),
+  });
+  assert.equal(looks, changes.length + 1);
+  return told;
+}
+
+it('waits until the new template is seen, and all pods are of it and available; it says each reason once', async (context) => {
+  const conditions = [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: 'exceeded quota' }];
+  const told = await rollOut(context, [
+    { observedGeneration: 1, conditions },
+    { replicas: 2, availableReplicas: 2 },
+    { replicas: 0, updatedReplicas: 0, conditions },
+    { availableReplicas: 0 },
+  ]);
+  assert.deepEqual(told, ['its pod is starting', 'QuotaExceeded: exceeded quota', 'its pod is starting']);
+});
+
+for (const [availableReplicas, before] of [
+  [0, ''],
+  [1, '; the one before it goes on'],
+] as const) {
+  it(`gives up after five minutes with ${availableReplicas} available`, async (context) => {
+    await assert.rejects(rollOut(context, Array(6).fill({ replicas: 2, availableReplicas })), {
+      code: 'ClusterFailed',
+      message: `operator in ops does not run after 5 minutes; its pod is starting${before}`,
+    });
+  });
+}

@@ -1,0 +1,173 @@
+import assert from 'node:assert/strict';
+import { readFile, rename, rm } from 'node:fs/promises';
+import path from 'node:path';
+import { it, type TestContext } from 'node:test';
+import type { Embedded, PlacedSample } from '@thaw/trainer/inference/messages.ts';
+import sharp from 'sharp';
+import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { scriptedModels } from '../testing/scripted-processes.ts';
+import { openVectorSet, vectorWriter } from '../vectors/vector-files.ts';
+import type { About, Entry } from '../vectors/vector-set.ts';
+import { embedCommand } from './embed.ts';
+import { nearestCommand } from './nearest.ts';
+
+async function run(cwd: string, command: typeof embedCommand, args: readonly string[], stdin = '') {
+  const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache'), stdin });
+  await command(world).parseAsync([...args, '--engine', 'cpu'], { from: 'user' });
+  return world;
+}
+
+/** Their cosines with the first one are 0.8, 0 and -1. */
+const directions = [[1, 0], [4, 3], [0, 1], [-2, 0]]; // biome-ignore format: a table
+
+/** Writes sets/a.npy for samples that lie in the folder above it, and returns a way to search it. */
+async function aSet(context: TestContext, samples: About['samples'], entries: readonly Entry[]) {
+  const cwd = await temporaryFolder(context);
+  const about: About = { version: 1, model: 'net', set: [], digest: 'sha256:1', samples, width: 2, folder: '..' };
+  const writer = await vectorWriter(path.join(cwd, 'sets/a.npy'), about, []);
+  writer.add(
+    entries,
+    entries.map((_, i) => Float32Array.from(directions[i % 4] ?? [])),
+  );
+  await writer.finish();
+  const nearest = (...args: string[]) => run(cwd, nearestCommand, ['sets/a.npy', ...args]);
+  return { cwd, nearest, page: () => readFile(path.join(cwd, 'near.html'), 'utf8') };
+}
+
+const aPicture = (width: number) =>
+  sharp({ create: { width, height: 2, channels: 3, background: 'red' } })
+    .png()
+    .toBuffer();
+
+it('finds samples of the set by their ids and by their files, without the network', async (context) => {
+  const { cwd, nearest } = await aSet(context, 'picture', [
+    { id: 'a' },
+    { id: 'b', file: 'x/b.png' },
+    { id: 'c' },
+    { id: 'd' },
+  ]);
+  await writeFiles(cwd, { 'x/b.png': '' });
+  const world = await nearest('d', 'x/b.png', '--top', '2');
+  assert.equal(world.written(), 'd\n   0.000  c\n  -0.800  b\n\nb\n   0.800  a\n   0.600  c\n');
+  assert.deepEqual([world.complaints(), world.status()], ['', 0]);
+});
+
+it('says of each name that is no query what would be one, and answers the others', async (context) => {
+  const pictures = await aSet(context, 'picture', [{ id: 'a' }]);
+  const world = await pictures.nearest('a', 'a red car', 'sets');
+  assert.deepEqual([world.written(), world.status()], ['a\n  the set has no other sample\n', 1]);
+  assert.match(
+    world.complaints(),
+    /^sets holds no picture.*\na red car is neither .* not by words\n2 of 3 could not be read\n$/,
+  );
+  const texts = await aSet(context, 'text', [{ id: 'a', text: 'One.' }]);
+  await writeFiles(texts.cwd, { 'b.png': '' });
+  assert.deepEqual((await texts.nearest('b.png', 'list.csv:7')).complaints().split('\n').slice(0, 2), [
+    'b.png is no text; the texts of sets/a.npy are found by a text',
+    'list.csv:7 is neither a file nor an id of sets/a.npy',
+  ]);
+  await assert.rejects(texts.nearest('a', '--page', 'b.png'), { code: 'NotSupported' });
+});
+
+it('shows texts in one line each beside their ids, within the width of a terminal', async (context) => {
+  const entries = [
+    { id: 'a', text: 'One.' },
+    { id: 'bb', text: ' Two\nlines. ' },
+    { id: 'c', text: 'x'.repeat(30) },
+  ];
+  const { cwd } = await aSet(context, 'text', entries);
+  const world = capturedWorld({ cwd, cacheDirectory: cwd });
+  Object.assign(world.stdout, { isTTY: true, columns: 30 });
+  await nearestCommand(world).parseAsync(['sets/a.npy', 'a'], { from: 'user' });
+  assert.equal(world.written(), `a: One.\n   0.800  bb  Two lines.\n   0.000  c   ${'x'.repeat(15)}…\n`);
+});
+
+it('quotes texts on its page from their place in a file, up to 2000 characters, and warns of lost ones', async (context) => {
+  const entries = [
+    { id: 'a', text: '🦊'.repeat(2001) },
+    { id: 'b', file: 'all.txt', offset: 4, bytes: 3 },
+    { id: 'gone.txt' },
+  ];
+  const { cwd, nearest, page } = await aSet(context, 'text', entries);
+  await writeFiles(cwd, { 'all.txt': 'one two three' });
+  const world = await nearest('a', '--page', 'near.html');
+  const quoted = [...(await page()).matchAll(/<blockquote>(.*?)<\/blockquote>/g)].map(([, text]) => text);
+  assert.deepEqual(quoted, [`${'🦊'.repeat(2000)}…`, 'two', '(its file can no longer be read)']);
+  assert.match(
+    world.complaints(),
+    /^warning: the page lacks samples such as \S+gone\.txt; .*\nthe page is near\.html\n$/,
+  );
+});
+
+it('leaves queries out of its page from the 2000th sample on', async (context) => {
+  const entries = Array.from({ length: 1000 }, (_, i) => ({ id: `t${i}`, text: 'a' }));
+  const { nearest, page } = await aSet(context, 'text', entries);
+  const world = await nearest('t0', 't1', 't2', '--top', '999', '--json', '--page', 'near.html');
+  assert.equal(world.complaints(), 'the page is near.html, with the first 2 of 3 queries\n');
+  assert.match(await page(), /The first 2 of 3 queries are shown/);
+});
+
+/** A network that takes the number of a sample's bytes as its direction, and cannot read an empty one. */
+async function bySize(sample: PlacedSample): Promise<Embedded> {
+  const bytes = typeof sample === 'string' ? (await readFile(sample)).length : (sample as { bytes: number }).bytes;
+  if (bytes === 0) return { kind: 'unreadable', reason: 'is empty' };
+  const vector = new Float32Array(16);
+  vector.set(directions[bytes - 1] ?? [0, 0, 1]);
+  return { kind: 'embedded', vector, isKept: bytes === 1 };
+}
+
+async function withNetwork(context: TestContext, files: Readonly<Record<string, string | Uint8Array>>) {
+  const cwd = await temporaryFolder(context);
+  await writeTinyModel(path.join(cwd, 'net'));
+  await writeFiles(cwd, files);
+  scriptedModels(context, { embed: async ({ samples }) => ({ embedded: await Promise.all(samples.map(bySize)) }) });
+  const embed = (...args: string[]) =>
+    run(cwd, embedCommand, ['net', '--set', 'model.input.preset=unit', '--out', 'a.npy', ...args]);
+  return { cwd, embed };
+}
+
+it('asks the network that made the set about new samples, also where it has been moved', async (context) => {
+  const { cwd, embed } = await withNetwork(context, {
+    'set/a.png': '1',
+    'set/b.png': '22',
+    'new.png': '333',
+    'empty.png': '',
+  });
+  const embedded = await embed('set', 'set/a.png', 'empty.png');
+  assert.equal(embedded.written(), '2 vectors of 16 numbers in a.npy, their ids in a.ids.jsonl\n');
+  assert.match(
+    embedded.complaints(),
+    /^empty\.png is empty\n1 of 3 could not be read\n1 of them was in the feature cache\n/m,
+  );
+  const nearest = async (...args: string[]) =>
+    (await run(cwd, nearestCommand, ['a.npy', '--top', '1', ...args], '4444')).written();
+  assert.equal(await nearest('new.png', 'empty.png', '-'), 'new.png\n   0.600  set/b.png\n\n-\n  -0.800  set/b.png\n');
+  await rename(path.join(cwd, 'net'), path.join(cwd, 'moved'));
+  await assert.rejects(nearest('new.png'), { code: 'SourceNotFound', message: /--model names it where it is now$/ });
+  await assert.rejects(nearest('new.png', '--model', 'gone'), { message: /^gone: does not exist/ });
+  assert.equal(await nearest('new.png', '--model', 'moved'), 'new.png\n   0.600  set/b.png\n');
+  await rename(path.join(cwd, 'moved'), path.join(cwd, 'net'));
+  await rm(path.join(cwd, 'a.npy'));
+  await assert.rejects(embed('empty.png'), { message: 'found no picture that can be read, so a.npy is not written' });
+});
+
+it('keeps where in a tar each picture lies, and shows it from there', async (context) => {
+  const [first, second] = [await aPicture(3), await aPicture(5)];
+  const { cwd, embed } = await withNetwork(context, { 'all.tar': tarFile({ '1.png': first, '2.png': second }) });
+  await embed('all.tar');
+  const entries: Entry[] = [];
+  for await (const some of (await openVectorSet(cwd, 'a.npy')).entries()) entries.push(...some);
+  assert.deepEqual(entries, [
+    { id: 'all.tar/1.png', file: 'all.tar', offset: 512, bytes: first.length },
+    { id: 'all.tar/2.png', file: 'all.tar', offset: 3 * 512, bytes: second.length },
+  ]);
+  await run(cwd, nearestCommand, ['a.npy', 'all.tar/2.png', '--page', 'near.html']);
+  const page = await readFile(path.join(cwd, 'near.html'), 'utf8');
+  assert.deepEqual(page.match(/width="\d+" height="2" alt="[^"]+"/g), [
+    'width="5" height="2" alt="picture all.tar/2.png"',
+    'width="3" height="2" alt="picture all.tar/1.png"',
+  ]);
+});

@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, it, type TestContext } from 'node:test';
+import type { Piece } from '@thaw/trainer/inference/messages.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { openResult } from '../results/open-result.ts';
+import { openAnswerQueue } from '../serving/answer-queue.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { scriptedModels } from '../testing/scripted-processes.ts';
+import { writeTextResult } from '../testing/text-results.ts';
+import { embedCommand } from './embed.ts';
+import { labelCommand } from './label.ts';
+import { checkCommand } from './model-check.ts';
+import { predictCommand } from './predict.ts';
+
+const cwd = await temporaryFolder({ after });
+const { out } = await writeTextResult(cwd, 'questions');
+
+/** A network whose tokens are bytes, and which is sure that an answer is the digit of its row. */
+function findsDigits(context: TestContext): void {
+  const predicted = async ({ file, offset, bytes }: Piece & { file: string }) => {
+    const row = new Int32Array(Uint8Array.from((await readFile(file)).subarray(offset, offset + bytes)).buffer);
+    const logitAt = (place: number): number => (/\d/.test(String.fromCharCode(row[place] ?? 0)) ? 9 : -9);
+    // A word begins with the space before it.
+    const outputs = [...row.keys()].flatMap((place) => [logitAt(place + 1), logitAt(place)]);
+    return { kind: 'predicted', outputs: Float32Array.from(outputs) } as const;
+  };
+  scriptedModels(context, {
+    predict: async ({ samples }) => ({ predictions: await Promise.all(samples.map((one) => predicted(one as never))) }),
+  });
+}
+
+async function run(command: typeof predictCommand, args: readonly string[], stdin = '') {
+  const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache'), stdin });
+  await command(world).parseAsync(['out', ...args, '--engine', 'cpu'], { from: 'user' });
+  return world;
+}
+
+const answersIn = (text: string): string[] =>
+  text
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line))
+    .map(({ file, answer, start }) => `${file} ${answer} at ${start}`);
+
+it('asks a question of each text, also behind the first row of a long one, and lists what is no text', async (context) => {
+  findsDigits(context);
+  await writeFiles(cwd, {
+    'long.txt': `${'so far, '.repeat(10)}7 came`,
+    'bytes.txt': Uint8Array.of(0xff, 0, 1, 0xfe, 2),
+  });
+  const args = ['long.txt', 'bytes.txt', '-', '--question', 'Many?', '--context', 'All 3 came', '--json'];
+  const world = await run(predictCommand, args, 'Only 1');
+  assert.deepEqual(answersIn(world.written()), ['--context 3 at 4', 'long.txt 7 at 80', '- 1 at 5']);
+  assert.match(world.complaints(), /^bytes\.txt cannot be read: .*\n1 of 4 could not be read\n$/);
+});
+
+it('marks the answer in its text for people', async (context) => {
+  findsDigits(context);
+  const world = await run(predictCommand, ['--question', 'Many?', '--context', 'All 3 came']);
+  assert.match(world.written(), /^Many\?\n {2}3 {2}.* %\n {2}All \[3\] came\n$/);
+});
+
+it('takes a list of questions from a file or from stdin', async (context) => {
+  findsDigits(context);
+  const list = JSON.stringify({ question: 'Many?', context: 'All 3 came' });
+  await writeFiles(cwd, { 'asked.jsonl': list });
+  const world = await run(predictCommand, ['asked.jsonl', 'gone.jsonl', '-', '--json'], list);
+  assert.deepEqual(
+    answersIn(world.written()).map((line) => line.replace(/^\S+ /, '')),
+    ['3 at 4', '3 at 4'],
+  );
+  assert.equal(world.complaints(), 'gone.jsonl does not exist\n1 of 3 could not be read\n');
+});
+
+it('is served in the order of the questions, with a reason for one that has no text', async (context) => {
+  findsDigits(context);
+  const result = await openResult(out);
+  const queue = await openAnswerQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
+  context.after(() => queue.close());
+  const asking = queue.ask(
+    ['All 3 came', ' ', 'Only 1'].map((text) => ({ name: 'a', bytes: Buffer.from(`Many?\n${text}`) })),
+  );
+  assert.equal(queue.waiting(), 3);
+  const answers = (await asking).map((one) => ('answer' in one ? one.answer : one.error));
+  assert.deepEqual(answers, ['3', 'cannot be read: found a question without a text', '1']);
+  assert.deepEqual([queue.waiting(), queue.unhealthy()], [0, null]);
+});
+
+for (const [what, command, args, message] of [
+  ['a text without a question', predictCommand, ['--context', 'All'], /^--context: found a text without a question/],
+  ['stdin without a question', predictCommand, ['-'], /^-: found a text without a question; expected --question/],
+  [
+    'to label',
+    labelCommand,
+    ['a.txt', '--to', 'new'],
+    /questionAnswering; .*`thaw predict out FILE… --csv answers\.csv` lists/,
+  ],
+  [
+    'to embed',
+    embedCommand,
+    ['a.txt', '--out', 'a.npy'],
+    /^out: found a model of questionAnswering; expected one that judges/,
+  ],
+  [
+    'fields for a finished network',
+    embedCommand,
+    ['a.txt', '--out', 'a.npy', '--set', 'model.cut=a'],
+    /^--set model\.cut=a: found a finished/,
+  ],
+  ['to check exports', checkCommand, [], /^out: found a result of questionAnswering, which writes no texts/],
+] as const) {
+  it(`refuses ${what}`, () => assert.rejects(run(command, args, 'All 3 came'), { message }));
+}

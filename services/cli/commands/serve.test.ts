@@ -1,0 +1,150 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { cp, rename, symlink } from 'node:fs/promises';
+import path from 'node:path';
+import { after, it, type TestContext } from 'node:test';
+import { parseAllDocuments } from 'yaml';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
+import type { Result } from '../results/open-result.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { type ModelScript, scriptedAnswers, scriptedModels, withoutPauses } from '../testing/scripted-processes.ts';
+import { writeTextResult } from '../testing/text-results.ts';
+import { howToAsk, serveCommand } from './serve.ts';
+
+const folder = await temporaryFolder({ after });
+await writeTinyResult(folder, { formats: ['safetensors'] });
+
+const aWorld = () => capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
+
+/** Serves until `stop` is called, or the test ends. */
+async function serve(context: TestContext, ...args: string[]) {
+  const world = aWorld();
+  const all = ['--listen', '127.0.0.1:0', '--engine', 'cpu', '--processes', '1', ...args];
+  const serving = serveCommand(world).parseAsync(all, { from: 'user' });
+  await Promise.race([once(world.stdout, 'data'), once(world.stderr, 'data'), serving]);
+  const stop = (): Promise<unknown> => {
+    process.emit('SIGTERM', 'SIGTERM');
+    return serving;
+  };
+  context.after(stop);
+  return { world, stop, url: /http:\/\/[\d.:]+\//.exec(world.written() + world.complaints())?.[0] ?? '' };
+}
+
+const seesSquares: ModelScript = {
+  predict: ({ samples }) => ({
+    predictions: samples.map(() => ({ kind: 'predicted', outputs: Float32Array.of(0.25, 0.75, 0) })),
+  }),
+};
+
+it('answers with the result behind a link, within the limits that are given, until a signal', async (context) => {
+  const models = scriptedModels(context, seesSquares);
+  await symlink('out', path.join(folder, 'link'));
+  const origin = 'https://shop.example';
+  const { world, url, stop } = await serve(
+    context,
+    'link',
+    '--json',
+    '--body-megabytes',
+    '1',
+    '--allow-origin',
+    origin,
+  );
+  assert.deepEqual(JSON.parse(world.written()), { kind: 'serving', url, task: 'imageClassification' });
+  const headers = { origin, 'content-type': 'image/png' };
+  const post = (bytes: number) => fetch(`${url}predict`, { method: 'POST', body: Buffer.alloc(bytes), headers });
+  const answered = await post(2 ** 20);
+  const { label, probability } = JSON.parse(await answered.text());
+  assert.deepEqual([label, probability, answered.headers.get('access-control-allow-origin')], ['square', 0.75, origin]);
+  assert.match(await (await post(2 ** 20 + 1)).text(), /more than 1048576 bytes/);
+  await stop();
+  assert.deepEqual([models.map(({ signal }) => signal), world.complaints()], [['SIGKILL'], '']);
+});
+
+it('says where it answers, and that the process of its model has ended', async (context) => {
+  const models = scriptedModels(context, seesSquares);
+  const { world, url } = await serve(context, 'out');
+  assert.ok(world.complaints().startsWith(`tiny answers at ${url} about each picture\n`), world.complaints());
+  await Promise.all([once(world.stderr, 'data'), models[0]?.end(9)]);
+  assert.match(world.complaints(), /\nthe model's process ended, and another one starts: .* exit code 9\n$/);
+});
+
+it('leaves no process behind where its address is taken', async (context) => {
+  const models = scriptedModels(context, seesSquares);
+  const { url } = await serve(context, 'out');
+  withoutPauses(context);
+  await assert.rejects(serve(context, 'out', '--listen', new URL(url).host), { code: 'SetupMissing' });
+  assert.deepEqual([models[0]?.signal, models[1]?.signal], [null, 'SIGKILL']);
+});
+
+it("has OpenAI's interface for a chat model, beside its own", async (context) => {
+  const chat = path.join(folder, 'chat');
+  await writeTextResult(chat, 'chat');
+  const written = { text: 'Ada', tokens: 3, givenTokens: 8, sparedTokens: 0, isEnded: true, seconds: 1 };
+  scriptedModels(context, { generate: () => ({ written }) });
+  const { url } = await serve(context, 'chat/out');
+  const post = async (route: string, body: object) =>
+    JSON.parse(await (await fetch(url + route, { method: 'POST', body: JSON.stringify(body) })).text());
+  const { model, choices } = await post('v1/chat/completions', { messages: [{ role: 'user', content: 'Who?' }] });
+  assert.deepEqual([model, choices[0].message.content], ['tiny', 'Ada']);
+  assert.equal((await post('generate', { text: 'Who?' })).text, 'Ada');
+});
+
+for (const [task, hasPairs, said] of [
+  ['chat', false, /^to questions; clients of OpenAI take URL\/v1\n.*"messages".* URL\/v1\/chat\/completions$/],
+  ['languageModeling', false, /^and writes texts on\n.*event-stream' URL\/generate$/],
+  ['questionAnswering', false, /^about each text\n.*"question": .*"context": .* URL\/predict$/],
+  ['textClassification', true, /^about each text\n.*"text_pair": .* URL\/predict$/],
+  ['textClassification', false, /^about each text\n {2}curl -d '\{"text": "[^"]+"\}' URL\/predict$/],
+  ['videoClassification', false, /^about each clip\n {2}curl --data-binary @FILE .* URL\/predict$/],
+] as const) {
+  it(`shows how to ask a model of ${task}${hasPairs ? ' for pairs' : ''}`, () => {
+    assert.match(howToAsk({ task, preprocessing: { hasPairs } } as Result, 'URL/'), said);
+  });
+}
+
+it('goes over to the result that its link comes to lead to, and goes on where that is none', async (context) => {
+  const models = scriptedModels(context, seesSquares);
+  withoutPauses(context);
+  const at = (name: string): string => path.join(folder, name);
+  await cp(at('out'), at('newer'), { recursive: true });
+  await symlink('out', at('served'));
+  const { world, url } = await serve(context, 'served');
+  const leadTo = async (name: string, said: RegExp): Promise<void> => {
+    await symlink(name, at('next'));
+    await rename(at('next'), at('served'));
+    while (!said.test(world.complaints())) await once(world.stderr, 'data');
+  };
+  await leadTo('images', /^warning: images is not served: .*found no report\.json/m);
+  assert.deepEqual(
+    models.map(({ signal }) => signal),
+    [null],
+  );
+  await leadTo('newer', /^newer answers from now on$/m);
+  assert.equal(await (await fetch(`${url}healthz`)).text(), 'ok\n');
+  assert.deepEqual(
+    models.map(({ signal }) => signal),
+    ['SIGKILL', null],
+  );
+});
+
+const cluster = {
+  'get finetunejobs': '',
+  'get persistentvolumeclaims thaw': { metadata: { namespace: 'team' } },
+  'get persistentvolumeclaims': '',
+  'get configmap thaw-operator': { metadata: {}, data: { image: 'thaw:7', trainerImage: 'thaw-trainer:7' } },
+};
+
+it('hands the pods of a cluster the options that were given, and no defaults', async (context) => {
+  scriptedAnswers(context, cluster);
+  const commandOf = async (...args: string[]): Promise<string[]> => {
+    const world = aWorld();
+    await serveCommand(world).parseAsync(['digits', '--kube', ...args], { from: 'user' });
+    return parseAllDocuments(world.written())[0]?.toJS().spec.template.spec.containers[0].command;
+  };
+  const plain = await commandOf();
+  assert.doesNotMatch(plain.join(' '), /--body-megabytes|--engine|--processes|--allow-origin/);
+  const given = '--body-megabytes 64 --allow-origin * --allow-origin null --processes 3 --engine wasm'.split(' ');
+  assert.deepEqual(await commandOf(...given), [...plain, ...given]);
+  await assert.rejects(commandOf('--pvc', 'other'), { message: /^found no PersistentVolumeClaim other there/ });
+});

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { it, type TestContext } from 'node:test';
+import type { InstalledImage } from '@thaw/common/environment/installed-image.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { scriptedModels } from '../testing/scripted-processes.ts';
+import { imageAdvice } from './check.ts';
+import { checkImage } from './image-checks.ts';
+
+/** Checks an image in which nothing was fetched. */
+async function check(context: TestContext, image: Pick<InstalledImage, 'programs' | 'trainerEngines'>) {
+  scriptedModels(context);
+  const cwd = await temporaryFolder(context);
+  const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), env: { THAW_CACHE: cwd, PATH: cwd } };
+  return checkImage({ name: 'thaw', purpose: 'for tests', ...image }, world);
+}
+
+const ofAll = ['sharp', 'ffmpeg', 'memory', 'processors', 'cache folder', 'working folder'];
+
+for (const [program, engine, parts, missing] of [
+  ['coordinator', 'tensorflow', ['nats-server', ...ofAll, 'S3'], ['nats-server', 'ffmpeg']],
+  ['trainer', 'tensorflow', ['TensorFlow engine', 'wasm engine', 'GPU', ...ofAll], ['ffmpeg']],
+  ['trainer', 'wasm', ['wasm engine', ...ofAll], ['ffmpeg']],
+] as const) {
+  it(`checks what a ${program} with ${engine} needs, and misses what no run can fetch in an image`, async (context) => {
+    const checks = await check(context, { programs: [program], trainerEngines: [engine] });
+    assert.deepEqual(
+      checks.map(({ part }) => part),
+      ['image', 'Node', ...parts],
+    );
+    assert.deepEqual(
+      checks.filter(({ state }) => state === 'missing').map(({ part, advice }) => [part, advice]),
+      missing.map((part) => [part, imageAdvice]),
+    );
+  });
+}

@@ -1,0 +1,137 @@
+// Processes that a test plays itself, so that it knows every answer that a command gets, and none has to start. They
+// have no process number, so that no signal reaches a real one.
+
+import childProcess, { type SpawnOptions } from 'node:child_process';
+import { EventEmitter, once } from 'node:events';
+import { syncBuiltinESMExports } from 'node:module';
+import { PassThrough } from 'node:stream';
+import type { TestContext } from 'node:test';
+import timers from 'node:timers/promises';
+import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Notice, Reply, Request, ToInference } from '@thaw/trainer/inference/messages.ts';
+
+export class ScriptedProcess extends EventEmitter {
+  readonly stdin = new PassThrough();
+  readonly stdout = new PassThrough();
+  readonly stderr = new PassThrough();
+  /** The signal that has ended the process; null until one has. */
+  signal: string | null = null;
+  #isEnded = false;
+
+  /** Ends the process by itself, once its last words are read. */
+  async end(code: number, { stdout = '', stderr = '' } = {}): Promise<void> {
+    this.#isEnded = true;
+    await Promise.all([this.stdout.end(stdout), this.stderr.end(stderr)].map((one) => once(one.resume(), 'end')));
+    for (const event of ['exit', 'close']) this.emit(event, code, null);
+  }
+
+  kill(signal = 'SIGTERM'): void {
+    if (this.#isEnded) return;
+    this.#isEnded = true;
+    this.signal = signal;
+    for (const event of ['exit', 'close']) this.emit(event, null, signal);
+  }
+
+  unref(): void {}
+}
+
+export interface Spawned extends SpawnOptions {
+  readonly command: string;
+  readonly args: readonly string[];
+  readonly child: ScriptedProcess;
+}
+
+/** Has `play` stand in for each program that is started during the test. Returns those that were, in their order. */
+export function scriptedPrograms(context: TestContext, play: (spawned: Spawned) => unknown): readonly Spawned[] {
+  const all: Spawned[] = [];
+  replace(context, childProcess, 'spawn', (command: string, args: readonly string[], options: SpawnOptions) => {
+    const spawned = { ...options, command, args, child: new ScriptedProcess() };
+    all.push(spawned);
+    play(spawned);
+    return spawned.child;
+  });
+  return all;
+}
+
+/** Plays kubectl, which answers by the beginning of its arguments: with a text, with JSON, or with an error. */
+export function scriptedAnswers(context: TestContext, answers: Readonly<Record<string, string | object>>) {
+  return scriptedPrograms(context, ({ args, child }) => {
+    const asked = args.filter((one) => !/^--(namespace|context)=/.test(one)).join(' ');
+    const [, answer = new Error(`the test has no answer for: ${asked}`)] =
+      Object.entries(answers).find(([start]) => asked.startsWith(start)) ?? [];
+    if (answer instanceof Error) return child.end(1, { stderr: answer.message });
+    return child.end(0, { stdout: typeof answer === 'string' ? answer : JSON.stringify(answer) });
+  });
+}
+
+const replyKinds = {
+  ...{ describe: 'described', open: 'opened', openVectors: 'opened', prepare: 'prepared', predict: 'predicted' },
+  ...{ embed: 'embedded', evaluate: 'evaluated', generate: 'generated', likeliest: 'listed' },
+  ...{ testRange: 'rangeTested', computeFeatures: 'featuresComputed', measure: 'measured' },
+} as const satisfies Record<Request['kind'], Reply['kind']>;
+
+type Replied<Kind extends Request['kind']> = Omit<Extract<Reply, { kind: (typeof replyKinds)[Kind] }>, 'kind'>;
+
+/** What a model's process replies to each kind of request. It fails with what is thrown here. */
+export type ModelScript = {
+  readonly [Kind in Request['kind']]?: (
+    request: Extract<Request, { kind: Kind }>,
+    tell: (notice: Notice) => void,
+  ) => Replied<Kind> | Promise<Replied<Kind>>;
+};
+
+export const engineClass = { engine: 'cpu', version: 'scripted 1', cpuFeatures: 'none', device: 'cpu' } as never;
+
+const usual: ModelScript = {
+  open: () => ({ engineClass }),
+  openVectors: () => ({ engineClass }),
+  prepare: () => ({ samplesAtOnce: 1 }),
+  describe: () => ({ description: { engineClass, withoutGpu: null } }),
+};
+
+/** Has `script` answer for each process that runs a model during the test. Returns those that were started. */
+export function scriptedModels(context: TestContext, script: ModelScript = {}): readonly ScriptedProcess[] {
+  const all: ScriptedProcess[] = [];
+  replace(context, childProcess, 'fork', () => {
+    const child = new ScriptedProcess();
+    const answer = async (number: number, request: Request): Promise<void> => {
+      const say = (message: object): void => void child.emit('message', { number, ...message });
+      const reply = { ...usual, ...script }[request.kind] as (...asked: unknown[]) => object;
+      try {
+        const replied = await reply(request, (notice: Notice) => say({ kind: 'notice', notice }));
+        say({ kind: 'reply', reply: { kind: replyKinds[request.kind], ...replied } });
+      } catch (thrown) {
+        const { code, message } = toThawError(thrown);
+        say({ kind: 'failed', code, message });
+      }
+    };
+    const send = (message: ToInference, sent: () => void): void => {
+      sent();
+      if (message.kind === 'request') void answer(message.number, message.request);
+    };
+    all.push(child);
+    return Object.assign(child, { send });
+  });
+  return all;
+}
+
+/** Makes each pause of `node:timers/promises` last one turn during the test. Returns how long they would have been. */
+export function withoutPauses(context: TestContext): readonly number[] {
+  const pauses: number[] = [];
+  replace(context, timers, 'setTimeout', (milliseconds: number, value: unknown) => {
+    pauses.push(milliseconds);
+    return timers.setImmediate(value);
+  });
+  return pauses;
+}
+
+/** Replaces a function of a module of Node, also for code that has imported it by its name. */
+function replace<Module>(context: TestContext, module: Module, name: keyof Module, standIn: unknown): void {
+  const real = module[name];
+  const put = (value: unknown): void => {
+    module[name] = value as typeof real;
+    syncBuiltinESMExports();
+  };
+  put(standIn);
+  context.after(() => put(real));
+}
