@@ -69,3 +69,17 @@ it('names the file that a role lacks', async (context) => {
   const message = /operator-key\.pem: there is no such file; expected what a operator needs of a folder made by/;
   await assert.rejects(readCertificates(cwd, 'operator'), { code: 'SetupMissing', message });
 });
+
+it('says what it made and left, and which files each role needs', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const said = async (): Promise<string> => {
+    const world = capturedWorld({ cwd, cacheDirectory: cwd });
+    await certsCommand(world).parseAsync(['my certs'], { from: 'user' });
+    return world.written();
+  };
+  const first = await said();
+  assert.ok(first.startsWith(`made in my certs: ${all.join(', ')}\n\n`), first);
+  assert.match(first, /^trainer {5}ca\.pem, trainer\.pem, trainer-key\.pem$/m);
+  assert.match(first, /\nca-key\.pem signs further ones: .*\nnext: thaw run JOB --certs 'my certs'\n$/);
+  assert.ok((await said()).startsWith(`left as they are: ${all.join(', ')}\n\n`));
+});

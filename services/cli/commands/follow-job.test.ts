@@ -49,7 +49,7 @@ function aProcess(name: string): { readonly child: Child; exit(): void } {
 }
 
 /** Follows the job at `address`; `shown` is what a program that reads `--json` has got so far. */
-async function follow(context: TestContext, address: string) {
+async function follow(context: TestContext, address: string, changes: Partial<FollowOptions> = {}) {
   const eventsFile = path.join(await temporaryFolder(context), 'events.jsonl');
   await writeFile(eventsFile, `${eventText(lines)}{"sequence":3,"ki`);
   const shown: string[] = [];
@@ -71,6 +71,7 @@ async function follow(context: TestContext, address: string) {
     view: createJsonView({ stdout, stderr: stdout }),
     stopping: { requested: new Promise(noop), asked: false, release: noop },
     trainers: { wanted: 1, min: 1 },
+    ...changes,
   };
   return { coordinator, shown: () => shown.join(''), followed: followJob(local, options) };
 }
@@ -106,3 +107,44 @@ it('opens a stream that breaks off again, and shows no event twice', async (cont
   assert.equal(following.shown(), eventText(lines));
   assert.equal(opened, 2);
 });
+
+it('asks for as many trainers as the coordinator advises, where it is to follow that', async (context) => {
+  const asked: number[] = [];
+  const services = quietServices({
+    status: () => ({ state: 'Training', trainersAsked: 1, advice: { trainers: 3 } }),
+    ended: () => asked.length > 0,
+    scale(replicas) {
+      asked.push(replicas);
+      following.coordinator.exit();
+      return null;
+    },
+  });
+  const server = await startGrpcServer('127.0.0.1:0', services, openAccess);
+  context.after(() => server.close());
+  const following = await follow(context, `127.0.0.1:${server.port}`, { isAutoscaled: () => true });
+  await following.followed;
+  assert.deepEqual(asked, [3]);
+});
+
+for (const [signal, passed] of [
+  ['SIGINT', 'SIGINT'],
+  ['SIGHUP', 'SIGTERM'],
+] as const) {
+  it(`passes ${signal} on to the coordinator as ${passed}, with time to store what was trained`, async (context) => {
+    const server = await startGrpcServer('127.0.0.1:0', quietServices(), openAccess);
+    context.after(() => server.close());
+    let request: (signal: NodeJS.Signals) => void = noop;
+    const requested = new Promise<NodeJS.Signals>((resolve) => {
+      request = resolve;
+    });
+    const stopping = { requested, asked: true, release: noop };
+    const { coordinator, followed } = await follow(context, `127.0.0.1:${server.port}`, { stopping });
+    const stop = context.mock.method(coordinator.child, 'stop');
+    request(signal);
+    await followed;
+    assert.deepEqual(
+      stop.mock.calls.map((call) => call.arguments),
+      [[20_000, passed]],
+    );
+  });
+}

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { dialledAddress, fieldsOf, listenAddress, readJobText, scoreNumber, wholeNumber } from './options.ts';
+import { dialledAddress, fieldsOf, listenAddress, origins, readJobText, scoreNumber, wholeNumber } from './options.ts';
 
 const misunderstood = { code: 'commander.invalidArgument' };
 
@@ -38,4 +38,21 @@ test('a job file that is none is said to be a folder, missing, or of another enc
   await assert.rejects(read('.'), { code: 'SourceNotFound', message: /that is a folder; expected .*thaw init FOLDER/ });
   await assert.rejects(read('jobs.yaml'), { code: 'SourceNotFound', message: /there is no such file.*job\.yaml/ });
   await assert.rejects(read('latin.yaml'), { code: 'JobInvalid', message: /latin\.yaml:2: found .*saved as UTF-8/ });
+});
+
+test('origins are collected as browsers name them', () => {
+  const typed = ['HTTPS://Shop.example:443/', 'http://localhost:3000', '*', 'null', 'moz-extension://a-1'];
+  assert.deepEqual(
+    typed.reduce<readonly string[]>((before, text) => origins(text, before), []),
+    typed.with(0, 'https://shop.example'),
+  );
+  for (const text of [
+    'shop.example',
+    'https://shop.example/cart',
+    'https://shop.example?a',
+    'ftp://shop.example',
+    '',
+  ]) {
+    assert.throws(() => origins(text, []), misunderstood, text);
+  }
 });

@@ -4,12 +4,13 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { trainersToCompare } from '@thaw/common/schedule/scale-estimate.ts';
+import type { PlanSummary, StageSummary } from '@thaw/coordinator/plan-summary.ts';
 import { parse, stringify } from 'yaml';
 import { writeImages } from '../../../test/support/fixtures/tiny-images.ts';
 import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import type { ScaleSummary } from '../results/scale-text.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { planCommand } from './plan.ts';
+import { planCommand, printedPlan } from './plan.ts';
 
 let folder = '';
 before(async () => {
@@ -107,3 +108,30 @@ it('measures what more trainers would bring', async () => {
   const passes = estimates.map(({ trainers, firstPassSeconds }) => trainers * firstPassSeconds);
   assert.ok(passes.every((seconds) => seconds > 0 && Math.abs(seconds / (passes[0] ?? 0) - 1) < 1e-9));
 });
+
+it('has a row for what only some jobs have: test views, long videos, clips, ranked blocks', async () => {
+  const plain = JSON.parse(await plan({ train: { schedule: { stages: stages.slice(0, 1) } } }, '--json')) as PlanSummary;
+  const clip = (frames: number, width: number, seconds: number) => ({ frames, width, height: 100, seconds });
+  const windows = { train: 80, validation: 10, test: 10, seconds: 2, ofSample: 16 };
+  const staged = (changes: Partial<StageSummary>) => ({ stages: plain.stages.map((one) => ({ ...one, ...changes })) });
+  const ranked = (blocks: number) =>
+    staged({ ranked: { blocks, parametersMin: 10, measuredAfter: 'head' }, trainableParameters: 30, frozenParameters: 70 });
+  const views = { clips: 5, crops: 1, rows: 50 };
+  for (const [changes, row] of [
+    [{ testViews: { ...views, seconds: 3, cacheBytes: 2000 } }, 'test    5 clips of each sample: 50 runs through the network, 3.0 s of a trainer, 2.0 kB in the cache\n'],
+    [{ testViews: { ...views, seconds: null, cacheBytes: 0 } }, 'test    5 clips of each sample: 50 runs through the network\n'],
+    [{ data: { ...plain.data, windows } }, 'videos  3:20 in all, seen as 100 clips of 2.0 s; a sample is 16 of them in a row\n'],
+    [{ data: { ...plain.data, pace: { ofSample: 96, unit: 'tokens' } } }, ' test rows of 96 tokens, 8 shards\n'],
+    [{ clips: [clip(8, 200, 1), clip(16, 200, 2), clip(8, 400, 3)] }, 'clips   8 frames of 200 x 100, each clip 1.0 s of a trainer; 2.0 s with 16 frames, 3.0 s with 400 x 100 pixels\n'],
+    [{ nextBlocks: ['head/**', 'last(1)'] }, 'trains last(1) too reads all videos again, unless this one has trainers.cache.alsoFor: [["head/**", "last(1)"]]\n'],
+    [ranked(1), 'blocks       the one with the largest gradient against its weights, measured after stage "head"\n'],
+    [ranked(2), 'blocks       the 2 with the largest'],
+    [ranked(2), 'parameters   10 to 30 trainable, at least 70 frozen\n'],
+    [ranked(2), 'boundary     follows from the blocks;'],
+    [ranked(2), 'gradient     at most '],
+    [staged({ viewsMet: 4, epochsMax: 9 }), 'frozen layers run 4 times, once for each view, instead of in up to 9 epochs\n'],
+  ] as const) {
+    assert.ok(printedPlan({ ...plain, ...changes } as PlanSummary, 'row').includes(row), row);
+    assert.ok(!printedPlan(plain, 'row').includes(row), row);
+  }
+}); // biome-ignore format: a table

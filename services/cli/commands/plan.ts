@@ -79,7 +79,7 @@ async function measured(world: World, prepared: PreparedJob): Promise<MeasuredTi
 const listedLayersMax = 6;
 
 /** The plan as text. `noun`: what a sample is called. */
-function printedPlan(plan: PlanSummary, noun: string): string {
+export function printedPlan(plan: PlanSummary, noun: string): string {
   const { model, data, trainers, warnings } = plan;
   const { train, validation, test } = data.samples;
   const each = data.pace ? ` ${noun}s of ${groupedText(data.pace.ofSample)} ${data.pace.unit}` : '';

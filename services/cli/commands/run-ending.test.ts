@@ -102,3 +102,53 @@ test('the better run keeps the fields that were said, but for those that its adv
   const ofPreset = `${job}train: {schedule: {preset: last-blocks}}\n`;
   assert.equal(await better([], 'train.schedule.stages[1].epochs=40', ofPreset), '', 'it would be refused');
 });
+
+const aChild = (name: string, ...lines: string[]) => ({ name, lastLines: () => lines });
+const failed = (code: string, trainer?: string) => ({
+  phase: 'Failed',
+  failure: { code, message: 'it failed', trainer },
+});
+const lost = { child: aChild('trainer-1', 'killed'), code: 'TrainerLost', message: 'it ended' };
+
+function ended(followed: object, asked = false) {
+  const children = [aChild('nats-server'), aChild('trainer-0', 'earlier'), aChild('trainer-0', 'later')];
+  const run = { out: '/nowhere', stopping: { asked }, children, world: { cwd: '/', command: 'thaw' } };
+  return endingOf(run as unknown as Run, { jobEnd: null, lost: null, ...followed });
+}
+
+for (const [what, followed, expected] of [
+  [
+    'the newest log of the trainer at fault',
+    { jobEnd: failed('NonFinite', 'trainer-0') },
+    ['NonFinite', 'it failed', ['later']],
+  ],
+  [
+    'the loss that caused it',
+    { jobEnd: failed('TrainerLost'), lost },
+    ['TrainerLost', 'it failed\n(it ended)', ['killed']],
+  ],
+  ['no loss that only followed it', { jobEnd: failed('NonFinite'), lost }, ['NonFinite', 'it failed', ['killed']]],
+  ['the coordinator where nobody has said anything', {}, ['CoordinatorLost', 'the coordinator does not answer', []]],
+] as const) {
+  test(`a failure is told with ${what}`, async () => {
+    const ending = await ended(followed);
+    assert.ok(ending.kind === 'failed');
+    assert.deepEqual([ending.code, ending.message, ending.logLines], expected);
+    assert.match(ending.kept, /the same command starts anew\.$/);
+  });
+}
+
+test('a run with too many bad samples is begun anew once they are mended', async () => {
+  const ending = await ended({ jobEnd: failed('TooManyBadSamples') });
+  assert.match(ending.kind === 'failed' ? ending.kept : '', /repair or remove them, .* --overwrite\.$/);
+});
+
+test('a run is cancelled where its coordinator says so, or its user has asked, whatever fails then', async () => {
+  assert.equal((await ended({ jobEnd: { phase: 'Cancelled', failure: null } })).kind, 'cancelled');
+  assert.equal((await ended({ jobEnd: failed('TrainerLost'), lost }, true)).kind, 'cancelled');
+  const run = { out: '/nowhere', stopping: { asked: false }, children: [], world: { cwd: '/' } } as unknown as Run;
+  assert.deepEqual(endingOfError(run, new ThawError('Cancelled', '')), {
+    kind: 'cancelled',
+    kept: 'Nothing was written.',
+  });
+});

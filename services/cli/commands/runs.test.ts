@@ -86,3 +86,9 @@ test('compares runs on a page, if they are judged alike', async (context) => {
   });
   await assert.rejects(run('compare', 'out/none'), { code: 'OutputConflict' });
 });
+
+test('shows the runs by their folders, and how to compare them', async (context) => {
+  const { world, run } = await worldWith(context, { first: { accuracy: 0.75 } });
+  await run();
+  assert.match(world.written(), /first .* 75\.0 %.*\n1 run; `thaw runs compare A B` draws them\n$/s);
+});

@@ -21,3 +21,14 @@ test('an answer stands below its question, and is marked in its text', () => {
   ]);
   assert.equal(answerLines([{ name: '1', shown }], true), null);
 });
+
+test('the moments of each video stand below its name, and a word where it has none', () => {
+  const videos = [
+    { name: 'a.mp4', shown: [['jump', '0.91']] as const, moments: [] },
+    { name: 'b.mp4', shown: [], moments: [] },
+  ];
+  assert.deepEqual(
+    textOf(videos, false)?.map((line) => line.trimEnd()),
+    ['a.mp4', '  jump  0.91', 'b.mp4', '  (nothing)'],
+  );
+});

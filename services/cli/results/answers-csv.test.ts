@@ -36,3 +36,20 @@ test('each object has a row, and a picture without one too', () => {
     '',
   ]);
 });
+
+test('each point of an object has its columns, and the runs of a mask have none', () => {
+  const objects = [
+    {
+      class: 'cat',
+      segmentation: { counts: 'a' },
+      points: [
+        { name: 'ear', x: 1, y: 2 },
+        { name: 'tail', x: 3, y: 4 },
+      ],
+    },
+  ];
+  assert.equal(
+    answersCsv([{ name: 'a', fields: { objects } }], '/'),
+    '"file","class","ear: x","ear: y","tail: x","tail: y"\n"a","cat",1,2,3,4\n',
+  );
+});

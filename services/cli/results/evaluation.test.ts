@@ -114,3 +114,22 @@ describe('confusion', () => {
     assert.deepEqual(confusionText(aConfusion(20, (a, b) => (a === b ? 4 : 0))), ['no class was taken for another']);
   });
 });
+
+it('says in how many views samples were seen, and aligns further tables at the right', () => {
+  const tables = [
+    {
+      title: 'By size',
+      columns: ['size', 'AP'],
+      rows: [
+        ['small', 5],
+        ['big', 100],
+      ],
+    },
+  ];
+  const text = evaluationText({ loss: 1, count: 2, worstMistakes: [], badSamples: [], tables }, 'clip', {
+    clips: 3,
+    crops: 1,
+  });
+  assert.match(text, /^clips +2, each in 3 clips\n/);
+  assert.ok(text.endsWith('\n\nBy size\n size   AP\nsmall    5\n  big  100\n'), text);
+});

@@ -1,5 +1,10 @@
 import assert from 'node:assert/strict';
+import { readdir } from 'node:fs/promises';
+import path from 'node:path';
 import { test } from 'node:test';
+import { pixelPresets } from '@thaw/common/modalities/pictures/settings.ts';
+import sharp from 'sharp';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { foundRegions } from './found-regions.ts';
 
 test('pictures are drawn for models that find something in them, and masks and scores for those that have some', async () => {
@@ -20,4 +25,41 @@ test('pictures are drawn for models that find something in them, and masks and s
     assert.equal(await refused(task, options), option, `${task} ${Object.keys(options)}`);
   }
   assert.equal(await foundRegions({ task: 'imageClassification' } as never, {}, '/'), null);
+});
+
+test("masks and drawings have the picture's own size, and a second picture of the same name gets a number", async (context) => {
+  const cwd = await temporaryFolder(context);
+  const file = path.join(cwd, 'a.png');
+  await sharp({ create: { width: 4, height: 2, channels: 3, background: 'black' } }).toFile(file);
+  const graph = { layers: [{ path: 'out', outputShape: [2, 2, 2] }], output: 'out' };
+  const preprocessing = { ...pixelPresets.unit, width: 2, height: 2, resize: 'squash' };
+  const result = { task: 'semanticSegmentation', graph, preprocessing, labels: ['background', 'road'] };
+  const regions = await foundRegions(result as never, { draw: 'drawn', masks: 'new/masks' }, cwd);
+  assert.ok(regions);
+  // Only the upper right of four places is road.
+  const outputs = Float32Array.of(1, 0, 0, 1, 1, 0, 1, 0);
+  for (const name of ['x/a.jpg', 'y/a.png'])
+    await regions.write({ name, file }, outputs, await regions.seen({ name, file }, outputs));
+  for (const folder of ['drawn', 'new/masks'])
+    assert.deepEqual((await readdir(path.join(cwd, folder))).sort(), ['a-2.png', 'a.png']);
+  const mask = await sharp(path.join(cwd, 'new/masks/a.png'))
+    .extractChannel(0)
+    .raw()
+    .toBuffer({ resolveWithObject: true });
+  assert.deepEqual([mask.info.width, [...mask.data]], [4, [0, 0, 1, 1, 0, 0, 0, 0]]);
+  const { channels } = await sharp(path.join(cwd, 'drawn/a.png')).stats();
+  assert.ok(
+    channels.slice(0, 3).some(({ max }) => max > 0),
+    'the black picture has a colour on it',
+  );
+});
+
+test('the lowest score of objects goes with what is seen of a picture', async (context) => {
+  const file = path.join(await temporaryFolder(context), 'a.png');
+  await sharp({ create: { width: 8, height: 2, channels: 3, background: 'black' } }).toFile(file);
+  const preprocessing = { ...pixelPresets.unit, width: 4, height: 4, resize: 'squash' };
+  const result = { task: 'objectDetection', graph: { layers: [] }, preprocessing };
+  const regions = await foundRegions(result as never, { score: 0.25 }, '/');
+  const { size, placement, scoreMin } = (await regions?.seen({ name: 'a', file }, new Float32Array())) ?? {};
+  assert.deepEqual([size?.width, size?.height, placement?.map.xx, placement?.map.yy, scoreMin], [8, 2, 0.5, 2, 0.25]);
 });

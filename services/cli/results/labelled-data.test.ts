@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { unpackRegions } from '@thaw/common/data/regions.ts';
 import { readLabelledData } from './labelled-data.ts';
 
 let folder = '';
@@ -131,3 +132,30 @@ describe('refuses', () => {
     it(what, () => assert.rejects(readLabelledData(data, options(labels)), { code, message }));
   }
 });
+
+it("gives regions the model's numbers for their classes, and names a sample that shows an unknown one", async () => {
+  const line = {
+    text: 'Ada in Rome',
+    entities: [
+      [0, 3, 'PER'],
+      [7, 11, 'LOC'],
+    ],
+  };
+  await writeFile(path.join(folder, 'names.jsonl'), JSON.stringify(line));
+  const read = (...types: string[]) => {
+    const tags = ['O', ...types.flatMap((type) => [`B-${type}`, `I-${type}`])];
+    return readLabelledData('names.jsonl', { ...options(tags), task: 'tokenClassification' });
+  };
+  const [regions] = ((await read('LOC', 'ORG', 'PER')).regions ?? []).map(unpackRegions);
+  assert.deepEqual(regions?.kind === 'boxes' && regions.boxes.map(({ label }) => label), [2, 0]);
+  const message = /names\.jsonl:1 shows "LOC", which the model does not know; expected ORG, PER$/;
+  await assert.rejects(read('ORG', 'PER'), { code: 'DataInvalid', message });
+});
+
+it('takes numbers as they are for a model that answers with one', async () => {
+  await writeFile(path.join(folder, 'ages.csv'), 'path,label\nimages/dog/b.png,2.5\nimages/cat/a.png,-7\n');
+  assert.deepEqual((await readLabelledData('ages.csv', { ...options([]), task: 'regression' })).labels, [-7, 2.5]);
+});
+
+it('names eight classes of a model that has more', () =>
+  assert.rejects(readLabelledData('images', options([...'0123456789'])), { message: /"6", "7" and 2 more$/ }));

@@ -288,3 +288,21 @@ async function flippedBit(file: (name: string) => string): Promise<void> {
   bytes.writeUInt8(bytes.readUInt8(100) ^ 1, 100);
   await writeFile(file('model/weights.bin'), bytes);
 }
+
+it('a result with several labels has their thresholds in the order of its outputs, and needs all', async () => {
+  const out = await mkdtemp(path.join(folder, 'tagging-'));
+  await cp(result.out, out, { recursive: true });
+  const withReport = (kind: string) =>
+    json('report.json', (report) => ({ ...report, task: 'imageTagging', loss: { kind } }))((name) =>
+      path.join(out, name),
+    );
+  const withThresholds = (thresholds: object) =>
+    writeFile(path.join(out, 'thresholds.json'), JSON.stringify({ version: 1, thresholds }));
+  await withReport('binaryCrossEntropy');
+  await withThresholds({ stripes: 0.75, circle: 0 });
+  await assert.rejects(openResult(out), { code: 'ModelInvalid', message: /found no threshold of "square"/ });
+  await withThresholds({ stripes: 0.75, circle: 0, square: 0.5 });
+  assert.deepEqual((await openResult(out)).thresholds, [0, 0.5, 0.75]);
+  await withReport('huber');
+  await assert.rejects(openResult(out), { message: /found the loss \{"kind":"huber"\}; expected one of binaryCross/ });
+});

@@ -59,3 +59,10 @@ test('the table has a column for each number of trainers, and says what holds th
   assert.ok(lines.includes('an epoch of head is over soonest with 2 trainers'));
   assert.equal(lines.at(-1), 'an epoch of whole is over soonest with 1 trainer');
 });
+
+test('a table that is too wide keeps the most trainers, and a slow network is named as what holds them up', () => {
+  const lines = scaleLines(scaleSummary(plan as never, { ...measured, readSeconds: 0.01 }, 1024));
+  assert.match(lines[3] ?? '', /^trainers +1 +2 +4 .* 1024$/);
+  assert.ok(lines.every((line) => line.length <= 80));
+  assert.ok(lines.includes('the first pass of head waits for the frozen layers: 100 % of its time'));
+});

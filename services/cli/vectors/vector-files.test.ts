@@ -3,7 +3,7 @@ import { readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { openVectorSet, requirePlace, vectorWriter } from './vector-files.ts';
 import type { About, Entry } from './vector-set.ts';
 
@@ -103,4 +103,21 @@ it('writes the header of NumPy, and refuses ids or vectors of another run', asyn
   await assert.rejects(read(folder, 'set.npy'), /set\.ids\.jsonl: found other ids/);
   await rm(ids);
   await assert.rejects(read(folder, 'set.npy'), /set\.ids\.jsonl: found no such file/);
+});
+
+it('says what is there in the place of vectors, or of their folder', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { 'set.csv': '', 'folder.npy/a': '', 'torn.npy': '', 'torn.about.json': '{' });
+  await writeFiles(folder, { 'bare.npy': '', 'bare.about.json': JSON.stringify(about) });
+  for (const [name, code, message] of [
+    ['barr.npy', 'SourceNotFound', /^barr\.npy: does not exist; .*bare\.npy/],
+    ['set.csv', 'DataInvalid', /^set\.csv: found another kind of file/],
+    ['folder.npy', 'DataInvalid', /^folder\.npy: found no file/],
+    ['torn.npy', 'DataInvalid', /^torn\.about\.json: found what cannot be read/],
+    ['bare.npy', 'DataInvalid', /^bare\.about\.json: found no count or no digests/],
+  ] as const) {
+    await assert.rejects(openVectorSet(folder, name), { code, message });
+  }
+  await assert.rejects(requirePlace(folder, 'set.csv/below/a.npy'), { code: 'StorageFailed' });
+  await assert.rejects(vectorWriter(path.join(folder, 'set.csv/a.npy'), about, ['id']), { code: 'StorageFailed' });
 });

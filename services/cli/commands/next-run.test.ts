@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { it, type TestContext } from 'node:test';
+import { writeGivenJob } from '@thaw/coordinator/output/given-job.ts';
+import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
+import { aStage } from '@thaw/coordinator/testing/builders.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { newestRunFolder, nextRunFolder } from './next-run.ts';
+
+const now = Date.UTC(2030, 0, 31, 2);
+
+/** Runs of a job that repeats, each with its process; null for one that is over. */
+async function withRuns(context: TestContext, runs: Readonly<Record<string, number | null>>) {
+  const cwd = await temporaryFolder(context);
+  const prepared = aPreparedJob({ stages: [aStage()] });
+  const repeating = { ...prepared, job: { ...prepared.job, repeat: {} as never } };
+  for (const [name, pid] of Object.entries(runs)) {
+    const out = path.join(cwd, name);
+    await writeMark(out, { uid: name, name, jobDigest: 'sha256:0', pid, state: pid ? 'Running' : 'Succeeded' });
+    await writeGivenJob(out, { jobText: '', fileName: 'job.yaml', baseDir: '/' }, repeating);
+  }
+  return { world: capturedWorld({ cwd, cacheDirectory: cwd }), link: path.join(cwd, 'films') };
+}
+
+it('names the first run after the second at which it begins', async (context) => {
+  const { world, link } = await withRuns(context, {});
+  assert.deepEqual(
+    [await nextRunFolder(world, link, now), await newestRunFolder(link)],
+    [`${link}-300131-020000`, link],
+  );
+});
+
+it('takes the next second that no run has', async (context) => {
+  const { world, link } = await withRuns(context, { 'films-300131-020000': null, 'films-300131-020001': null });
+  assert.equal(await nextRunFolder(world, link, now), `${link}-300131-020002`);
+  assert.equal(await newestRunFolder(link), `${link}-300131-020001`);
+});
+
+for (const run of ['films', 'films-300130-020000']) {
+  it(`begins none while ${run} is under way`, async (context) => {
+    const { world, link } = await withRuns(context, { [run]: process.pid });
+    await assert.rejects(nextRunFolder(world, link, now), {
+      code: 'OutputConflict',
+      message: `${run} is under way (process ${process.pid}); wait for it, or end it with \`thaw cancel ${run}\``,
+    });
+  });
+}

@@ -1,0 +1,14 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { trackRefusals } from './refusals.ts';
+
+it('tells why a trainer was refused, whether that was before the question or after it', async () => {
+  const line = (kind: string, trainer: string) =>
+    JSON.stringify({ sequence: 1, kind, trainer, code: 'EngineClassMismatch', message: `${kind} ${trainer}` });
+  const refusals = trackRefusals();
+  const later = refusals.of('b');
+  refusals.note([line('trainerRefused', 'a'), line('trainerLost', 'b')]);
+  assert.deepEqual(await refusals.of('a'), { code: 'EngineClassMismatch', message: 'trainerRefused a' });
+  refusals.note([line('trainerRefused', 'b')]);
+  assert.equal((await later).message, 'trainerRefused b');
+});

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { after, test } from 'node:test';
+import { packRegions, type Regions } from '@thaw/common/data/regions.ts';
+import { tagSet } from '@thaw/common/objectives/label.ts';
+import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
+import { aStage } from '@thaw/coordinator/testing/builders.ts';
+import sharp from 'sharp';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { previewPage } from './preview-page.ts';
+
+const dataRoot = await temporaryFolder({ after });
+await sharp({ create: { width: 4, height: 4, channels: 3, background: 'black' } }).toFile(path.join(dataRoot, 'a.png'));
+await writeFiles(dataRoot, { 'torn.png': 'no picture' });
+const { job, manifest } = aPreparedJob({ stages: [aStage()] });
+
+/** Samples that are called by their numbers. */
+function aSet(paths: readonly string[], more: object = {}) {
+  return { ids: paths.map((_, i) => `${i}`), paths, labels: paths.map((_, i) => i % 2), byteLengths: [], ...more };
+}
+
+function preview(changes: object, train: object, classes = ['cat', 'dog'], validation = train): Promise<string> {
+  const sets = { train, validation, test: validation };
+  return previewPage({ job: { ...job, ...changes }, manifest: { ...manifest, classes, sets }, dataRoot } as never);
+}
+
+/** The id and the label of each card of a set. */
+function cardsOf(page: string, set: string): string[] {
+  const [section = ''] = new RegExp(`<section id="${set}".*?</section>`, 's').exec(page) ?? [];
+  return [...section.matchAll(/<b>(.*?)<\/b><\/p><p class="file">(.*?)</g)].map(([, label, id]) => `${id} ${label}`);
+}
+
+test('varied samples of training are shown twice, evenly over their set, and those of validation once', async () => {
+  const data = { ...job.data, views: 8, augment: [{ kind: 'flip', horizontal: true, vertical: false }] };
+  const page = await preview({ data }, aSet(Array(36).fill('a.png')), undefined, aSet(['a.png', 'torn.png']));
+  const everyThird = Array.from({ length: 12 }, (_, i) => `${3 * i} ${i % 2 ? 'dog' : 'cat'}`);
+  assert.deepEqual(
+    cardsOf(page, 'train'),
+    everyThird.flatMap((card) => [card, card]),
+  );
+  assert.deepEqual(cardsOf(page, 'validation'), ['0 cat', '1 ']);
+  assert.match(page, /36 pictures; here are some, each in 2 of its 2 versions\..*2 pictures; here are some\./s);
+  assert.equal(page.match(/<img src="data:image\/jpeg;base64,/g)?.length, 24 + 1);
+  assert.match(page, /<div class="picture"><span>[^<]+<\/span>/);
+});
+
+const box = (label: number) => ({ label, edges: [0, 0, 4, 4], isIgnored: false }) as const;
+const size = { width: 4, height: 4 };
+const mask = { kind: 'mask', width: 2, height: 2, classes: Uint8Array.of(0, 2, 2, 255) } as const;
+const names = ['background', 'cat', 'dog'];
+const pictureIn = (page: string) => /base64,([^"]+)/.exec(page)?.[1];
+
+for (const [task, regions, words, isMarked] of [
+  ['imageTagging', tagSet([1, 2]), 'cat, dog', false],
+  ['imageTagging', tagSet([]), 'no label', false],
+  ['objectDetection', { kind: 'boxes', ...size, boxes: [box(2), box(1), box(2)] }, 'dog, cat', true],
+  ['semanticSegmentation', { kind: 'mask', ...size, mask }, 'dog', true],
+] satisfies [string, Regions, string, boolean][]) {
+  test(`a sample of ${task} is called "${words}", and its picture is ${isMarked ? '' : 'not '}marked`, async () => {
+    const page = await preview({ task }, aSet(['a.png'], { regions: [packRegions(regions)] }), names);
+    assert.deepEqual(cardsOf(page, 'train'), [`0 ${words}`]);
+    assert.equal(pictureIn(page) !== pictureIn(await preview({}, aSet(['a.png']))), isMarked);
+  });
+}
+
+test('a number is its own label', async () => {
+  const page = await preview({ task: 'regression' }, aSet(['a.png'], { labels: [2.5] }), []);
+  assert.deepEqual(cardsOf(page, 'train'), ['0 2.5']);
+});
