@@ -98,3 +98,12 @@ test('where nothing else would help, the two classes are named that are mixed up
     null,
   );
 });
+
+test('of several stages the last one is named that goes on for longer, unless it has ended early', () => {
+  const rising = trained([[0.5, 2, 0.5], [0.6, 1.5, 0.6], [0.7, 1, 0.7]]); // biome-ignore format: a table
+  const figures = { ...rising, stages: [...rising.stages, ...rising.stages] };
+  const twoStages = (epochs: number) =>
+    job('**', { train: { schedule: { stages: [...stages('head/**'), { name: 'all', trainable: ['**'], epochs }] } } });
+  assert.deepEqual(adviceFor(twoStages(3), figures)?.set, ['train.schedule.stages[1].epochs=6']);
+  assert.equal(adviceFor(twoStages(4), figures), null);
+});

@@ -50,3 +50,30 @@ it('has code for the formats that can hold the network, and no empty section for
   assert.doesNotMatch(card(['keras']), /timm|loadLayersModel\('http/);
   assert.doesNotMatch(card([]), /## In other programs/);
 });
+
+for (const [format, words] of [
+  ['onnx', '`model/model.onnx`'],
+  ['savedModel', 'tf.saved_model.load'],
+  ['timm', 'timm.create_model'],
+  ['transformers', 'AutoModelForImageClassification'],
+] as const) {
+  it(`says how to open ${format} where it was written`, () => {
+    const { job, report } = someData();
+    const card = (formats: Format[]) =>
+      modelCard({ ...job, output: { ...job.output, formats } }, report, { origin: '', possible: [] });
+    assert.deepEqual([card([format]).includes(words), card(['h5']).includes(words)], [true, false]);
+  });
+}
+
+it('tells of views, adapters and the temperature, and which exports divide by it', () => {
+  const calibrated = { temperature: 1.5, samples: 20, errorBefore: 0.25, errorAfter: 0.125 } as never;
+  const { job, report } = someData({ test: { calibrated }, report: { testViews: { clips: 1, crops: 3 } } });
+  const card = (formats: Format[]) =>
+    modelCard({ ...job, output: { ...job.output, formats } }, report, { origin: '', isForPeft: true });
+  assert.match(card(['h5']), /averaged over 3 crops of each sample.*PeftModel\.from_pretrained/s);
+  assert.match(
+    card(['h5']),
+    /Temperature 1\.5 .* on 20 validation samples.* predict` does; .* 0\.2500 without, 0\.1250 with it/,
+  );
+  assert.match(card(['onnx', 'h5', 'savedModel']), /predict` does, and so does onnx and savedModel; /);
+});

@@ -29,3 +29,18 @@ test('what a model found is marked in the picture itself, below what is true', (
   const bare = [{ sample: 0, rank: 1, about: {} }] as never;
   assert.equal(markedMistakes(bare, tested('objectDetection', regions))[0]?.length, 1);
 });
+
+test('a coarse mask that a model found is stretched over the picture', () => {
+  const aMask = (size: number, width: number, ...classes: number[]): Regions => {
+    const mask = { kind: 'mask', width, height: classes.length / width, classes: Uint8Array.from(classes) } as const;
+    return { kind: 'mask', width: size, height: size / 2, mask };
+  };
+  const preprocessing = { ...pixelPresets.unit, width: 8, height: 4, resize: 'squash' };
+  const manifest = { sets: { test: { regions: [packRegions(aMask(4, 1, 0))] } } };
+  const samples = [{ sample: 0, rank: 1, about: aboutRegions(aMask(8, 2, 0, 1, 2, 0)) }] as never;
+  const [marks] = markedMistakes(samples, {
+    job: { task: 'semanticSegmentation', model: { preprocessing } },
+    manifest,
+  } as never);
+  assert.deepEqual(marks?.[0]?.regions, aMask(4, 4, 0, 0, 1, 1, 2, 2, 0, 0));
+});

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
+import { viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { openTokenizer, rowOf } from '@thaw/common/modalities/texts/tokenize.ts';
@@ -95,4 +96,33 @@ it('marks an answer where it is labelled, not where the same letters stand befor
   assert.deepEqual(await marked('9', text.lastIndexOf('9')), [text.slice(0, 34), '9', ' came.']);
   assert.deepEqual(await marked('98', 5), ['In 19', '98', text.slice(7)]);
   assert.deepEqual(await marked('', 0), ['', '', text]);
+});
+
+it('reads a picture from afar by its piece, and opens no file that is too large', async () => {
+  await write('far.png', 5, 3);
+  const asked: object[] = [];
+  const read = (place: object) => {
+    asked.push(place);
+    return readFile(path.join(folder, 'far.png'));
+  };
+  const [far] = await makeThumbnails([{ path: 'a.tar', piece: { offset: 512, bytes: 9 } }], {
+    root: '/',
+    modality: pictures,
+    remote: { read },
+  });
+  assert.deepEqual([far?.kind === 'made' && far.width, asked], [5, [{ path: 'a.tar', offset: 512, bytes: 9 }]]);
+  await truncate(path.join(folder, 'far.png'), viewedBytesMax + 1);
+  assert.deepEqual(await makeThumbnails(shown('far.png'), { root: folder, modality: pictures }), [
+    { kind: 'none', reason: `its file has ${viewedBytesMax + 1} bytes; at most ${viewedBytesMax} are opened` },
+  ]);
+});
+
+it('draws marks on a picture before it makes it small', async () => {
+  await write('marked.png', 16, 16);
+  const boxes = [{ label: 0, edges: [2, 2, 12, 12], isIgnored: false }] as const;
+  const marked = [{ regions: { kind: 'boxes', width: 16, height: 16, boxes }, isTruth: true }] as const;
+  const files = [{ path: 'marked.png' }, { path: 'marked.png', marked }];
+  const [plain, drawn] = await makeThumbnails(files, { root: folder, modality: pictures, names: ['cat'] });
+  assert.ok(plain?.kind === 'made' && drawn?.kind === 'made');
+  assert.notDeepEqual(drawn.jpeg, plain.jpeg);
 });

@@ -15,6 +15,8 @@ import { forgettingSection } from './forgetting.ts';
 import { mistakesSection } from './mistakes.ts';
 import { nearDuplicatesSection } from './near-duplicates.ts';
 import { rankingSection } from './ranking.ts';
+import { stagesSection } from './stages.ts';
+import { summaryHeader } from './summary.ts';
 import { testResultsSection } from './test-results.ts';
 
 /** The words of a section as people read them. */
@@ -176,4 +178,76 @@ test('the code of the model card reads pictures as the model was trained', () =>
   assert.match(all, /\.softmax\(-1\)\[0\]/);
   assert.match(code([], ['timm'], 'sigmoid'), /\.sigmoid\(\)\[0\]/);
   assert.equal(code(['onnx'], ['onnx']), '');
+});
+
+test('the table of calibration has a row for each cell, and errors that cancel out are not called a fit', () => {
+  const calibration = [
+    { count: 0, correct: 0, confidence: 0 },
+    { count: 10, correct: 8, confidence: 0.6 },
+    { count: 10, correct: 7, confidence: 0.9 },
+  ];
+  const [words = ''] = calibrationSection(data({}, { calibration })).map(wordsOf);
+  assert.match(words, /On average that fits, but not at every confidence/);
+  assert.match(words, / 0–33 % 0 0 – – 33–67 % 10 8 60\.0 % 80\.0 % 67–100 % 10 7 90\.0 % 70\.0 %$/);
+});
+
+test('of more than a thousand epochs the table keeps every second one, the best ones and the last', () => {
+  const shown = data();
+  const epochs = Array.from({ length: 1002 }, (_, epoch) => ({ ...shown.history.epochs[0], epoch, validation: null }));
+  const words = wordsOf(curvesSection({ ...shown, history: { epochs, epochsMissing: 0 } } as PageData));
+  const numbers = [...words.matchAll(/(\d+)(?: ★)? head [\d.]+ –/g)].map(([, number]) => Number(number));
+  assert.deepEqual(
+    [numbers.slice(0, 6), numbers.slice(-3)],
+    [
+      [1, 2, 3, 4, 5, 7],
+      [999, 1001, 1002],
+    ],
+  );
+  assert.match(words, /One epoch in 2; /);
+});
+
+test('the old task has a row for each epoch that measured it', () => {
+  const shown = data({ oldTask: { before: { accuracy: 0.9, count: 50 }, after: null, maxDrop: null } } as never);
+  const retention = { accuracy: 0.85, drop: 0.05 };
+  const epochs = shown.history.epochs.map((one) => (one.epoch === 2 ? { ...one, retention } : one));
+  const [words = ''] = forgettingSection({ ...shown, history: { epochs, epochsMissing: 0 } } as PageData).map(wordsOf);
+  assert.match(words, /50 samples of the old task\. .* points lost 3 85\.0 % 5\.0$/);
+});
+
+test('a stage whose loss has fallen is better', () => {
+  const { report, ...shown } = data();
+  const stages = report.stages.map((stage) => ({ ...stage, best: { ...stage.best, metric: 'loss', value: 0.15 } }));
+  const { body } = stagesSection({ ...shown, report: { ...report, stages } });
+  assert.match(JSON.stringify(body), /0\.2000 → <b>0\.1500<\/b> <em class=\\"better\\">−0\.0500</);
+});
+
+test('a wrong answer to a question is shown with the right one marked in its text', () => {
+  const thumbnails = [{ kind: 'asked', question: 'Who?', before: 'It was ', found: 'Ada', after: '.' }] as const;
+  const shown = data({}, { worstMistakes: [{ id: 'q', truth: 'Ada', prediction: 'It' }] });
+  const section = mistakesSection({ ...shown, thumbnails });
+  assert.match(wordsOf(section), / Who\? It was Ada \. right: Ada answered: It q$/);
+  assert.match(JSON.stringify(section.body), /mistakes large.*<mark>Ada<\/mark>/);
+  const marked = data({}, { worstMistakes: [{ id: 'a.png', prediction: '1 missed' }] });
+  assert.match(wordsOf(mistakesSection(marked)), /^White lines are labels/);
+});
+
+test('the test names its views, what each class was trained on, and further tables', () => {
+  const { perClass = [], ...figures } = someTest(['cat', 'dog']);
+  const counted = perClass.map((one, i) =>
+    i === 0 ? { ...one, samples: { train: 70, validation: 9, test: 8 } } : one,
+  );
+  const tables = [{ title: 'By size', columns: ['size', 'AP'], rows: [['small', 5]] }];
+  const words = wordsOf(
+    testResultsSection(data({ testViews: { clips: 1, crops: 3 } }, { ...figures, perClass: counted, tables })),
+  );
+  assert.match(words, /Each answer is the mean over 3 crops\./);
+  assert.match(words, / 10 70 dog \(1\) dog .* 10 – cat \(1\) By size size AP small 5$/);
+});
+
+test('the top of the page says whether the model is served, and what may help as options', () => {
+  const advice = { reason: 'it still learns', set: ['epochs=6', 'data.augment=[{flip: {}}]'] };
+  const body = summaryHeader(data({ advice, serving: { isServed: false, reason: 'no better' } }));
+  const said =
+    "This model is not served: no better. What may help next: it still learns. --set epochs=6 --set 'data.augment=[{flip: {}}]'";
+  assert.equal(wordsOf({ id: '', title: '', body }).slice(-said.length), said);
 });

@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { nearestPage } from './nearest-page.ts';
+
+const about = { name: 'a.npy', model: 'net', noun: 'picture', asked: 1 };
+const sample = (id: string) =>
+  ({ id, thumbnail: { kind: 'made', jpeg: Buffer.from('abc'), width: 3, height: 2 } }) as const;
+
+it('carries the thumbnails of a query and its nearest samples, each with its cosine', () => {
+  const page = nearestPage({
+    ...about,
+    count: 2,
+    queries: [{ query: sample('a'), nearest: [{ ...sample('b'), similarity: 0.5 }] }],
+  });
+  assert.match(
+    page,
+    /Of the 2 pictures in .*<section class="pictures".*Query 1.*<b>0\.500<\/b><\/p><p class="file">b</s,
+  );
+  assert.ok(page.includes('<img src="data:image/jpeg;base64,YWJj" width="3" height="2" alt="picture b">'));
+  assert.doesNotMatch(page, /queries are shown/);
+});
+
+it('says so where the query is the only sample', () => {
+  const page = nearestPage({ ...about, count: 1, queries: [{ query: sample('a'), nearest: [] }] });
+  assert.match(page, /Of the 1 picture in .*The set has no other picture\./s);
+});

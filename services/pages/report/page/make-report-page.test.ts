@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { it } from 'node:test';
+import { someData } from '@thaw/coordinator/testing/some-page-data.ts';
+import sharp from 'sharp';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { makeReportPage } from './make-report-page.ts';
+
+const aPicture = (width: number) =>
+  sharp({ create: { width, height: 2, channels: 3, background: 'red' } })
+    .png()
+    .toBuffer();
+
+it('shows mistakes and near-duplicates from the files and pieces that their sets name', async (context) => {
+  const dataRoot = await temporaryFolder(context);
+  const [three, four, five] = [await aPicture(3), await aPicture(4), await aPicture(5)];
+  await writeFiles(dataRoot, { packed: Buffer.concat([three, four]), 'five.png': five });
+  const test = {
+    ids: ['a', 'b'],
+    paths: ['packed', 'packed'],
+    offsets: [0, three.length],
+    byteLengths: [three.length, four.length],
+  };
+  const train = { ids: ['x', 'a'], paths: ['gone.png', 'five.png'], byteLengths: [] };
+  const listed = [{ set: 'test', id: 'a', other: { set: 'train', id: 'a' }, likeness: 1 }] as const;
+  const nearDuplicates = { compared: { train: 2, validation: 0, test: 2 }, found: { validation: 0, test: 1 }, listed };
+  const worstMistakes = ['b', 'unlisted'].map((id) => ({ id, truth: 'no', prediction: 'yes' }));
+  const { report, job, origin, endedAt } = someData({ test: { worstMistakes }, report: { nearDuplicates } });
+  const sources = { report, job, origin, endedAt, dataRoot, manifest: { classes: [], sets: { train, test } } as never };
+  const page = await makeReportPage({ ...sources, eventsFile: path.join(dataRoot, 'events.jsonl') });
+  assert.deepEqual(
+    [...page.matchAll(/<img [^>]* width="(\d)"/g)].map(([, width]) => width),
+    ['4', '3', '5'],
+  );
+  assert.match(page, /no picture: its file is no longer there/);
+  await assert.rejects(makeReportPage({ ...sources, eventsFile: dataRoot }), { code: 'StorageFailed' });
+});
