@@ -23,3 +23,10 @@ test('more than a message has room for is left out, and so is what never was the
   assert.equal(regionsAbout({}), null);
   assert.equal(regionsAbout({ bytes: 1e12 }), null);
 });
+
+test('of objects whose outlines have no room, the boxes are kept', () => {
+  const box = { label: 1, edges: [0, 0, 100, 100], isIgnored: false } as const;
+  const outline = { height: 100, borders: Array.from({ length: 4000 }, (_, i) => i) };
+  const regions = { kind: 'boxes', width: 100, height: 100, boxes: [box] } as const;
+  assert.deepEqual(regionsAbout(aboutRegions({ ...regions, boxes: [{ ...box, outline }] })), regions);
+});

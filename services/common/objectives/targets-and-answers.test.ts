@@ -1,14 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { outlineWithin } from '../data/outline.ts';
+import { unmovedPlaces } from '../modalities/placement.ts';
 import { objectiveOf } from '../tasks.ts';
+import { assertNear } from '../testing/assert-near.ts';
 import { classPerPlace } from './class-per-place/class-per-place.ts';
 import { classPerToken } from './class-per-token/class-per-token.ts';
 import { tagSet, unlabelled } from './label.ts';
 import { manyLabels } from './many-labels/many-labels.ts';
+import { moments } from './moments/moments.ts';
 import { type Asked, type Seen, unscaled as scale } from './objective.ts';
 import { oneAnswer } from './one-answer/one-answer.ts';
 import { oneClass } from './one-class/one-class.ts';
 import { oneNumber } from './one-number/one-number.ts';
+import { outlines } from './outlines/outlines.ts';
+import { points } from './points/points.ts';
 
 /** A target of so many numbers, after a label was added with half of its weight. */
 function targetOf(
@@ -94,4 +100,79 @@ test('a task gives small micro-batches where its answers have places, and no oth
     (task) => objectiveOf(task).grid?.microBatch,
   );
   assert.deepEqual(sizes, [undefined, 2, 4, undefined]);
+});
+
+const skeleton = { names: ['nose', 'tail'], mirrored: [0, 1], sigmas: [1, 1], links: [] };
+
+test('a network ends in as many numbers as its task tells of three classes, with the activation that its loss expects', () => {
+  for (const [task, numbers, activation] of [
+    ['objectDetection', 3 + 4, 'linear'],
+    ['keypointDetection', 3 + 4 + 2 * 5, 'linear'],
+    ['instanceSegmentation', 3 + 4 + 16 * 5, 'linear'],
+    ['actionDetection', 3 + 2, 'linear'],
+    ['semanticSegmentation', 3, 'softmax'],
+    ['tokenClassification', 3, 'softmax'],
+    ['questionAnswering', 2, 'linear'],
+    ['videoTagging', 3, 'sigmoid'],
+  ] as const) {
+    const { output, learning } = objectiveOf(task);
+    const [last] = output({ names: ['a', 'b', 'c'], values: [], skeleton }, { kind: '' });
+    assert.ok(last?.kind === 'convolution' || last?.kind === 'dense');
+    const found = [last.kind === 'dense' ? last.units : last.filters, last.activation, learning.ending({ kind: '' })];
+    assert.deepEqual(found, [numbers, activation, activation], task);
+  }
+});
+
+test('the last layer of a network for points names them, and there is none without them', () => {
+  const ending = (more: object) => points.output({ names: ['a'], values: [], ...more }, { kind: '' })[0];
+  assert.deepEqual(ending({ skeleton }), { ...ending({ skeleton }), skeleton });
+  assert.throws(() => ending({}), { code: 'ModelInvalid', message: /names no points/ });
+  assert.throws(() => points.learning.targetSize?.({ outputs: 15, scale, skeleton }), { code: 'HeadMismatch' });
+});
+
+test("places of an object guess its points, by the object's size, and places near a point learn the way there", () => {
+  // The object has two by two places, and its nose in the middle of the first. Nobody labelled the tail.
+  const pose = { area: 64, points: [[2, 2, 1], [6, 6, 0]] }; // biome-ignore format: a table
+  const label = { width: 16, height: 16, boxes: [{ label: 0, isIgnored: false, edges: [0, 0, 8, 8], pose }] };
+  const target = targetOf(points, 16 * (7 + 2 * 8), label, { grid: { height: 4, width: 4 }, skeleton });
+  const at = (place: number, point: number) => target.slice(16 * 7 + 8 * (2 * place + point)).slice(0, 8);
+  // Three places are near the nose, and four learn the way.
+  assertNear(at(1, 0), [-1 / 4, 0, 1 / 4, 1, 1 / 3, -1, 0, 1 / 4]);
+  assertNear(at(5, 0), [-1 / 4, -1 / 4, 1 / 4, 0, 1 / 3, -1, -1, 1 / 4]);
+  assertNear(at(5, 1), [0, 0, 0, 0, 1 / 3, 0, 0, 0]);
+  assertNear(at(2, 0), [0, 0, 0, 0, 1 / 3, 0, 0, 0]);
+});
+
+test("a cell learns how much of it an object covers, and the object's edges by that share", () => {
+  const edges = [0, 0, 3, 2] as const;
+  const object = { label: 0, isIgnored: false, edges, outline: outlineWithin(edges, 8, () => true) };
+  const label = { width: 8, height: 8, boxes: [object] };
+  const cells = targetOf(outlines, 7 + 16 * 7, label, { grid: { height: 1, width: 1 } }).slice(7);
+  assertNear(cells.slice(0, 7), [1, 1 / 16, 1 / 8, 1 / 8, 1 / 4, 1 / 8, 2 / 3]);
+  assertNear(cells.slice(7, 14), [1 / 2, 1 / 16, 3 / 8, 1 / 8, 0.05, 1 / 8, 1 / 3]);
+  assertNear(cells.slice(14, 21), [0, 1 / 16, 1, 1, 1, 1, 0]);
+});
+
+test('moments are told in the order of their start, in seconds, and end with the video', () => {
+  const own = [Math.log(0.5 / 4), Math.log(0.5 / 4)];
+  const outputs = Float32Array.from([4, -30, -30, 9].flatMap((logit) => [logit, ...own]));
+  const placement = { width: 40, height: 1, map: unmovedPlaces };
+  const seen = { outputs: 3, scale, grid: { height: 1, width: 4 }, size: { width: 35, height: 1 }, placement };
+  assert.deepEqual(moments.answers.answer('a', outputs, ['run'], seen).shown, [
+    ['0:00.0 to 0:10.0 run', '0.50'],
+    ['0:30.0 to 0:35.0 run', '0.99'],
+  ]);
+});
+
+test('an answer with a NaN is refused with the name of its sample', () => {
+  for (const task of [
+    'objectDetection',
+    'actionDetection',
+    'semanticSegmentation',
+    'tokenClassification',
+    'questionAnswering',
+  ] as const) {
+    const asking = () => objectiveOf(task).answers.answer('a.png', Float32Array.of(1, Number.NaN), ['x', 'y']);
+    assert.throws(asking, { code: 'NonFinite', message: /^a\.png: the answer is / }, task);
+  }
 });

@@ -5,10 +5,13 @@ import { newTally, type Tally } from '../evaluation/totals.ts';
 import { foundByScore } from './boxes/average-precision.ts';
 import { boxes } from './boxes/boxes.ts';
 import { judged, overlaps } from './boxes/match-boxes.ts';
+import { classPerPlace } from './class-per-place/class-per-place.ts';
 import { enlarged } from './class-per-place/enlarge.ts';
 import { maskCounting, maskDetails, maskMetrics } from './class-per-place/overlap.ts';
+import { classPerToken } from './class-per-token/class-per-token.ts';
 import { entityCounting, entityDetails, entityMetrics } from './class-per-token/entity-figures.ts';
 import { foundEntities } from './class-per-token/found-entities.ts';
+import { regionsAbout } from './kept-regions.ts';
 import { tagSet, unlabelled } from './label.ts';
 import { manyLabels } from './many-labels/many-labels.ts';
 import { type Asked, unscaled as scale } from './objective.ts';
@@ -16,6 +19,7 @@ import { confidenceCell } from './one-class/confidence-cells.ts';
 import { classEnding } from './one-class/losses.ts';
 import { classDetails } from './one-class/test-details.ts';
 import { reply } from './reply/reply.ts';
+import { evaluated } from './testing/evaluated.ts';
 
 const ids = { at: (row: number) => ['a.png', 'b.png'][row] as string };
 
@@ -211,4 +215,32 @@ test('of a conversation only the words of a reply are asked for, each at the tok
     nextTokens?: number;
   };
   assert.deepEqual([loss, nextTokens], [2, 0.75]);
+});
+
+const aRow = (...classes: number[]) =>
+  ({ kind: 'mask', width: classes.length, height: 1, classes: Uint8Array.from(classes) }) as const;
+
+test('an entity that is found too often lowers precision and not recall, and a text without mistakes is not kept', () => {
+  const [outside, begin] = [[1, 0, 0], [0, 1, 0]]; // biome-ignore format: a table
+  const answers = [
+    { label: aRow(1, 0), outputs: [...begin, ...outside], loss: 1 },
+    { label: aRow(1, 0), outputs: [...begin, ...begin], loss: 2 },
+  ];
+  const { metrics, details } = evaluated(classPerToken, { outputs: 3, scale }, answers);
+  assert.deepEqual(metrics, { loss: 1.5, entityF1: 0.8, tokenAccuracy: 0.75, count: 2 });
+  const { worstMistakes, tables } = details(['O', 'B-person', 'I-person']);
+  assert.deepEqual(worstMistakes, [{ id: 'b', prediction: '1 entity missed, or found where there is none' }]);
+  assert.deepEqual(tables?.[0]?.rows, [['person', 2, 0.667, 1, 0.8]]);
+  assert.deepEqual(evaluated(classPerToken, { outputs: 3, scale, isTest: false }, answers).sums.kept, {});
+});
+
+test("a wrong mask is kept four times as fine as the network's grid, and a right one not at all", () => {
+  const answers = [aRow(0, 1), aRow(1, 1)].map((label) => ({ label, outputs: [1, 0, 0, 1] }));
+  const { sums } = evaluated(classPerPlace, { outputs: 2, grid: { height: 1, width: 2 }, scale }, answers);
+  const line = [0, 0, 0, 0, 1, 1, 1, 1];
+  const mask = { ...aRow(...line, ...line, ...line, ...line), width: 8, height: 4 };
+  assert.deepEqual(
+    sums.kept.mistakes?.samples.map(({ sample, about }) => [sample, regionsAbout(about)]),
+    [[1, { kind: 'mask', width: 2, height: 1, mask }]],
+  );
 });

@@ -1,0 +1,191 @@
+// Losses of two samples with drawn outputs and targets, against their definitions in plain arithmetic.
+
+import { before, test } from 'node:test';
+import * as tf from '@tensorflow/tfjs-core';
+import '@tensorflow/tfjs-backend-cpu';
+import { keyedStream } from '../random/stream.ts';
+import { assertNear } from '../testing/assert-near.ts';
+import { classPerToken } from './class-per-token/class-per-token.ts';
+import { manyLabels } from './many-labels/many-labels.ts';
+import { moments } from './moments/moments.ts';
+import { nextToken } from './next-token/next-token.ts';
+import type { Objective } from './objective.ts';
+import { oneAnswer } from './one-answer/one-answer.ts';
+import { oneNumber } from './one-number/one-number.ts';
+import { outlines } from './outlines/outlines.ts';
+import { points } from './points/points.ts';
+import { reply } from './reply/reply.ts';
+
+before(() => tf.setBackend('cpu'));
+
+type Numbers = readonly number[];
+const gamma = 1.5;
+const skeleton = { names: ['nose', 'tail'], mirrored: [0, 1], sigmas: [1, 1], links: [] };
+
+const sum = (all: Numbers): number => all.reduce((total, one) => total + one, 0);
+const sigmoid = (x: number): number => 1 / (1 + Math.exp(-x));
+const entropy = (p: number, wanted: number): number => -wanted * Math.log(p) - (1 - wanted) * Math.log(1 - p);
+const distances = (outputs: Numbers): number[] => outputs.map((one) => 4 * Math.exp(one));
+const paired = (a: Numbers, b: Numbers, of: (x: number, y: number) => number): number[] =>
+  a.map((one, i) => of(one, b[i] as number));
+const inGroups = (all: Numbers, length: number): Numbers[] =>
+  Array.from({ length: all.length / length }, (_, i) => all.slice(i * length, (i + 1) * length));
+/** Sums a loss over groups of outputs, each with its group of targets. */
+const overGroups = (outputs: Numbers[], targets: Numbers[], of: (own: Numbers, wanted: Numbers) => number): number =>
+  sum(outputs.map((own, i) => of(own, targets[i] as Numbers)));
+
+/** Lin et al., with an alpha of a quarter, of scores that are shifted by 4. */
+function focal(output: number, wanted: number): number {
+  const p = sigmoid(output - 4);
+  return (0.25 * wanted + 0.75 * (1 - wanted)) * (wanted * (1 - p) + (1 - wanted) * p) ** gamma * entropy(p, wanted);
+}
+
+function crossEntropy(logits: Numbers, shares: Numbers): number {
+  return sum(paired(logits, shares, (logit, share) => share * (Math.log(sum(logits.map(Math.exp))) - logit)));
+}
+
+/** 1 less the generalised IoU of two boxes around one place. */
+function boxError(outputs: Numbers, wanted: Numbers): number {
+  const area = ([left = 0, top = 0, right = 0, bottom = 0]: Numbers): number => (left + right) * (top + bottom);
+  const found = distances(outputs);
+  const [common, hull] = [area(paired(found, wanted, Math.min)), area(paired(found, wanted, Math.max))];
+  const union = area(found) + area(wanted) - common;
+  return 1 - common / union + (hull - union) / hull;
+}
+
+/** The loss of two places that tell of boxes of one class, and of `more` beside them. */
+function besideBoxes(outputs: Numbers, targets: Numbers, more: (own: Numbers, wanted: Numbers) => number): number {
+  const places = inGroups(outputs, outputs.length / 2);
+  const ofBoxes = overGroups(places, inGroups(targets.slice(0, 14), 7), ([logit = 0, ...own], [is = 0, ...wanted]) => {
+    const [ofBox = 0, ofClass = 0] = wanted.slice(4);
+    return ofClass * focal(logit, is) + ofBox * boxError(own.slice(0, 4), wanted.slice(0, 4));
+  });
+  return (
+    ofBoxes +
+    more(
+      places.flatMap((own) => own.slice(5)),
+      targets.slice(14),
+    )
+  );
+}
+
+interface Case {
+  readonly objective: Pick<Objective<never>, 'learning'>;
+  /** The shape of one sample's outputs. */
+  readonly shape: Numbers;
+  readonly kind?: string;
+  defined(outputs: Numbers, targets: Numbers): number;
+}
+
+const cases: Readonly<Record<string, Case>> = {
+  'moments are learned by focal loss and the overlap of their times': {
+    objective: moments,
+    shape: [1, 3, 4],
+    defined: (outputs, targets) =>
+      overGroups(inGroups(outputs, 4), inGroups(targets, 6), (own, wanted) => {
+        const [found, truth, [ofTime = 0, ofClass = 0]] = [distances(own.slice(2)), wanted.slice(2), wanted.slice(4)];
+        const overlap = sum(paired(found, truth, Math.min)) / sum(paired(found, truth, Math.max));
+        return ofClass * sum(paired(own.slice(0, 2), wanted, focal)) + ofTime * (1 - overlap);
+      }),
+  },
+  'points are learned beside boxes, by the errors of guesses and ways and the focal loss of being near': {
+    objective: points,
+    shape: [1, 2, 15],
+    defined: (outputs, targets) =>
+      besideBoxes(outputs, targets, (more, ofMore) =>
+        overGroups(inGroups(more, 5), inGroups(ofMore, 8), (own, wanted) => {
+          const off = (found: Numbers, truth: Numbers) => sum(paired(found, truth, (a, b) => Math.abs(a - b)));
+          const [, , ofGuess = 0, isNear = 0, ofNear = 0, , , ofWay = 0] = wanted;
+          const near = ofNear * focal(own[2] as number, isNear);
+          return (
+            10 * ofGuess * off(own.slice(0, 2), wanted) + 8 * near + 4 * ofWay * off(own.slice(3), wanted.slice(5))
+          );
+        }),
+      ),
+  },
+  'outlines are learned beside boxes, by what covers each cell and the box that the cell tells': {
+    objective: outlines,
+    shape: [2, 1, 85],
+    defined: (outputs, targets) =>
+      besideBoxes(outputs, targets, (more, ofMore) =>
+        overGroups(inGroups(more, 5), inGroups(ofMore, 7), ([logit = 0, ...own], [share = 0, counts = 0, ...box]) => {
+          return 8 * counts * entropy(sigmoid(logit), share) + (box[4] as number) * boxError(own, box.slice(0, 4));
+        }),
+      ),
+  },
+  'entities are learned by the cross-entropy of each token, by its share': {
+    objective: classPerToken,
+    shape: [4, 3],
+    defined: (outputs, targets) => overGroups(inGroups(outputs, 3), inGroups(targets, 3), crossEntropy),
+  },
+  'an answer is learned by the mean cross-entropy of its first and its last token': {
+    objective: oneAnswer,
+    shape: [5, 2],
+    defined(outputs, targets) {
+      const ends = [0, 1].map((end) => outputs.filter((_, i) => i % 2 === end));
+      return overGroups(ends, inGroups(targets, 5), crossEntropy) / 2;
+    },
+  },
+  'many labels are learned by their mean binary cross-entropy': {
+    objective: manyLabels,
+    shape: [3],
+    kind: 'binaryCrossEntropy',
+    defined: (outputs, targets) => sum(paired(outputs.map(sigmoid), targets, entropy)) / 3,
+  },
+  'a number is learned by its error': {
+    objective: oneNumber,
+    shape: [1],
+    kind: 'mse',
+    defined: ([found = 0], [wanted = 0]) => (found - wanted) ** 2,
+  },
+};
+
+for (const [name, { objective, shape, kind = 'crossEntropy', defined }] of Object.entries(cases)) {
+  test(name, () => {
+    const stream = keyedStream(1, 'initialise', name);
+    const drawn = (length: number, low: number, high: number): number[][] =>
+      [0, 1].map(() => Array.from({ length }, () => low + (high - low) * stream.uniform()));
+    const [numbers = 0, width = 1, height = 1] = shape.toReversed();
+    const network = { outputs: numbers, grid: { height, width }, scale: { scale: 1, offset: 0 }, skeleton };
+    const { targetSize, losses } = objective.learning;
+    const [outputs, targets] = [
+      drawn(height * width * numbers, -4, 1),
+      drawn(targetSize?.(network) ?? numbers, 0.1, 1),
+    ];
+    const found = tf.tidy(() => {
+      const batch = { outputs: tf.tensor(outputs.flat(), [2, ...shape]), targets: tf.tensor(targets), skeleton };
+      return losses(tf, batch, { kind, gamma, labelSmoothing: 0 }).dataSync();
+    });
+    assertNear(
+      found,
+      outputs.map((own, sample) => defined(own, targets[sample] as Numbers)),
+    );
+  });
+}
+
+/** Logits of three tokens, of which one is the most probable. */
+const favouring = (token: number): number[] => [0, 1, 2].map((one) => (one === token ? 1 : 0));
+const [ofRight, ofWrong] = [Math.log(Math.E + 2) - 1, Math.log(Math.E + 2)];
+const texts = [[0, 1, 2, 1], [2, 2, 0, 0]]; // biome-ignore format: a table
+const anyLoss = { kind: 'nextToken' };
+
+test('each place of a text but the last is judged by the token after it', () => {
+  const foretold = [[1, 2, 0, 1], [0, 0, 1, 0]]; // biome-ignore format: a table
+  tf.tidy(() => {
+    const batch = { outputs: tf.tensor(foretold.map((text) => text.map(favouring))), targets: tf.tensor(texts) };
+    const { losses, figures } = nextToken.learning;
+    assertNear(figures?.(tf, batch).dataSync() ?? [], [2 / 3, 1 / 3]);
+    assertNear(losses(tf, batch, anyLoss).dataSync(), [(2 * ofRight + ofWrong) / 3, (ofRight + 2 * ofWrong) / 3]);
+  });
+});
+
+test('a reply is judged at the places that were asked for, without those that only fill', () => {
+  const foretold = [[2, 0], [0, 1]]; // biome-ignore format: a table
+  tf.tidy(() => {
+    const asked = { at: tf.tensor1d([1, 2, 5, 5], 'int32'), count: tf.tensor2d([1, 1, 1, 0], [2, 2]) };
+    const batch = { outputs: tf.tensor(foretold.map((text) => text.map(favouring))), targets: tf.tensor(texts), asked };
+    const { losses, figures } = reply.learning;
+    assertNear(figures?.(tf, batch).dataSync() ?? [], [1 / 2, 1]);
+    assertNear(losses(tf, batch, anyLoss).dataSync(), [(ofRight + ofWrong) / 2, ofRight]);
+  });
+});

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { assertNear } from '../../testing/assert-near.ts';
+import { tagSet } from '../label.ts';
+import { unscaled as scale } from '../objective.ts';
+import { evaluated } from '../testing/evaluated.ts';
+import { manyLabels } from './many-labels.ts';
+import { storedThresholds } from './stored-thresholds.ts';
+
+const network = { outputs: 2, scale };
+const names = ['run', 'fly'];
+const answers = [
+  { label: tagSet([0, 1]), outputs: [0.875, 0.75], loss: 1 },
+  { label: tagSet([]), outputs: [0.75, 0.125], loss: 3 },
+  { label: tagSet([0]), outputs: [0.25, 0.125], loss: 2 },
+];
+
+test('average precision goes by the order of the probabilities, F1 by the thresholds', () => {
+  const { metrics, problem } = evaluated(manyLabels, { ...network, thresholds: [0.5, 0.75] }, answers);
+  const { loss, averagePrecision, microF1, macroF1 } = metrics;
+  assertNear([loss, averagePrecision, microF1, macroF1], [2, ((1 + 2 / 3) / 2 + 1) / 2, 2 / 3, (1 / 2 + 1) / 2]);
+  assert.equal(problem, null);
+});
+
+test('the report names the mistakes with the highest loss first, and how many samples each label was trained on', () => {
+  const { details } = evaluated(manyLabels, { ...network, thresholds: [0.5, 0.125] }, answers);
+  const { worstMistakes, tables: [table] = [] } = details(names, { samples: { train: [40, 7] } });
+  assert.deepEqual(worstMistakes, [
+    { id: 'b', truth: 'no label', prediction: 'run, fly' },
+    { id: 'c', truth: 'run', prediction: 'fly' },
+  ]);
+  assert.deepEqual([table?.columns.at(-1), table?.rows[1]], ['trained on', ['fly', 1, 0.333, 1, 0.5, 0.125, 1, 7]]);
+});
+
+test('a label with five samples of each kind has a threshold of its own, a rarer one that of all together', () => {
+  const thresholdsWith = (flying: number) => {
+    const all = Array.from({ length: 10 }, (_, i) => ({
+      label: tagSet([...(i < 5 ? [0] : []), ...(i < flying ? [1] : [])]),
+      outputs: [i < 5 ? 0.9 : 0.7, i < flying ? 0.3 : 0.1],
+    }));
+    return manyLabels.evaluation.thresholds?.(evaluated(manyLabels, network, all).sums, network) ?? [];
+  };
+  assert.deepEqual(storedThresholds(thresholdsWith(5), names).thresholds, { run: 0.8, fly: 0.2 });
+  // Of all together, 0.2 has an F1 of 18/23, and 0.8 one of 10/14.
+  assert.deepEqual(thresholdsWith(4), [0.8, 0.2]);
+  // With two that fly, those are 14/19 and 10/12.
+  assert.deepEqual(thresholdsWith(2), [0.8, 0.8]);
+});
+
+test('an output that is no probability is refused', () => {
+  for (const odd of [Number.NaN, -0.5, 1.5]) {
+    const counting = () => evaluated(manyLabels, network, [{ label: tagSet([]), outputs: [0, odd] }]);
+    assert.throws(counting, { code: 'NonFinite', message: `the output for sample 0 is ${odd}` });
+  }
+});
