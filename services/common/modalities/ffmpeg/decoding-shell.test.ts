@@ -46,3 +46,18 @@ for (const [what, words, status] of [
     await assert.rejects(shell.run(copy), isNoBadSample);
   });
 }
+
+for (const [what, status, expected, isOfFile] of [
+  ['a decoder that was killed is short of memory', 137, /most likely because memory was short/, false],
+  ['a decoder that cannot be started is no fault of a video', 126, /^ffmpeg ended with status 126: /, false],
+  ['a decoder that crashes makes its video a bad sample', 139, /^its decoder has crashed$/, true],
+] as const) {
+  test(what, async (context) => {
+    const { shell } = await shellIn(context, '/bin/sh');
+    await shell.take(new Uint8Array(1));
+    await assert.rejects(shell.run(['-c', `echo words >&2; exit ${status}`]), (thrown: Error) => {
+      assert.match(thrown.message, expected);
+      return thrown instanceof BadSample === isOfFile;
+    });
+  });
+}

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { openCharsmap } from './charsmap.ts';
+import { keepToCharsmap, openCharsmap } from './charsmap.ts';
 
 /** A table that replaces one letter of ASCII: the root leads to it, and it to the place of its text. */
 function tableOf(letter: string, text: string): string {
@@ -20,4 +20,11 @@ test('a letter is replaced with all accents of a short sign, and alone in a long
   assert.equal(replaced('abba, Äther'), 'æbbæ, Äther');
   assert.equal(replaced('a\u0316b'), 'æb');
   assert.equal(replaced('a\u0316\u0317\u0318b'), 'æ\u0316\u0317\u0318b');
+});
+
+test('a tokenizer replaces by its table also where that is one of several steps', () => {
+  const normalize = (text: string): string => text;
+  const [plain, mapping] = [{ normalize }, { normalize, charsmap: tableOf('a', 'æ') }];
+  assert.deepEqual([null, plain, { normalizers: [plain, mapping] }].map(keepToCharsmap), [false, false, true]);
+  assert.deepEqual([plain.normalize('ab'), mapping.normalize('ab')], ['ab', 'æb']);
 });

@@ -47,3 +47,22 @@ for (const [what, file, message] of refused) {
     );
   });
 }
+
+test('reads the short header of OS/2, whose palette has three bytes a colour', () => {
+  const header = [12, 0, 0, 0, 1, 0, 2, 0, 1, 0, 1, 0];
+  const start = [...Buffer.from('BM'), 40, 0, 0, 0, 0, 0, 0, 0, 32, 0, 0, 0];
+  const file = Uint8Array.from([...start, ...header, ...blue, ...red, 0, 0, 0, 0, 0x80, 0, 0, 0]);
+  const { width, height, pixels } = readBitmap(file);
+  assert.deepEqual([width, height, ...pixels], [1, 2, 255, 0, 0, 0, 0, 255]);
+});
+
+test('reads pixels that stand side by side: in half bytes, in three bytes, and by masks of 32 bits', () => {
+  const masks = [0, 0, 0, 0xff, 0, 0, 0xff, 0, 0, 0xff, 0, 0];
+  for (const kind of [
+    { bits: 4, between: [3, 2, 1, 0, 6, 5, 4, 0], rows: [[0x01]] },
+    { bits: 24, rows: [[3, 2, 1, 6, 5, 4]] },
+    { bits: 32, compression: 3, between: masks, rows: [[9, 3, 2, 1, 9, 6, 5, 4]] },
+  ]) {
+    assert.deepEqual([...readBitmap(bitmapFile({ ...kind, width: 2 })).pixels], [1, 2, 3, 4, 5, 6], `${kind.bits}`);
+  }
+});

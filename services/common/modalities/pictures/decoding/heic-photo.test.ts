@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import sharp from 'sharp';
 import { heicPhoto } from '../../../../../test/support/fixtures/heic-photo.ts';
 import { temporaryFolder } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { BadSample } from '../../bad-sample.ts';
 import { decodePicture } from './decode-picture.ts';
+import { heicAsPng } from './heic-photo.ts';
 
 const shape = { height: 6, width: 6, resize: 'squash' } as const;
 
@@ -28,4 +30,20 @@ test('names what is wrong with a HEIC photo that is cut short', async (context) 
     );
     return thrown instanceof BadSample;
   });
+});
+
+test('a photo keeps its colour profile, and is refused where it would not come out as its header says', async () => {
+  // What ffmpeg decodes is beside the point here, so a PNG stands in for the photo.
+  const plain = () => sharp({ create: { width: 4, height: 2, channels: 3, background: 'red' } });
+  const photo = await plain().png().toBuffer();
+  const header = await sharp(await plain().withIccProfile('p3').png().toBuffer()).metadata();
+  assert.ok(header.icc);
+  assert.deepEqual((await sharp(await heicAsPng(photo, header)).metadata()).icc, header.icc);
+  for (const [changes, why] of [
+    [{ pages: 2 }, /it holds several pictures/],
+    [{ hasAlpha: true }, /it is transparent/],
+    [{ height: 3 }, /it comes out with 4 x 2 pixels, and has 4 x 3/],
+  ] as const) {
+    await assert.rejects(heicAsPng(photo, { ...header, ...changes }), why);
+  }
 });

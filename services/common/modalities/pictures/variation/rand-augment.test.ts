@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyedStream } from '../../../random/stream.ts';
-import { magnitudeMax, operations, randAugmented } from './rand-augment.ts';
+import { magnitudeMax, operations, randAugmented, warpOf } from './rand-augment.ts';
+import { unmoved } from './warp.ts';
 
 const side = 8;
 const geometry = { height: side, width: side, resize: 'squash' } as const;
@@ -110,4 +111,12 @@ test('what is drawn depends on the stream alone, and every operation is drawn', 
   // Nine operations have two directions: four that change tones, and five that move pixels. Equalizing so few pixels
   // changes nothing, so that its picture is the one of the identity.
   assert.equal(seen.size, Object.keys(operations).length + 9 - 1);
+});
+
+test('labels are moved by the operations that move pixels, and by no others', () => {
+  const wide = { ...geometry, width: 331, height: 662 };
+  const warp = (name: string) => warpOf({ name, strength: 0.51, sign: -1 }, wide);
+  assert.deepEqual(warp('translateX'), { ...unmoved, left: -76 });
+  assert.deepEqual(warp('shearY'), { ...unmoved, yx: -0.3 * 0.51 });
+  assert.equal(warp('solarize'), null);
 });

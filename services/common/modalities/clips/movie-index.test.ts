@@ -1,0 +1,59 @@
+// The index of an MP4 file, written box by box as ISO/IEC 14496-12 has it.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { reading } from '../read-content.ts';
+import { findMovie, videoTrack } from './movie-index.ts';
+
+function words(...values: number[]): Buffer {
+  const bytes = Buffer.alloc(4 * values.length);
+  for (const [i, value] of values.entries()) bytes.writeUInt32BE(value, 4 * i);
+  return bytes;
+}
+
+function box(type: string, ...parts: Buffer[]): Buffer {
+  const content = Buffer.concat(parts);
+  return Buffer.concat([words(8 + content.length), Buffer.from(type), content]);
+}
+
+const table = (type: string, ...rows: number[][]): Buffer => box(type, words(0, rows.length, ...rows.flat()));
+
+/**
+ * A film of six pictures with 10 to 15 bytes. Two last a second and four last half a second, the first and the fourth
+ * are key pictures, and they lie in chunks of one, one, two and two. A long film has numbers of 64 bits.
+ */
+function aFilm(isLong: boolean): Buffer {
+  const chunks = [100, 200, 300, 400];
+  const samples = box(
+    'stbl',
+    box('stsd', words(0, 1), box('avc1', Buffer.alloc(78), box('avcC', Buffer.of(1, 0, 0, 0, 0xfd)))),
+    table('stts', [2, 10], [4, 5]),
+    table('stss', [1], [4]),
+    table('stsc', [1, 1, 1], [3, 2, 1]),
+    box('stsz', words(0, 0, 6, 10, 11, 12, 13, 14, 15)),
+    isLong ? table('co64', ...chunks.map((at) => [1, at])) : table('stco', ...chunks.map((at) => [at])),
+  );
+  const header = box('mdhd', isLong ? words(1 << 24, 0, 0, 0, 0, 10) : words(0, 0, 0, 10));
+  return box('trak', box('mdia', header, box('hdlr', words(0, 0), Buffer.from('vide')), box('minf', samples)));
+}
+
+for (const isLong of [false, true]) {
+  test(`pictures of a ${isLong ? 'long' : 'short'} film are found from the last key picture up to a moment`, () => {
+    const track = videoTrack(aFilm(isLong));
+    const before = (second: number) =>
+      track?.picturesBefore(second).map(({ position, bytes }) => `${bytes} at ${position - (isLong ? 2 ** 32 : 0)}`);
+    assert.equal(track?.lengthBytes, 2);
+    assert.deepEqual(before(0), []);
+    assert.deepEqual(before(2.5), ['10 at 100', '11 at 200', '12 at 300']);
+    assert.deepEqual(before(2.6), ['13 at 312']);
+    assert.deepEqual(before(99), ['13 at 312', '14 at 400', '15 at 414']);
+  });
+}
+
+test('the index is found behind a box whose length has 64 bits, and a length that cannot be is refused', async () => {
+  const large = Buffer.concat([words(1), Buffer.from('mdat'), words(0, 20, 7)]);
+  const film = aFilm(false);
+  assert.deepEqual(await reading(Buffer.concat([box('ftyp'), large, box('moov', film)]), findMovie), film);
+  assert.equal(await reading(large, findMovie), null);
+  await assert.rejects(reading(words(7, 0, 0, 0), findMovie), RangeError);
+});

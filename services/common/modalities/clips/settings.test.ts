@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import sharp from 'sharp';
+import { layerChain } from '../../testing/layer-chain.ts';
+import { pixelPresets } from '../pictures/settings.ts';
+import { videos } from '../videos/videos.ts';
+import { clips } from './clips.ts';
+import type { ClipInput } from './input-fields.ts';
+
+const [ofPictures, ofClips] = [[6, 8, 3], [4, 6, 8, 3]]; // biome-ignore format: a table
+const model = (shape: readonly number[], stated: object = {}) => {
+  return { source: 'file:a', graph: layerChain(shape), stated: { ...pixelPresets.unit, ...stated } };
+};
+const said = <Input extends ClipInput>(input: Input) => ({ source: 'file:a', input, augment: [] });
+
+test('frames are as the job says, else as the network was made, else as its source says', () => {
+  const stated = { frames: 10, framesPerSecond: 4 };
+  for (const [input, facts, expected] of [
+    [{}, model(ofPictures), [16, 12.5]],
+    [{}, model(ofPictures, stated), [10, 4]],
+    [{}, model(ofClips, stated), [4, 4]],
+    [{ frames: 2, framesPerSecond: 1 }, model(ofClips, stated), [2, 1]],
+  ] as const) {
+    const { frames, framesPerSecond, height, width } = clips.settle(said(input), facts).settings;
+    assert.deepEqual([frames, framesPerSecond, height, width], [...expected, 6, 8]);
+  }
+});
+
+test('a network that takes neither clips nor pictures is refused', () => {
+  for (const shape of [[16], [6, 8, 1], [2, ...ofClips]]) {
+    const message = new RegExp(`takes an input of shape \\[${shape}\\]; expected \\[frames`);
+    assert.throws(() => clips.settle(said({}), model(shape)), { code: 'ModelInvalid', message });
+  }
+  assert.deepEqual(
+    [ofPictures, ofClips].map((shape) => clips.likely(model(shape)) !== null),
+    [false, true],
+  );
+});
+
+test('a job decides the shape of a clip where it names a size', () => {
+  assert.deepEqual(
+    [{ frames: 4 }, { size: 8 }, { frames: 4, height: 6, width: 8 }].map((input) => clips.wantedShape(input)),
+    [undefined, [16, 8, 8, 3], ofClips],
+  );
+});
+
+test('a long video is seen in windows that last as long as a clip, whose settings are the same for any number of them', () => {
+  const settled = (input: object) => videos.settle(said({ framesPerSecond: 2.5, ...input }), model(ofClips)).settings;
+  const ofClip = clips.settle(said({ framesPerSecond: 2.5 }), model(ofClips)).settings;
+  assert.deepEqual(videos.windows?.(settled({ windows: 5 })), { count: 5, seconds: 1.6, settings: ofClip });
+  assert.match(videos.describe(settled({})), /^32 windows, each 4 frames at 2\.5 a second, 6 x 8 pixels/);
+});
+
+test('people see up to four frames of a row side by side, from the first to the last', async () => {
+  for (const [frames, shown] of [
+    [1, [0]],
+    [3, [0, 1, 2]],
+    [9, [0, 3, 5, 8]],
+  ] as const) {
+    // biome-ignore format: a table
+    const { settings } = clips.settle(said({ frames, height: 1, width: 2 }), model(ofPictures));
+    const row = Uint8Array.from({ length: frames * 6 }, (_, i) => i);
+    const pixels = await sharp(await clips.picture(row, settings))
+      .removeAlpha()
+      .raw()
+      .toBuffer();
+    assert.deepEqual(
+      [...pixels],
+      shown.flatMap((frame) => [...row.subarray(6 * frame, 6 * frame + 6)]),
+    );
+  }
+});

@@ -1,0 +1,97 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import sharp from 'sharp';
+import { outlineWithin } from '../../data/outline.ts';
+import type { Regions } from '../../data/regions.ts';
+import { type LabelledBox, unlabelled } from '../../objectives/label.ts';
+import { assertNear } from '../../testing/assert-near.ts';
+import type { Marked } from '../modality.ts';
+import { colourOf, drawnPicture } from './draw-regions.ts';
+
+const [black, white] = ['#000000', '#ffffff'];
+/** In a picture of this size lines are four pixels wide. */
+const size = { width: 1000, height: 60 };
+
+/** Draws on a black picture, and tells the colours of its pixels. */
+async function drawn(marked: Marked, { width, height } = size) {
+  const picture = await sharp({ create: { width, height, channels: 3, background: black } })
+    .png()
+    .toBuffer();
+  const pixels = await sharp(await drawnPicture(picture, [marked], []))
+    .removeAlpha()
+    .raw()
+    .toBuffer();
+  assert.equal(pixels.length, width * height * 3);
+  return (x: number, y: number): string => `#${pixels.toString('hex', 3 * (y * width + x), 3 * (y * width + x + 1))}`;
+}
+
+const levelsOf = (colour: string): number[] => [...Buffer.from(colour.slice(1), 'hex')];
+/** A mask lets 45 % of the picture through. */
+const assertTinted = (found: string, label: number): void =>
+  assertNear(
+    levelsOf(found),
+    levelsOf(colourOf(label)).map((level) => 0.55 * level),
+    0.1,
+  );
+
+const box: LabelledBox = { label: 3, edges: [20, 10, 100, 50], isIgnored: false };
+const ofBoxes = (...boxes: LabelledBox[]): Regions => ({ kind: 'boxes', ...size, boxes });
+
+test('classes have hues a golden angle apart', () => {
+  // These are hsl(0, 100 %, 55 %), hsl(137.5, …) and hsl(275, …), but for the rounding of 25.5.
+  assertNear(
+    [0, 1, 2].flatMap((label) => levelsOf(colourOf(label))),
+    [255, 26, 26, 26, 255, 92, 159, 26, 255],
+    0.04,
+  );
+});
+
+test('a box has its four edges in the colour of its class, and hides nothing within', async () => {
+  const at = await drawn({ regions: ofBoxes(box) });
+  assert.deepEqual([at(20, 30), at(99, 30), at(60, 10), at(60, 49)], Array(4).fill(colourOf(3)));
+  assert.deepEqual([at(17, 30), at(22, 30), at(102, 30), at(60, 52)], Array(4).fill(black));
+});
+
+test('a true box is white and dashed', async () => {
+  const at = await drawn({ regions: ofBoxes(box), isTruth: true });
+  assert.deepEqual([at(26, 10), at(38, 10), at(50, 10)], [white, black, white]);
+});
+
+test('a caption may have any signs', async () => {
+  const at = await drawn({ regions: ofBoxes(box), captions: ['<b> & "c\u0000'] });
+  assert.equal(at(60, 49), colourOf(3));
+});
+
+test('points have the colour of their side and lines between them, unless they are unsure', async () => {
+  const points = [[200, 30, 1], [300, 30, 0.2], [400, 30, 1], [500, 30, 0.19]] as const; // biome-ignore format: a table
+  const skeleton = { names: [], sigmas: [], mirrored: [0, 2, 1, 3], links: [[0, 1], [2, 3]] as const }; // biome-ignore format: a table
+  const regions = ofBoxes({ ...box, pose: { area: 1, points } });
+  const at = await drawn({ regions, skeleton });
+  assert.deepEqual(
+    points.map(([x, y]) => at(x, y)),
+    [white, '#ff8c00', '#00bfff', black],
+  );
+  assert.deepEqual([at(250, 30), at(350, 30), at(450, 30)], ['#7cfc00', black, black]);
+  const truth = await drawn({ regions, skeleton, isTruth: true });
+  assert.deepEqual([truth(250, 30), truth(400, 30)], [white, black]);
+});
+
+test('objects of one class with outlines each have a colour of their own', async () => {
+  const outlined = (edges: LabelledBox['edges']) => ({ ...box, edges, outline: outlineWithin(edges, 60, () => true) });
+  const at = await drawn({ regions: ofBoxes(outlined([20, 10, 100, 50]), outlined([200, 10, 300, 50])) });
+  assertTinted(at(60, 30), 1);
+  assertTinted(at(250, 30), 2);
+  assert.deepEqual([at(200, 30), at(150, 30)], [colourOf(2), black]);
+});
+
+test('a mask is stretched over its picture, and a true one is drawn by its borders', async () => {
+  const small = { width: 12, height: 4 };
+  const classes = Uint8Array.of(0, 2, 2, unlabelled, 0, 2);
+  const regions = { kind: 'mask', ...small, mask: { kind: 'mask', width: 3, height: 2, classes } } as const;
+  const at = await drawn({ regions }, small);
+  for (const found of [at(4, 0), at(11, 1), at(8, 3)]) assertTinted(found, 2);
+  assert.deepEqual([at(3, 0), at(0, 3), at(7, 2)], [black, black, black]);
+  const truth = await drawn({ regions, isTruth: true }, small);
+  const places = [1, 3].flatMap((y) => [2, 6, 10].map((x) => truth(x, y)));
+  assert.deepEqual(places, [white, white, black, white, white, black]);
+});

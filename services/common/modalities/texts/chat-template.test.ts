@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Template } from '@huggingface/jinja';
+import { askedTokens } from './asked-tokens.ts';
+import { openTemplate, portableTemplate } from './chat-template.ts';
+import { spokenTokens } from './speak-tokens.ts';
+
+const tools = { name: 'tool_use', template: 'tools' };
+const turns = [
+  { role: 'user', content: 'Who?' },
+  { role: 'assistant', content: 'Ada.' },
+];
+const speakerOf = (source: string) => ({
+  template: openTemplate({ chat_template: source }),
+  encodePart: () => [],
+  end: 0,
+});
+
+test('of several templates the default one is taken, and a model without one is refused', () => {
+  assert.equal(openTemplate({ chat_template: [tools, { name: 'default', template: 'plain' }] })([], true), 'plain');
+  for (const config of [{}, { chat_template: [tools] }]) {
+    assert.throws(() => openTemplate(config), { code: 'NotSupported', message: /a model without a chat template/ });
+    assert.equal(portableTemplate(config), null);
+  }
+});
+
+test('other programs get the fixed date with a template that asks for one', () => {
+  assert.equal(portableTemplate({ chat_template: '{{ messages }}' }), '{{ messages }}');
+  for (const source of ['{{ date_string }}', '{% set today = date_string %}{{ today }}']) {
+    assert.equal(new Template(portableTemplate({ chat_template: source }) ?? '').render({}), '26 Jul 2024');
+  }
+});
+
+test('a question that the template refuses is told with its roles and the reason', () => {
+  const asking = { ...speakerOf("{{ raise_exception('Roles must alternate') }}"), places: 9, tokens: 1 };
+  assert.throws(() => askedTokens(turns, asking), {
+    code: 'DataInvalid',
+    message: "found a conversation of user, assistant, and the model's chat template refuses it: Roles must alternate",
+  });
+});
+
+test('nothing is learned by a template that writes an answer elsewhere than it asks for one', () => {
+  const speaker = speakerOf('{% if add_generation_prompt %}asked{% else %}said{% endif %}');
+  assert.throws(() => spokenTokens(turns, speaker), /writes an answer in another place/);
+});

@@ -1,0 +1,9 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readText } from './read-text.ts';
+
+test('a code page is for those files that are not Unicode, and all line ends become one', () => {
+  const old = Uint8Array.of(0xe9, 13, 10, 0xe9, 13);
+  for (const bytes of [old, Buffer.from('é\né\r\n')]) assert.equal(readText(bytes, 'windows-1252'), 'é\né\n');
+  assert.throws(() => readText(old), /not UTF-8 in line 1; save it as UTF-8, or name its code page/);
+});
