@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PieceList } from './columns.ts';
 import type { DataManifest, SampleColumns } from './manifest.ts';
+import { fileIdentityOf, identityOf } from './manifest.ts';
 import { readManifest, writeManifest } from './manifest-file.ts';
 
 const listed = { ids: ['a', 'bé'], paths: ['x/a.png', '/b.png'], labels: [1, 0], byteLengths: [2 ** 33, 5] };
@@ -56,4 +57,22 @@ test('a manifest of another version is refused', () => {
     code: 'VersionUnknown',
     message: /has version 1; this Thaw knows version 2/,
   });
+});
+
+const stretched = { ...listed, looks: contents, stretches: [0, 1500, 1500, 4000], offsets: [512, 2 ** 33] };
+
+test('looks, stretches and offsets come back beside each other', () => {
+  const { train, test: behind } = readManifest(
+    writeManifest({ ...manifest, sets: { ...manifest.sets, train: stretched } }),
+  ).sets;
+  const columns = [train.looks, train.stretches, train.offsets].map((column) => [...(column ?? [])]);
+  assert.deepEqual(columns, [contents, stretched.stretches, stretched.offsets]);
+  assert.deepEqual([train.contents, asArrays(behind)], [undefined, asArrays(manifest.sets.test)]);
+});
+
+test('stretches of one file are two samples that read the same, and pieces of an archive do not', () => {
+  const { offsets, ...ofOneFile } = { ...stretched, paths: ['a.mp4', 'a.mp4'], looks: ['00', '00'] };
+  const different = (of: typeof identityOf, columns: SampleColumns) => new Set([of(columns, 0), of(columns, 1)]).size;
+  assert.deepEqual([different(identityOf, ofOneFile), different(fileIdentityOf, ofOneFile)], [2, 1]);
+  assert.equal(different(fileIdentityOf, { ...ofOneFile, offsets }), 2);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { unlabelled } from '../objectives/label.ts';
+import { tagSet, unlabelled } from '../objectives/label.ts';
 import { keyedStream } from '../random/stream.ts';
 import { classesIn, packRegions, type Regions, relabelled, unpackRegions } from './regions.ts';
 
@@ -41,4 +41,11 @@ test('what nobody labelled is no class, and keeps its number', () => {
   const regions = relabelled({ kind: 'mask', width: 3, height: 1, mask }, (label) => label + 10);
   assert.deepEqual([...classesIn(packRegions(regions))], [11, 12]);
   assert.deepEqual(regions.kind === 'mask' && [...regions.mask.classes], [11, unlabelled, 12]);
+});
+
+test('tags get other numbers in rising order, and an answer has no classes', () => {
+  const tags = relabelled(tagSet([0, 200]), (label) => 300 - label);
+  assert.deepEqual([...classesIn(packRegions(tags))], [100, 300]);
+  const answer: Regions = { kind: 'answer', width: 8, height: 1, first: 2, last: 3, right: ['Ada'] };
+  assert.deepEqual([relabelled(answer, () => 9), classesIn(packRegions(answer)).size], [answer, 0]);
 });

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { PieceList } from './columns.ts';
 import type { SampleColumns } from './manifest.ts';
 import { shardTrainSet } from './shards.ts';
 
@@ -24,4 +26,26 @@ test('every row is in exactly one shard, and sizes and class counts differ by at
       }
     }),
   );
+});
+
+const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
+const byDigest = (texts: Iterable<string>): string[] => [...texts].sort((a, b) => (sha256(a) < sha256(b) ? -1 : 1));
+
+function dealt(train: SampleColumns, shards: number): (string | undefined)[][] {
+  const rows = shardTrainSet({ classes: [], sets: { train, validation: none, test: none } }, shards);
+  return rows.map((own) => Array.from(own, (row) => train.ids.at(row)));
+}
+
+test('samples without classes are dealt in turns, in the order of the digests of their ids', () => {
+  const train = aSet([0.5, 7, 2, 2, 9]);
+  const [a, b, c, d, e] = byDigest(train.ids);
+  assert.deepEqual(dealt(train, 2), [[a, c, e], [b, d]]); // biome-ignore format: a table
+});
+
+test('parts of a long video stay together, and shards are filled one after the other', () => {
+  const ids = ['a1', 'b1', 'a2', 'c1', 'b2', 'a3', 'd1'];
+  const paths = ids.map((id) => `${id[0]}.mp4`);
+  const train = { ...none, ids, paths, regions: new PieceList().packed(), stretches: [] };
+  const inOrder = byDigest(new Set(paths)).flatMap((file) => ids.filter((_, row) => paths[row] === file));
+  assert.deepEqual(dealt(train, 3), [inOrder.slice(0, 3), inOrder.slice(3, 5), inOrder.slice(5)]);
 });

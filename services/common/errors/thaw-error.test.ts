@@ -24,3 +24,11 @@ it('takes a folder that cannot be written for a failure of storage, and not for 
   assert.match(message, /^making a folder failed at \/dev\/null\/cache: a part of the path is a file, not a folder; /);
   assert.equal(toThawError(new TypeError('x is not a function')).code, 'Internal');
 });
+
+it('is worth another try where the cause may pass', () => {
+  const codes = ['CoordinatorLost', 'JobInvalid'] as const;
+  assert.deepEqual(
+    codes.map((code) => new ThawError(code, '').retryable),
+    [true, false],
+  );
+});

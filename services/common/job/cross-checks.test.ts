@@ -13,12 +13,61 @@ const folders = { train: 'file:a', validation: 'file:b', test: 'file:c' };
 const augment = (...list: Fields[]): Fields => ({ spec: { data: { augment: list } } });
 const stages = (...list: Fields[]): Fields => ({ spec: { train: { schedule: { stages: list } } } });
 const schedule = (changes: Fields): Fields => ({ spec: { train: { schedule: changes } } });
+const adapted = (changes: Fields): Fields => ({
+  spec: { model: { adapters: { rank: 2 } }, train: { schedule: changes } },
+});
 const builtin = (name: string, changes: Fields = {}): Fields => ({
   spec: { model: { source: `builtin:${name}`, weights: { none: {} }, ...changes } },
 });
 const input = (changes: Fields): Fields => ({ spec: { model: { input: { preset: undefined, ...changes } } } });
 
 const refused: readonly (readonly [what: string, changes: Fields, message: string])[] = [
+  ['a single fold', split({ fold: '1/1' }), 'spec.data.split.fold: found 1/1; expected two folds or more, such as 1/5'],
+  [
+    'a fold behind the last',
+    split({ fold: '4/3' }),
+    'spec.data.split.fold: found 4/3; expected a fold from 1/3 to 3/3',
+  ],
+  [
+    'a fold beside folders',
+    split({ ...fractionsGone, folders, fold: '1/3' }),
+    'spec.data.split.fold: found 1/3 beside folders, which name a test set; expected one source with all samples, which cross-validation divides itself',
+  ],
+  [
+    'folds of a job that repeats',
+    { spec: { data: { split: { fold: '1/3' } }, repeat: { schedule: '@daily' } } },
+    'spec.repeat: found a job that repeats, and folds, each of which tests other samples; expected one of the two',
+  ],
+  [
+    'an unknown code page',
+    { spec: { data: { encoding: 'cp850' } } },
+    'spec.data.encoding: found "cp850"; expected a code page such as windows-1252, windows-1251 or shift_jis, or a list saved as UTF-8',
+  ],
+  [
+    'bfloat16 for wasm',
+    trainers({ engine: 'wasm', products: 'bfloat16' }),
+    'spec.trainers.products: found bfloat16 with engine wasm, which has no such numbers; expected float32',
+  ],
+  [
+    'a rank beside stored adapters',
+    { spec: { model: { adapters: { source: 'file:a', rank: 4 } } } },
+    'spec.model.adapters.rank: found rank beside file:a, which has its own; expected one of the two',
+  ],
+  [
+    'a preset that thaws blocks beside adapters',
+    adapted({ stages: undefined, preset: 'ulmfit' }),
+    'spec.train.schedule.preset: found ulmfit, which thaws blocks, beside model.adapters; expected linear-probe, lp-ft, fastai or full, which train the adapters, or stages of your own',
+  ],
+  [
+    'ranked blocks beside adapters',
+    adapted({ stages: [head, { ...head, name: 'more', trainable: ['head/**', 'ranked(1)'] }] }),
+    'spec.train.schedule.stages[1].trainable[1]: found ranked(1), which thaws blocks; expected adapters, or a job without model.adapters',
+  ],
+  [
+    'a stage that trains nothing',
+    stages({ name: 'head', epochs: 1 }),
+    'spec.train.schedule.stages[0].trainable: found nothing; expected a list',
+  ],
   [
     'fewer replicas than min',
     trainers({ min: 2 }),
@@ -244,6 +293,8 @@ for (const [what, changes, message] of refused) {
 
 const accepted: readonly (readonly [what: string, changes: Fields])[] = [
   ['fractions whose sum is rounded', split({ train: 0.7, validation: 0.2, test: 0.1 })],
+  ['the last of two folds', split({ fold: '2/2' })],
+  ['a stage that leaves open that it trains adapters', adapted({ stages: [{ name: 'all', epochs: 1 }] })],
   ['folders alone', split({ ...fractionsGone, folders })],
   ['as many trainers as shards', trainers({ replicas: 8, max: 8 })],
   ['a crop of one size, after a flip', augment({ flip: {} }, { crop: { area: [0.5, 0.5] } })],

@@ -182,3 +182,28 @@ test('a job drops within the backbone as its source says, or at one rate, and a 
     message: /^job\.yaml:\d+:\d+: spec\.model\.dropout\.rate: found 0\.2 for a network without places for it; expected/,
   });
 });
+
+test('crops of test views need a network that sees a crop, and a single view is none', () => {
+  const viewsOf = (crops: number, resize: string) =>
+    resolvedTinyJob({ spec: { data: { testViews: { crops } }, model: { input: { resize } } } }).data.testViews;
+  assert.deepEqual([viewsOf(3, 'crop'), viewsOf(1, 'squash')], [{ clips: 1, crops: 3 }, undefined]);
+  assert.throws(() => viewsOf(3, 'squash'), {
+    code: 'JobInvalid',
+    message: /crops: found 3, but the network sees each/,
+  });
+});
+
+test("a step has the task's usual number of samples, and a stage that names nothing trains adapters and head", () => {
+  for (const [task, microBatch, select] of [
+    ['textClassification', 16, ['adapters', 'head/**']],
+    ['tokenClassification', 4, ['adapters', 'head/**']],
+    ['languageModeling', 2, ['adapters']],
+  ] as const) {
+    const text = `task: ${task}\nmodel: {source: hf:a/b, adapters: {}}\ndata: c\ntrain: {schedule: {stages: [{name: a, steps: 5}]}}`;
+    const [stage] = resolveStages(parseJobFile(text, 'job.yaml').job.spec, { blocks: 6 });
+    assert.deepEqual(
+      [stage?.microBatch, stage?.select.toSorted(), stage?.length],
+      [microBatch, select, { kind: 'steps', steps: 5 }],
+    );
+  }
+});

@@ -75,3 +75,16 @@ test('test views are for classes and labels of videos, and crops for those of pi
     assert.deepEqual(found(task, { crops: 3 }), [refusal]);
   }
 });
+
+test('a head that answers at places keeps them, and only tags have a column of labels', () => {
+  const changes = { ...plain, model: { input: undefined, head: [{ dropout: { rate: 0.1 } }, { flatten: {} }] } };
+  const { spec } = parseJobFile(aTinyJob({ spec: changes }), 'job.yaml').job;
+  const found = (task: typeof spec.task, more: object = {}) =>
+    taskProblems({ ...spec, task, ...more }).map(
+      ({ path, message }) => `${path.slice(1).join('.')}: ${message.split(';')[0]}`,
+    );
+  assert.deepEqual(found('objectDetection'), ['model.head.1: found flatten']);
+  const data = { ...spec.data, columns: { labels: 'tags' } };
+  assert.deepEqual(found('imageTagging', { data }), []);
+  assert.deepEqual(found('imageClassification', { data }), ['data.columns.labels: found labels']);
+});

@@ -128,3 +128,34 @@ test('layers that vary pictures only in training are passed over, one that also 
     false,
   ]);
 });
+
+test('layers of texts and of single operations write down every setting that they compute with, and no other', () => {
+  const own: Readonly<Record<string, Config>> = {
+    Embedding: { input_dim: 9, output_dim: 4 },
+    Positions: { input_dim: 9, offset: 2 },
+    TokenTypes: { input_dim: 2, separator: 7 },
+    TiedDense: { units: 9, of: 'tokens', cap: 30 },
+    TakeRow: { row: 1 },
+    Attention: { heads: 4, causal: true, key_heads: 2, grid: [1, 2, 3], window: 5, scale: 0.5, cap: 50 },
+    RMSNormalization: { axis: -1, epsilon: 1e-5, heads: 2, offset: 1 },
+    AttentivePooling: { heads: 2 },
+    JoinWindows: { windows: 3 },
+    Pointwise: { function: 'erf' },
+    Clip: { min: -1, max: 2 },
+    Table: { table: [2, 3], learns: true },
+    Arithmetic: { operation: 'sub', table: [3], learns: false, reversed: true },
+    Take: { axis: 1, indices: [2, 0] },
+    Reduction: { operation: 'max', axes: [0] },
+    MatrixProduct: { transposed: true },
+  };
+  for (const [kind, config] of Object.entries(own)) {
+    const layer = layerOf(kind, { ...config, block: 'encoder.0' });
+    assert.deepEqual(kindOf(layer).keras(layer), config, kind);
+  }
+});
+
+test('a text may have as many tokens as its network has places', () => {
+  for (const layer of [layerOf('Positions', { input_dim: 8, offset: 2 }), layerOf('Rotary', { heads: 2, places: 6 })]) {
+    assert.deepEqual(kindOf(layer).outputShape(layer, [[6, 4]]), [6, 4]);
+  }
+});

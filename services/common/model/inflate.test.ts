@@ -4,6 +4,7 @@ import { type Architecture, architectures } from '@thaw/networks/builtin/archite
 import { readLayersModel } from '@thaw/networks/keras/layers-model.ts';
 import { convolution, functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
 import { timmGraph } from '../../../test/support/made-timm.ts';
+import { layerChain } from '../testing/layer-chain.ts';
 import type { Graph, Weights } from './graph.ts';
 import { inflate } from './inflate.ts';
 import { blocksOf } from './stages/blocks.ts';
@@ -72,4 +73,13 @@ test('a transformer for pictures is refused with what would see clips', () => {
     () => inflate(graph, new Map(), 16),
     /found a transformer for pictures; expected a convolutional network/,
   );
+});
+
+test('a vector that becomes one pixel, as in squeeze and excitation, becomes one of one frame', () => {
+  const graph = layerChain(
+    [4, 4, 3],
+    ['mean', 'GlobalAveragePooling2D'],
+    ['pixel', 'Reshape', { target_shape: [1, 1, 3] }],
+  );
+  assert.deepEqual(shapeOf(inflated(graph, 4).graph, 'backbone/pixel'), [1, 1, 1, 3]);
 });

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { layerChain } from '../testing/layer-chain.ts';
 import { chosenRates, withDropout } from './dropout.ts';
 import type { Graph, Layer } from './graph.ts';
+import { replaceHead } from './head.ts';
 import { kerasName } from './keras-name.ts';
 import { networkOutput } from './network-output.ts';
-import { oldTaskClasses, oldTaskLoss, oldTaskSuffix } from './old-task.ts';
-import { textPlaces } from './text-places.ts';
+import { oldTaskClasses, oldTaskGraph, oldTaskLoss, oldTaskSuffix } from './old-task.ts';
+import { textPlaces, withTokens } from './text-places.ts';
 import { withOneText, withTextsApart } from './texts-apart.ts';
 
 function aLayer(path: string, given: Partial<Layer> = {}): Layer {
@@ -96,4 +98,30 @@ test("the previous task's network is computed anew from what changes, and in its
 
 test('Keras has no folders in the names of layers', () => {
   assert.deepEqual(['backbone/block/conv', 'head/output'].map(kerasName), ['block_conv', 'head_output']);
+});
+
+test('the previous task needs a classifier of two classes or more that fits the size of the job', () => {
+  const source = (middle: string, units: number) =>
+    layerChain([4, 4, 3], ['middle', middle], ['end', 'Dense', { units, activation: 'sigmoid' }]);
+  assert.deepEqual(oldTaskGraph(source('GlobalMaxPooling2D', 2), [8, 8, 3]).layers[0]?.outputShape, [8, 8, 3]);
+  for (const [graph, message] of [
+    [source('GlobalMaxPooling2D', 1), /backbone\/end: found an output of \[1\]; expected two classes or more$/],
+    [source('Flatten', 2), /found a classifier that does not fit an input of 8 x 8 x 3/],
+  ] as const) {
+    assert.throws(() => oldTaskGraph(graph, [8, 8, 3]), { code: 'NotSupported', message });
+  }
+});
+
+test('a network takes texts of another length only where it has the places, and keeps its weights', () => {
+  const tokens = ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }] as const;
+  const placed = layerChain([4], tokens, ['places', 'Positions', { input_dim: 6 }]);
+  assert.deepEqual([withTokens(placed, 6)?.layers.at(-1)?.outputShape, withTokens(placed, 7)], [[6, 2], null]);
+  assert.equal(withTokens(layerChain([4], tokens, ['flat', 'Flatten'], ['end', 'Dense', { units: 2 }]), 5), null);
+});
+
+test('a network knows the points that its head was made for', () => {
+  const skeleton = { names: ['nose'], mirrored: [0], sigmas: [0.1], links: [] };
+  const head = [{ kind: 'convolution', filters: 10, size: 1, activation: 'linear', skeleton }] as const;
+  const graph = replaceHead(layerChain([2, 2, 3]), { cut: 'input', head, inputShape: [2, 2, 3] });
+  assert.deepEqual(networkOutput(graph).skeleton, skeleton);
 });

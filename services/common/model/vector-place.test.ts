@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { normalised, pooled } from './vector-place.ts';
+import { layerChain } from '../testing/layer-chain.ts';
+import { classifierInput, normalised, pooled, upToVector, vectorWidth, wholePrefix } from './vector-place.ts';
 
 const matrices = fc
   .integer({ min: 1, max: 5 })
@@ -29,4 +30,18 @@ it('pools places as their columns say', () => {
 it('scales a vector to a length of 1, and leaves one of zeros', () => {
   assert.deepEqual(normalised(Float32Array.of(3, -4)), Float32Array.of(0.6, -0.8));
   assert.deepEqual(normalised(new Float32Array(2)), new Float32Array(2));
+});
+
+it('takes the vector that enters the classifier, before any dropout, and computes nothing behind it', () => {
+  const graph = layerChain(
+    [5, 3],
+    ['hidden', 'Dense', { units: 4 }],
+    ['drop', 'Dropout', { rate: 0.5 }],
+    ['end', 'Dense', { units: 2 }],
+    ['softmax', 'Softmax'],
+  );
+  const layer = classifierInput(graph);
+  assert.deepEqual([layer, vectorWidth(graph, { layer })], ['backbone/hidden', 4]);
+  const partition = { prefix: ['backbone/input', layer], suffix: [], boundary: [layer], boundaryFloats: 20 };
+  assert.deepEqual(wholePrefix(upToVector(graph, layer)), partition);
 });

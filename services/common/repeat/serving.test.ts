@@ -31,3 +31,8 @@ it('serves a worse model, and one that was not compared, only where the job says
     assert.deepEqual([judged('ifBetter'), judged('always')], [false, true]);
   }
 });
+
+it('serves the first model of a job, however poor it is', () => {
+  const judged = judgeRun({ serve: 'ifBetter', metric: 'loss' }, figures(0, 9));
+  assert.deepEqual(judged, { isServed: true, reason: 'it is the first model of this job' });
+});

@@ -23,6 +23,9 @@ const cases: readonly (readonly [PhaseStatus, string])[] = [
   // One trainer counts on in another phase than the slowest one, whose total it is.
   [training('features', 2600, 2400), 'computing features 2400/2400'],
   [training('features', 320, 2400, 2285), 'computing features 320/2400, 38:05 left'],
+  [{ state: 'Suspended', reason: 'by its user', progress: null }, 'suspended: by its user'],
+  [{ state: 'Evaluating', reason: 'validating', progress: null }, 'validating'],
+  [training('features', 1, 2, 10), 'computing features 1/2, 0:10 left'],
   [training('features'), 'computing features'],
   [training('compute', 16), 'training'],
   [training('exchange'), 'training'],

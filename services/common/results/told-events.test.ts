@@ -213,3 +213,29 @@ test('a trainer that shares no features is told what would help', () => {
       'job, all share the first pass',
   );
 });
+
+test('what happens before training, to trainers and at the end is told with its tone', () => {
+  const [who, reason] = [{ trainer: 't', pid: 7 }, 'asked'];
+  const tested = 'accuracy 75.0 %, loss 0.5000, 8 samples';
+  const cases: readonly (readonly [object, text: string, tone: string])[] = [
+    [{ kind: 'sourceTested', test: validation }, `before training: ${tested}`, 'plain'],
+    [{ kind: 'servedTested', run: 'a-1', test: validation }, `served so far, a-1: ${tested}`, 'plain'],
+    [{ kind: 'oldTaskMeasured', oldTask: validation }, 'old task before training: accuracy 75.0 %, 8 samples', 'plain'],
+    [{ kind: 'epochEvaluated', epoch: 2, validation }, 'epoch 1 validated: loss 0.5000, accuracy 75.0 %', 'plain'],
+    [{ kind: 'stateStored', epoch: 2, digest: 'sha256:a', bytes: 1500 }, 'epoch 1 stored: sha256:a, 1.5 kB', 'plain'],
+    [{ kind: 'trainerLeaving', ...who, reason }, 't (pid 7) asks to leave: asked', 'plain'],
+    [{ kind: 'trainerLost', ...who, reason: 'silent' }, 't (pid 7) lost: silent', 'warning'],
+    [{ kind: 'jobSuspended', step: 4, reason }, 'suspended after step 4: asked', 'warning'],
+    [{ kind: 'jobUnsuspended', step: 4, trainers: 2 }, 'resumed after step 4, with 2 trainers', 'bold'],
+    [
+      { kind: 'jobSucceeded', steps: 9, weightsDigest: 'sha256:a' },
+      'succeeded after 9 steps: weights sha256:a',
+      'good',
+    ],
+    [{ kind: 'jobCancelled', reason }, 'cancelled: asked', 'warning'],
+  ];
+  for (const [event, ...expected] of cases) {
+    const { text, tone } = eventText(anEvent(event), seen(...twoStages));
+    assert.deepEqual([text, tone], expected);
+  }
+});

@@ -62,3 +62,17 @@ test('a sweep may be written as JSON, as kubectl takes it', () => {
   assert.ok(!isSweep(JSON.stringify({ kind: 'FineTuneJob', metadata: { annotations: sweep } })));
   for (const text of ['{FineTuneSweep', '{', '']) assert.ok(!isSweep(text));
 });
+
+test("what is wrong with a sweep's job is said at its place, in the sweep or in the file that it names", () => {
+  const lines = ['task: imageClassification', 'model: hf:a/b', 'data: photos'];
+  const parse = (more: string, isNamed: boolean) => () => {
+    const all = [...lines, more];
+    const own = isNamed ? ' job.yaml' : all.map((line) => `\n    ${line}`).join('');
+    const text = `kind: FineTuneSweep\nspec:\n  job:${own}\n  parameters: {train.seed: {values: [1, 2]}}\n`;
+    const named = isNamed ? { text: all.join('\n'), fileName: 'job.yaml' } : null;
+    parseSweep({ text, fileName: 'sweep.yaml', named, set: [] });
+  };
+  assert.throws(parse('train: {l2: -1}', true), { message: /^job\.yaml:4:13: spec\.job\.train\.l2: found -1/ });
+  assert.throws(parse('train: {l2: -1}', false), { message: /^sweep\.yaml:7:17: spec\.job\.train\.l2: found -1/ });
+  assert.throws(parse("repeat: {schedule: '@daily'}", true), { message: /^job\.yaml:4:1: .*whose trials run once/ });
+});

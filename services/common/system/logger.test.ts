@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { it } from 'node:test';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { createLogger, logLevelOf } from './logger.ts';
 
 it('appends one JSON object a line, at once, with the name and the process', async () => {
@@ -33,4 +34,13 @@ it('takes a level by its name, and no other', () => {
   assert.equal(logLevelOf(undefined), undefined);
   assert.equal(logLevelOf('debug'), 'debug');
   assert.throws(() => logLevelOf('loud'), /THAW_LOG_LEVEL: found "loud"; expected one of debug, info, warn, error/);
+});
+
+it('writes the lines from its level on into the copy too', async (context) => {
+  const folder = await temporaryFolder(context);
+  const [file, copy] = [path.join(folder, 'log'), path.join(folder, 'copy')];
+  const log = createLogger({ name: 'coordinator', file, copy, level: 'warn' });
+  log.info('quiet');
+  log.warn('loud');
+  for (const one of [file, copy]) assert.equal(JSON.parse(await readFile(one, 'utf8')).msg, 'loud');
 });

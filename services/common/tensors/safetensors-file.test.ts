@@ -55,3 +55,13 @@ test('a file that was written to since it was opened is refused', async (context
   await utimes(file, 1, 1);
   assert.throws(() => tensors.get('large')?.data, { code: 'ModelInvalid', message: /^the model was written to while/ });
 });
+
+test('a missing file, a folder and tensors of whole numbers are refused', async (context) => {
+  const folder = await temporaryFolder(context);
+  const file = path.join(folder, 'model.safetensors');
+  assert.throws(() => openSafetensors(file, 'it'), { code: 'SourceNotFound', message: /^it cannot be read: ENOENT/ });
+  assert.throws(() => openSafetensors(folder, 'it'), { code: 'SourceNotFound', message: /^it is no file/ });
+  await writeFile(file, writeSafetensors(new Map([['ids', { shape: [1], data: BigInt64Array.of(5n) }]])));
+  assert.throws(() => openSafetensors(file, 'it'), { code: 'ModelInvalid', message: /^it: ids: found another type/ });
+  assert.equal(openSafetensors(file, 'it', (name) => name === 'ids').size, 0);
+});

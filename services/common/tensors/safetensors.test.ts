@@ -192,3 +192,13 @@ test('a tensor that is left out may have any type', () => {
   assert.throws(() => readFloatTensors(file, 'file'), /file: mask: found dtype "BOOL"; expected F32, /);
   assert.deepEqual([...readFloatTensors(file, 'file', (name) => name === 'mask').keys()], ['a']);
 });
+
+test('tensors of a file that is owned are views of it where they lie aligned, and copies elsewhere', () => {
+  const tensor = { shape: [2], data: BigInt64Array.of(-1n, 2n ** 40n) };
+  const written = writeSafetensors(new Map([['a', tensor]]));
+  for (const before of [8, 4]) {
+    const file = Uint8Array.from([...new Uint8Array(before), ...written]).subarray(before);
+    const read = readSafetensors(file, 'file', { isOwned: true }).tensors.get('a');
+    assert.deepEqual([read, read?.data.buffer === file.buffer], [tensor, before === 8]);
+  }
+});

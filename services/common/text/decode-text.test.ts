@@ -70,3 +70,13 @@ test('rows of a list in a code page may stand beside rows in UTF-8', () => {
 test('encodings have the names of the Encoding Standard', () => {
   assert.deepEqual(['windows-1252', 'CP1251', 'latin1', 'cp850', ''].map(isEncoding), [true, true, true, false, false]);
 });
+
+test('a warning counts the rows in UTF-8, and not those of plain letters', () => {
+  const warnings: string[] = [];
+  const decoding = { areRows: true, warn: (warning: string) => warnings.push(warning) };
+  for (const rows of ['no\n', 'é\nno\n', 'é\nno\nà\n']) decodeText(bytes(rows, [0xe9]), 'windows-1252', decoding);
+  assert.deepEqual(
+    warnings.map((warning) => warning.split(' in UTF-8')[0]),
+    ['a line is', '2 lines are'],
+  );
+});

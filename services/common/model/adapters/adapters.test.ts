@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
+import { layerChain } from '../../testing/layer-chain.ts';
 import { partitionFor } from '../stages/partition.ts';
 import { selectTrainable } from '../stages/select.ts';
 import { adaptersFor } from './adapted-layers.ts';
@@ -77,4 +78,13 @@ test('the frozen layer beside an adapter is computed in each step where less cro
   assert.ok(suffix.includes('backbone/block3_conv'));
   const everything = partitionFor(adapted, ['backbone/block1_conv_adapter_down/kernel']);
   assert.deepEqual(everything.boundary, [adapted.input]);
+});
+
+test('a layer and its adapter are added before the activation, which the layer gets back without it', () => {
+  const graph = layerChain([4], ['dense', 'Dense', { units: 3, activation: 'relu' }]);
+  const both = withAdapters(graph, adaptersFor(graph, rules));
+  const [dense, last] = [both.layers[1], both.layers.at(-1)];
+  assert.deepEqual([dense?.config.activation, last?.config.activation, last?.path], ['linear', 'relu', both.output]);
+  assert.deepEqual(withoutAdapters(both), graph);
+  assert.throws(() => adaptersFor(layerChain([4]), rules), /this network has none; leave adapters out$/);
 });

@@ -71,3 +71,15 @@ test('the head is in no block', () => {
     ['block1', 'block2', 'block3'],
   );
 });
+
+test('blocks of a source between which nothing can be cut have the name of the module around them', () => {
+  assert.deepEqual(
+    blocks(
+      convolution('a', ['input'], 4, { block: 'stem' }),
+      convolution('b', ['a'], 4, { block: 'features.dense1.layer1' }),
+      convolution('c', ['b'], 4, { block: 'features.dense1.layer2' }),
+      kerasLayer('Concatenate', 'all', ['a', 'b', 'c']),
+    ),
+    ['stem: a', 'features.dense1: b c'],
+  );
+});

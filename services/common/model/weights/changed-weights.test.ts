@@ -88,3 +88,13 @@ test('a weight that is no number is named by its place', () => {
   const found = { code: 'ModelInvalid', message: /a: found Infinity at element 1/ };
   assert.throws(() => requireFinite(Float32Array.of(1, Number.POSITIVE_INFINITY, Number.NaN), 'a'), found);
 });
+
+test('an adapter of rank two adds the products of both columns with both rows', () => {
+  const weights = new Map([
+    ['dense/kernel', tensor([2, 3], 0, 0, 0, 0, 0, 0)],
+    ['dense_adapter_down/kernel', tensor([2, 2], 1, 2, 3, 4)],
+    ['dense_adapter_up/kernel', tensor([2, 3], 1, 0, 10, 0, 1, 100)],
+  ]);
+  const merged = mergeAdapters({ adapters: [{ layer: 'dense', rank: 2, scale: 1 }] }, weights);
+  assert.deepEqual(merged.get('dense/kernel'), tensor([2, 3], 1, 2, 210, 3, 4, 430));
+});

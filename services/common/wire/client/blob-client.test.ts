@@ -184,3 +184,22 @@ it('leaves a thread room for other work while it checks a large blob', async () 
   await fetchBlob({ fetch: arrived } as unknown as BlobsClient, digestOf(bytes));
   assert.ok(turns - turnsBefore >= slices - 1, `${turns - turnsBefore} turns`);
 });
+
+for (const [what, chunk, code] of [
+  ['at another place than was asked for', { offset: 1, totalBytes: 3001 }, 'ProtocolViolation'],
+  ['beyond the end of its blob', { offset: 0, totalBytes: 2999 }, 'ProtocolViolation'],
+  ['that is the last one too soon', { offset: 0, totalBytes: 3001 }, 'BlobCorrupt'],
+] as const) {
+  it(`refuses a chunk ${what}`, async () => {
+    const client = await clientOf({
+      fetch(call) {
+        call.write({ ...chunk, data: blob });
+        call.end();
+      },
+    });
+    await assert.rejects(fetchBlob(client, digestOf(blob)), {
+      code,
+      message: /a chunk of 3000 bytes|ended after 3000/,
+    });
+  });
+}

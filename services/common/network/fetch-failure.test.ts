@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { reasonOf, withRemedy } from './fetch-failure.ts';
+
+const failure = (message: string, code?: string): Error =>
+  new Error('fetch failed', { cause: Object.assign(new Error(message), { code }) });
+
+test('a failed fetch is told by its cause, with a remedy where one is known', () => {
+  const untrusted = failure(
+    'self-signed; if the root CA is installed locally, try a flag',
+    'SELF_SIGNED_CERT_IN_CHAIN',
+  );
+  for (const [thrown, reason] of [
+    [untrusted, /^fetch failed: self-signed; where a company's proxy .* SSL_CERT_FILE names \(a\.pem is empty\)$/],
+    [
+      failure('Proxy response (407) !== 200'),
+      /^fetch failed: Proxy .*; the proxy is expected with its user and password/,
+    ],
+    [failure('Proxy response (502) !== 200'), /^fetch failed: Proxy response \(502\) !== 200$/],
+    [failure('', 'ECONNREFUSED'), /^fetch failed: ECONNREFUSED$/],
+    [new Error('aborted'), /^aborted$/],
+  ] as const) {
+    assert.match(reasonOf(withRemedy(thrown, ['a.pem is empty'])), reason);
+  }
+});

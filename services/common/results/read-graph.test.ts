@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { layerChain } from '../testing/layer-chain.ts';
+import { readGraph } from './read-graph.ts';
+
+test('a graph is read where its layers give what it says of them, and refused otherwise', async (context) => {
+  const file = path.join(await temporaryFolder(context), 'graph.json');
+  const graph = layerChain([4], ['dense', 'Dense', { units: 2 }]);
+  const [input, dense] = graph.layers;
+  const read = async (changes: object) => {
+    await writeFile(file, JSON.stringify({ ...graph, ...changes }));
+    return readGraph(file);
+  };
+  assert.deepEqual(await read({}), graph);
+  for (const [changes, message] of [
+    [{ layers: [input, dense, dense] }, /found the layer backbone\/dense twice/],
+    [{ layers: [dense, input] }, /graph\.json: backbone\/dense: its input backbone\/input does not exist/],
+    [
+      { layers: [input, { ...dense, outputShape: [3] }] },
+      /found backbone\/dense: outputs \[3\].*; expected outputs \[2\]/,
+    ],
+    [{ layers: [input, { ...dense, weights: [] }] }, /expected outputs \[2\], backbone\/dense\/kernel \[4,2\] kernel/],
+    [{ output: 'end' }, /found no layer end/],
+  ] as const) {
+    await assert.rejects(read(changes), { code: 'ModelInvalid', message });
+  }
+});
