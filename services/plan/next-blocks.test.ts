@@ -21,6 +21,7 @@ test('a job about videos is told which features a later one needs, and others ar
     });
   };
   assert.deepEqual(next(['head/**']), ['head/**', 'last(1)']);
+  assert.deepEqual(next(['head/**', 'last(2)']), ['head/**', 'last(3)']);
   assert.equal(next(['head/**', 'backbone/**']), null, 'it reads them in any case');
   assert.equal(next(['head/**'], { task: 'imageClassification' }), null);
   const { trainers } = resolvedTinyJob();

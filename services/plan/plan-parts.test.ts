@@ -3,6 +3,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
+import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { tinyGraph, tinyWeights } from '../../test/support/fixtures/tiny-graph.ts';
 import { adaptersPlace, dataPlace, headPlace, modelPlace, placed, stagePlace } from './job-places.ts';
 import { jobWarnings } from './job-warnings.ts';
@@ -10,6 +11,7 @@ import { mixesInput, mixWarnings } from './mixing.ts';
 import { modelSummary } from './model-summary.ts';
 import { withOldTask } from './old-task.ts';
 import { sharedPlace } from './shared-place.ts';
+import { testViewRows } from './test-view-rows.ts';
 import { isPaceUsual, paceOf, perSecond, usualForwardSeconds } from './usual-times.ts';
 
 function aJob(spec: object): ParsedJob {
@@ -166,4 +168,34 @@ test("the previous task's samples change the digest of the data, and nothing of 
   );
   assert.equal(new Set([...digests, 'sha256:a']).size, 6);
   assert.equal(joined({ paths: ['/elsewhere'] }).manifest.digest, one.manifest.digest);
+});
+
+test('a model for texts is described with the most tokens that it has places for, and one for no task is refused', () => {
+  const described = (graph: object) =>
+    modelSummary('file:a', { graph, preprocessing: { tokens: 8 }, defaultCut: 'input' } as never).preparation;
+  const tokens = ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }] as const;
+  const places = ['places', 'Positions', { input_dim: 20 }] as const;
+  assert.equal(described(layerChain([8], tokens, places)), '8 tokens, or up to 20 with model.input.tokens');
+  assert.equal(described(layerChain([8], tokens)), '8 tokens');
+  assert.throws(() => described(layerChain([8, 2])), /an input of shape \[8,2\], which no task has samples for/);
+});
+
+test('a job is warned where it is to keep features for layers that its network lacks', () => {
+  const job = resolved({ trainers: { cache: { alsoFor: [['last(3)'], ['last(4)']] } } }) as never;
+  const warnings = jobWarnings(aJob({}), job, { graph: tinyGraph(), trainSamples: 24 });
+  assert.equal(warnings.length, 1);
+  assert.match(warnings.join(), /^trainers\.cache\.alsoFor keeps no features .*found "last\(4\)"/);
+});
+
+test('the validation set is seen in test views too where a temperature or thresholds are fitted on it', () => {
+  const rows = (task: string, calibrate: string) => {
+    const job = { task, data: { testViews: { clips: 2, crops: 3 } }, output: { calibrate } };
+    return testViewRows(job as never, { train: 100, validation: 10, test: 1 });
+  };
+  const found = [
+    rows('videoClassification', 'none'),
+    rows('videoClassification', 'temperature'),
+    rows('videoTagging', 'none'),
+  ];
+  assert.deepEqual(found, [6, 66, 66]);
 });

@@ -6,12 +6,14 @@ import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
 import { networkOutput } from '@thaw/common/model/network-output.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { largeTensor } from '@thaw/common/tensors/large-tensor.ts';
+import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { chatChanges, textChanges, writeTinyChat, writeTinyTexts } from '../../test/support/fixtures/tiny-texts.ts';
 import { prepareJob } from './prepare-job.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { largestLive, outputsOf, placesIn, stageBytes } from './trainer-needs.ts';
+import { largestLive, outputsOf, placesIn, stageBytes, trainerNeeds } from './trainer-needs.ts';
 
 test('a machine has room for as many trainers as its processors and its memory allow, and for one at least', () => {
   const needs = { memoryBytes: 3e9 };
@@ -31,6 +33,12 @@ test('a large frozen matrix of texts is in memory once, in its file', async (con
   const copies = (shape: readonly number[]): number => (bytes(shape) - bytes([0])) / (4 * elementsOf(shape));
   assert.equal(copies([2000, 1000]), 1);
   assert.equal(copies([10, 1000]), 15, 'a small one is a constant');
+  // One of 16 bits takes half as much, and the largest of them is converted for its use.
+  const large = withKernel(prepared, stage, [2000, 1000]);
+  const { name = '' } =
+    large.graph.layers.flatMap((layer) => layer.weights).find(({ shape }) => shape[0] === 2000) ?? {};
+  const weights = new Map([[name, largeTensor([2000, 1000], { type: 'BF16' }, () => new Float32Array())]]);
+  assert.equal(stageBytes({ ...large, weights }, stage).memoryBytes - bytes([0]), (2 + 4) * 2000 * 1000);
 });
 
 test('a trainer has memory for the shards that it hosts once only trainers.min are left, and for averages', async (context) => {
@@ -93,3 +101,38 @@ function withKernel(prepared: PreparedJob, { partition }: PreparedStage, shape: 
     graph: { ...graph, layers: graph.layers.map((layer) => (layer === frozen ? changed : layer)) },
   };
 }
+
+test('a convolution of clips holds its input for each place of its window in time, and twice more', () => {
+  const held = (frames: number): number => {
+    const config = { filters: 1, kernel_size: [frames, 1, 1], padding: 'same' };
+    return outputsOf(layerChain([4, 2, 2, 3], ['conv', 'Conv3D', config]), ['backbone/conv']);
+  };
+  assert.deepEqual([held(1), held(3)], [16, 16 + (3 + 2) * 48]);
+});
+
+test('a trainer keeps no more features and files than the job allows', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyJob(folder, { images: { perClass: 10 } });
+  const options = { fileName: 'job.yaml', baseDir: folder, cacheDirectory: path.join(folder, 'cache') };
+  const prepared = await prepareJob({ jobText: aTinyJob(), ...options });
+  const needs = (cache: object) =>
+    trainerNeeds({ ...prepared, job: { ...prepared.job, trainers: { ...prepared.job.trainers, cache } } });
+  const [none, little, all] = [
+    needs({ memoryBytes: 0, diskBytes: 0 }),
+    needs({ memoryBytes: 9, diskBytes: 7 }),
+    needs({}),
+  ];
+  assert.deepEqual(
+    [little.featureBytes, little.memoryBytes - none.memoryBytes, little.scratchBytes - none.scratchBytes],
+    [9, 9, 7],
+  );
+  // Both stages keep the features of the training and the validation set, and neither those of the test set.
+  const { train, validation } = prepared.plan.samples;
+  const levels = prepared.stages.map(({ partition }) => 4 * partition.boundaryFloats * (train + validation));
+  const files = Object.values(prepared.manifest.sets).flatMap(({ byteLengths }) => [...byteLengths]);
+  assert.equal(all.featureBytes, Math.max(...levels));
+  assert.equal(
+    all.scratchBytes - none.scratchBytes,
+    [...levels, ...files].reduce((sum, bytes) => sum + bytes),
+  );
+});

@@ -75,3 +75,10 @@ test('of ways that are over equally soon the one that takes less memory is the b
   const ways = [way('a', 10, 5), way('b', 10.5, 4), way('c', 20, 1)];
   assert.equal(betterDeal(ways)?.name, 'b');
 });
+
+test('of the ways that are at most a tenth slower than the soonest, the one with least memory is the better deal', () => {
+  const way = (epochSeconds: number, memoryBytes: number) => {
+    return { name: '', trainableParameters: 0, brokerBytesPerStep: 0, epochSeconds, memoryBytes };
+  };
+  assert.deepEqual(betterDeal([way(100, 9), way(109, 5), way(105, 7), way(111, 1)]), way(109, 5));
+});
