@@ -17,6 +17,8 @@ export function withoutMissing(listed: SampleList, { root, isThere }: Place): Sa
   if (missing.size === 0) return listed;
   const left = new SampleList(root);
   left.groupColumn = listed.groupColumn;
+  left.regionNames = listed.regionNames;
+  left.labelForm = listed.labelForm;
   left.lacking.push(...listed.lacking);
   const [list] = listed.lists;
   const lines = new CountList();

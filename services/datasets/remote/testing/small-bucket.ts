@@ -1,0 +1,47 @@
+// A public bucket called `data` on loopback, for tests. It lists its objects on small pages, and gives them whole or in
+// parts.
+
+import { createHash } from 'node:crypto';
+import { createServer } from 'node:http';
+import type { TestContext } from 'node:test';
+import { listeningPort } from '../../../../test/support/loopback-proxy.ts';
+
+type Objects = Readonly<Record<string, string | Buffer>>;
+
+const pageKeys = 4;
+
+const etagOf = (content: string | Buffer): string => `"${createHash('md5').update(content).digest('hex')}"`;
+
+/** Returns the endpoint. `listed`: the objects as lists have them, where they have changed since. */
+export async function smallBucket(context: TestContext, objects: Objects, listed = objects): Promise<string> {
+  const server = createServer(({ url = '', headers }, response) => {
+    const { pathname, searchParams } = new URL(url, 'http://bucket');
+    if (searchParams.has('list-type')) return response.end(pageOf(listed, searchParams));
+    const content = objects[decodeURIComponent(pathname.slice('/data/'.length))];
+    if (content === undefined) return response.writeHead(404).end();
+    const [bytes, etag] = [Buffer.from(content), etagOf(content)];
+    const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(headers.range ?? '') ?? [];
+    if (first === undefined) return response.writeHead(200, { etag }).end(bytes);
+    response.writeHead(206, { etag, 'content-range': `bytes ${first}-${last}/${bytes.length}` });
+    return response.end(bytes.subarray(Number(first), Number(last) + 1));
+  });
+  return `http://127.0.0.1:${await listeningPort(context, server)}`;
+}
+
+function pageOf(objects: Objects, query: URLSearchParams): string {
+  const prefix = query.get('prefix') ?? '';
+  const entryOf = (key: string): string => {
+    const folderEnd = query.has('delimiter') ? key.indexOf('/', prefix.length) + 1 : 0;
+    if (folderEnd > 0)
+      return `<CommonPrefixes><Prefix>${encodeURIComponent(key.slice(0, folderEnd))}</Prefix></CommonPrefixes>`;
+    const content = objects[key] ?? '';
+    const facts = `<Size>${Buffer.byteLength(content)}</Size><ETag>${etagOf(content)}</ETag>`;
+    return `<Contents><Key>${encodeURIComponent(key)}</Key>${facts}</Contents>`;
+  };
+  const keys = Object.keys(objects).filter((key) => key.startsWith(prefix));
+  const entries = [...new Set(keys.sort().map(entryOf))];
+  const from = Number(query.get('continuation-token'));
+  const to = from + pageKeys;
+  const next = `<IsTruncated>${to < entries.length}</IsTruncated><NextContinuationToken>${to}</NextContinuationToken>`;
+  return `<ListBucketResult>${next}${entries.slice(from, to).join('')}</ListBucketResult>`;
+}
