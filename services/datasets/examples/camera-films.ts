@@ -65,7 +65,7 @@ export async function exampleCameraFilms(cacheDirectory: string, fetching?: Fetc
   return path.join(made, 'films.csv');
 }
 
-async function clipsIn(list: string): Promise<Clip[]> {
+export async function clipsIn(list: string): Promise<Clip[]> {
   const [, ...rows] = (await readFile(list, 'utf8')).trim().split('\n');
   return rows.map((row) => {
     const [file = '', label = '', , scene = ''] = row.split(',');
@@ -74,7 +74,7 @@ async function clipsIn(list: string): Promise<Clip[]> {
 }
 
 /** The clips of a film, in their order. */
-function shotsOf(clips: readonly Clip[], draw: (from: number, to: number) => number): Clip[] {
+export function shotsOf(clips: readonly Clip[], draw: (from: number, to: number) => number): Clip[] {
   const still = clips.filter(({ label }) => label === 'still');
   const moves = clips.filter(({ label }) => label !== 'still');
   const take = (from: readonly Clip[]): Clip => from[Math.floor(draw(0, from.length))] as Clip;
@@ -97,7 +97,7 @@ async function join(ffmpeg: string, { shots, skipped }: Film, file: string): Pro
 }
 
 /** A row for each move: when it begins and ends. */
-function rowsOf({ name, scene, shots, skipped }: Film): string[] {
+export function rowsOf({ name, scene, shots, skipped }: Film): string[] {
   return shots.flatMap(({ label }, place) => {
     const start = place * clipFrames - skipped;
     return label === 'still'

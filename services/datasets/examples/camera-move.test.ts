@@ -38,3 +38,29 @@ for (const [move, place, size] of changes) {
     assert.deepEqual([changeOf(first.place, last.place), changeOf(first.size, last.size)], [place, size]);
   });
 }
+
+/** The middle of the window in a frame and the angle of its upper edge, clockwise, by the formulas of the filter. */
+function windowIn(move: MoveName, frame: number) {
+  const formulas = cameraMove(ramp, move, { frames, number: 0 }).match(/(?<=[=:]')[^']+/g) ?? [];
+  const [left, top, right, topRight, , , farX, farY] = formulas.map((formula) =>
+    Function(`const { min, pow, sin, cos, PI } = Math; return ${formula.replace(/\bin\b/g, String(frame))}`)(),
+  );
+  return { x: (left + farX) / 2, y: (top + farY) / 2, angle: Math.atan2(topRight - top, right - left) };
+}
+
+test('a tilt moves the window up or down, and a roll turns it where it is', () => {
+  for (const [move, ...expected] of [
+    ['tilt-up', 0, -1, 0],
+    ['tilt-down', 0, 1, 0],
+    ['roll-left', 0, 0, -1],
+    ['roll-right', 0, 0, 1],
+  ] as const) {
+    const [first, last] = [windowIn(move, 0), windowIn(move, frames - 1)];
+    const changes = [last.x - first.x, last.y - first.y, last.angle - first.angle];
+    assert.deepEqual(
+      changes.map((change) => (Math.abs(change) < 1e-6 ? 0 : Math.sign(change))),
+      expected,
+      move,
+    );
+  }
+});

@@ -1,10 +1,34 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { earlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { clipsBy } from './camera-moves.ts';
+import { cameraMove } from './camera-move.ts';
+import { clipOptions, clipsBy } from './camera-moves.ts';
 
 test('a run that began with clips of moving footage goes on with them', () => {
   for (const rules of earlierRules) assert.deepEqual(clipsBy(rules), { held: new Set(), version: 'v1' });
   const { held, version } = clipsBy();
   assert.deepEqual([held.size, version], [4, 'v2']);
+});
+
+const scene = { name: 'cat', file: 'cat.mkv', width: 480, height: 360, length: 18, isHeld: false };
+
+function optionOf(name: string, changes: Partial<typeof scene>, number = 0): string {
+  const options = clipOptions({ ...scene, ...changes }, 'pan-left', { number, file: 'clip.mp4' });
+  return options[options.indexOf(name) + 1] ?? '';
+}
+
+test('a clip has 16 frames, and begins at any frame of its scene that leaves as many', () => {
+  const firstFrames = (length: number) =>
+    new Set(Array.from({ length: 30 }, (_, number) => Math.round(15 * Number(optionOf('-ss', { length }, number)))));
+  assert.deepEqual(
+    [firstFrames(18), firstFrames(16), firstFrames(9)],
+    [new Set([0, 1, 2]), new Set([0]), new Set([0])],
+  );
+  assert.deepEqual([optionOf('-frames:v', {}), optionOf('-i', {})], ['16', 'cat.mkv']);
+});
+
+test('the window moves over the footage before that is scaled, and over one frame of a scene that is held', () => {
+  const moved = `${cameraMove(scene, 'pan-left', { frames: 16, number: 2 })},scale=112:112:`;
+  assert.ok(optionOf('-vf', {}, 2).startsWith(moved));
+  assert.ok(optionOf('-vf', { isHeld: true }, 2).startsWith(`loop=loop=15:size=1,${moved}`));
 });

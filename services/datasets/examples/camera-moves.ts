@@ -161,7 +161,7 @@ async function prepared(ffmpeg: string, name: string, original: string): Promise
   return { name, file, width, height, length: last + 1 };
 }
 
-function clipOptions(
+export function clipOptions(
   scene: Scene,
   move: MoveName,
   { number, file }: { readonly number: number; readonly file: string },

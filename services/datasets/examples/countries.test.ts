@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type Country, questionsAbout } from './countries.ts';
+import { type Country, countriesIn, questionsAbout } from './countries.ts';
 
 const countries = Array.from({ length: 41 }, (_, i): Country => ({ name: `Land${i}`, capital: `City${i}`, language: `Tongue${i}`, money: `coin${i}`, continent: 'Asia' })); // biome-ignore format: one line
 
@@ -18,4 +18,18 @@ it('asks four questions about each two countries, whose answers stand where they
     assert.equal(/\d+$/.exec(answer)?.[0], country?.slice('Land'.length));
   }
   assert.deepEqual(questionsAbout(countries.toReversed()), questions);
+});
+
+it('takes the first language and currency of a country, and no country of which a fact is unknown', () => {
+  const peru = { name: 'Peru', capital: 'Lima', continent: 'SA', languages: ['es', 'qu'], currency: ['PEN', 'USD'] };
+  const gaps = [{ capital: '' }, { languages: [] }, { currency: ['XXX'] }, { continent: 'AN' }];
+  const all = Object.fromEntries([...gaps, {}].map((gap, code) => [code, { ...peru, ...gap }]));
+  const names = {
+    languages: { es: { name: 'Spanish' }, qu: { name: 'Quechua' } },
+    currencies: { PEN: { name: 'sol' }, USD: { name: 'dollar' } },
+    continents: { SA: 'South America' },
+  };
+  assert.deepEqual(countriesIn(all, names), [
+    { name: 'Peru', capital: 'Lima', language: 'Spanish', money: 'sol', continent: 'South America' },
+  ]);
 });

@@ -72,7 +72,7 @@ type Listed = Readonly<
 >;
 
 /** The countries whose facts are all known. */
-function countriesIn(all: unknown, { languages, currencies, continents }: Names): Country[] {
+export function countriesIn(all: unknown, { languages, currencies, continents }: Names): Country[] {
   return Object.values(all as Listed).flatMap(({ name, capital, languages: spoken, currency, continent: code }) => {
     const [language, money, continent] = [languages[spoken[0] ?? ''], currencies[currency[0] ?? ''], continents[code]];
     if (!capital || !language || !money || !continent) return [];

@@ -28,7 +28,7 @@ export async function exampleLicences(cacheDirectory: string, fetching?: Fetchin
   return path.join(folder, 'licences.csv');
 }
 
-async function writeTexts(source: string, target: string): Promise<void> {
+export async function writeTexts(source: string, target: string): Promise<void> {
   const licences = JSON.parse(await readFile(source, 'utf8')) as Readonly<Record<string, { licenseText: string }>>;
   await mkdir(path.join(target, 'texts'));
   const rows = ['path,family'];

@@ -45,3 +45,32 @@ test('boxes are left, top, width and height, and runs go down the columns', () =
     ],
   );
 });
+
+test('a point is seen, behind another object or outside, and a mirrored object has its sides swapped', () => {
+  const skeleton = {
+    names: ['nose', 'left', 'right'],
+    mirrored: [0, 2, 1],
+    sigmas: [1, 1, 1],
+    links: [[0, 2]],
+  } as const;
+  const points = [
+    [0.54, 1.26, 1],
+    [1.5, 0.5, 1],
+    [2.5, 9, 1],
+  ] as const;
+  const picture = { width: 4, height: 2, pixels: new Uint8Array(32), points };
+  const unmoved = { xx: 1, xy: 0, yx: 0, yy: 1, left: 0, top: 0 };
+  const sources = [unmoved, { ...unmoved, xx: -1, left: 4 }].map((map) => ({ picture, map }));
+  const list = sceneList(['doll'], skeleton);
+  list.add('1.png', { picture, labels: ['doll', 'doll'], owners: Int8Array.of(-1, 1, 1, -1, 0, -1, -1, 1), sources });
+  assert.deepEqual(
+    list.coco.annotations.map((one) => [one.num_keypoints, one.keypoints?.join(' ')]),
+    [
+      [2, '0.5 1.3 2 1.5 0.5 1 0 0 0'],
+      [2, '3.5 1.3 2 0 0 0 2.5 0.5 2'],
+    ],
+  );
+  assert.deepEqual(list.coco.categories, [
+    { id: 1, name: 'doll', supercategory: 'none', keypoints: skeleton.names, skeleton: [[1, 3]] },
+  ]);
+});

@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
 import { test } from 'node:test';
-import { pairsIn, sideBySide } from './skin-patches.ts';
+import sharp from 'sharp';
+import { bitmapFile } from '../../../test/support/fixtures/bitmap-file.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { pairsIn, sideBySide, writePairs } from './skin-patches.ts';
 
 test('two pairs of each photograph come from each folder, and half a pair is none', () => {
   const similar = [0, 1, 2, 3, 4, 10, 11, 12, 13, 14];
@@ -18,4 +23,23 @@ test('a pair stands side by side, row by row', () => {
   const { width, height, pixels } = sideBySide(column(1, 2), column(3, 4));
   assert.deepEqual([width, height], [2, 2]);
   assert.deepEqual([...pixels], [1, 1, 1, 3, 3, 3, 2, 2, 2, 4, 4, 4]);
+});
+
+test('a pair is a picture with the label of its folder, and ten numbers in a row are of one lesion', async (context) => {
+  const folder = await temporaryFolder(context);
+  const grey = (level: number) => bitmapFile({ bits: 24, rows: [[level, level, level]] });
+  for (const pair of ['Similar/patch1', 'Similar/patch10', 'nonSimilar/patch16'])
+    await writeFiles(folder, { [`${pair}a.bmp`]: grey(10), [`${pair}b.bmp`]: grey(200) });
+  await writePairs(folder, folder);
+  assert.deepEqual((await readFile(path.join(folder, 'pairs.csv'), 'utf8')).split('\n'), [
+    'path,label,lesion',
+    'pairs/0001.png,similar,lesion-0',
+    'pairs/0010.png,similar,lesion-1',
+    'pairs/0016.png,different,lesion-1',
+    '',
+  ]);
+  assert.deepEqual(
+    [...(await sharp(path.join(folder, 'pairs/0016.png')).raw().toBuffer())],
+    [10, 10, 10, 200, 200, 200],
+  );
 });

@@ -31,7 +31,7 @@ export async function exampleSkinPatches(cacheDirectory: string, fetching?: Fetc
   return path.join(made, 'pairs.csv');
 }
 
-async function writePairs(source: string, target: string): Promise<void> {
+export async function writePairs(source: string, target: string): Promise<void> {
   const { default: sharp } = await import('sharp'); // native, so only when it is needed: `thaw doctor` starts without it
   await mkdir(path.join(target, 'pairs'));
   const rows = ['path,label,lesion'];
