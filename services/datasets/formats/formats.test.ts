@@ -4,6 +4,8 @@ import { type TestContext, test } from 'node:test';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { listPlace } from '../list-samples.ts';
+import { findData } from './formats.ts';
+import { ListedPlace } from './listed-place.ts';
 
 type Task = Parameters<typeof modalityOf>[0];
 
@@ -47,3 +49,31 @@ for (const task of ['chat', 'questionAnswering', 'tokenClassification'] as const
     });
   }
 }
+
+for (const [task, name, files, needed] of [
+  ['languageModeling', '.', { 'a.txt': '', 'b/c.txt': '' }, ['a.txt', 'b/c.txt']],
+  [
+    'actionDetection',
+    'l.csv',
+    { 'l.csv': 'path,start,end,label,video_duration\na.mp4,1,2,run,9', 'a.mp4': '', 'b.mp4': '' },
+    ['a.mp4', 'l.csv'],
+  ],
+  ['imageClassification', 'l.csv', { 'l.csv': 'path,label\na.jpg,cat', 'a.jpg': '', 'b.jpg': '' }, ['a.jpg', 'l.csv']],
+  ['chat', '.', { 'a.jsonl': '' }, ['a.jsonl']],
+] as const) {
+  test(`${task}: another machine needs the list and its samples, and no other file`, async (context) => {
+    const folder = await temporaryFolder(context);
+    await writeFiles(folder, { ...files, 'notes.doc': '' });
+    const of = { ...modalityOf(task), secondsOf: async () => null };
+    const found = await findData(await ListedPlace.at(path.join(folder, name), 'data'), {
+      of,
+      labels: objectiveOf(task).labels,
+    });
+    assert.deepEqual(Array.from(await found.files(), (file) => path.relative(folder, file)).sort(), needed);
+  });
+}
+
+test('a folder without texts is refused with what it has', async (context) => {
+  await assert.rejects(listed(context, 'languageModeling', {}), /: found no file; expected \.txt/);
+  await assert.rejects(listed(context, 'languageModeling', { 'a.doc': '' }), /: found no text \(1 \.doc\); expected/);
+});

@@ -7,6 +7,7 @@ import { readSampleFile } from '@thaw/common/data/sample-file.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { wordsIn } from '@thaw/common/modalities/texts/words-in.ts';
 import { charactersIn } from '@thaw/common/text/characters.ts';
+import { parse } from 'csv-parse/sync';
 import fc from 'fast-check';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { listPlace } from '../list-samples.ts';
@@ -118,3 +119,26 @@ for (const writer of writersOf('entities')) {
     );
   });
 }
+
+test('two texts that are judged together are both written, in a list under the columns of the job', () => {
+  const sample: SuggestedSample = {
+    name: 'a',
+    doubt: 0.25,
+    texts: ['Rain', 'Wet'],
+    label: { kind: 'classes', name: 'yes', score: 0.87654 },
+  };
+  const known = { model: 'm', classes: ['yes'], columns: { text: 'premise', label: 'gold' } };
+  const written = (name: string): string[] => {
+    const writer = writersOf('classes').find((one) => one.name === name);
+    return Array.from(writer?.write([sample], known) ?? [], ({ content }) => String(content).trim());
+  };
+  assert.deepEqual(parse(written('csv').join('')).map(String), [
+    'premise,text_pair,gold,probability',
+    'Rain,Wet,yes,0.8765',
+  ]);
+  assert.deepEqual(written('doccano'), ['{"text":"Rain","text_pair":"Wet","label":["yes"]}']);
+  const [tasks = '', config = ''] = written('labelstudio');
+  const [{ data, predictions }] = JSON.parse(tasks);
+  assert.deepEqual([data, predictions[0].score], [{ text: 'Rain', text_pair: 'Wet' }, 0.75]);
+  assert.match(config, /<Text name="text" value="\$text"\/>\s+<Text name="text_pair" value="\$text_pair"\/>/);
+});

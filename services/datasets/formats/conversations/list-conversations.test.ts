@@ -80,3 +80,13 @@ test('a split that is no set, is missing or tears a group is refused with its li
     await assert.rejects(tested(context, list, { split: { ...split, group: 'topic' } }), { message });
   }
 });
+
+test('a conversation without an answer is left out as far as the job allows it', async (context) => {
+  const files = { 'chat.jsonl': `${lines(19, () => ({}))}\n{"messages": [{"role": "user", "content": "Who?"}]}` };
+  const { warnings } = await divided(context, files, { missingMax: 0.05 });
+  assert.equal(warnings, '1 of 20 conversations has no answer, and such conversations are left out: chat.jsonl:20');
+  await assert.rejects(divided(context, files, { missingMax: 0.04 }), {
+    code: 'DataInvalid',
+    message: /1 of 20 conversations has no answer/,
+  });
+});

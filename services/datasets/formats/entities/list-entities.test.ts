@@ -210,3 +210,55 @@ test('a run that an earlier Thaw began reads the names that it has read', async 
   const tagged = [{ tokens: ['a', 'b', 'c'], tags: ['B-X', 'M-X', 'PER'] }];
   assert.deepEqual((await named(context, tagged, { dataRules })).names, [['X a', 'X b', ' c']]);
 });
+
+test('a run that an earlier Thaw began reads words in lines too', async (context) => {
+  const list = 'Ada B-PER\nLovelace I-PER\nsaw O\nRome B-LOC\n\n北 B-LOC\n京 I-LOC\n';
+  assert.deepEqual((await named(context, list, { file: 'a.conll', dataRules: 3 })).names, [both, ['LOC 北 京']]);
+});
+
+test('texts that were put aside in Prodigy are left out', async (context) => {
+  const spans = [{ start: 17, end: 21, label: 'LOC' }];
+  const { names, warnings } = await named(
+    context,
+    ['reject', 'accept', 'ignore'].map((answer) => ({ text: ada, spans, answer })),
+  );
+  assert.deepEqual(
+    [names, warnings],
+    [[['LOC Rome']], ['2 texts that nobody has labelled, or that were skipped, are left out']],
+  );
+});
+
+test('a name ends with its last tag, and tags without a class have one', async (context) => {
+  const tagged = ['E-X I-X I-X', 'B I B', 'X - X'].map((tags) => [{ tokens: ['a', 'b', 'c'], tags: tags.split(' ') }]);
+  const found = await Promise.all(tagged.map(async (list) => (await named(context, list)).names[0]));
+  assert.deepEqual(found, [
+    ['X a', 'X b c'],
+    ['NAME a b', 'NAME c'],
+    ['X a', 'X c'],
+  ]);
+});
+
+test('numbered words begin anew in each sentence, and their tags may follow other columns', async (context) => {
+  const list = '1 Ada NNP B-PER\n2 saw VB O\n\n1 Rome NNP B-LOC\n';
+  assert.deepEqual((await named(context, list, { file: 'a.txt' })).names, [['PER Ada'], ['LOC Rome']]);
+});
+
+test('lists of Python may have quotation marks in their words, and a comma at their end', async (context) => {
+  const list = `tokens,tags\n"['O\\'Hara', 'said', '5""',]","('B-PER', 'O', 'B-SIZE',)"\n`;
+  assert.deepEqual((await named(context, list, { file: 'a.csv' })).names, [["PER O'Hara", 'SIZE 5"']]);
+});
+
+test('a row without its word or its tag, and a name without a text or a class, are refused', async (context) => {
+  for (const [file, list, message] of [
+    [
+      'a.csv',
+      'Sentence,Word,Tag\n1,Ada,O\n1,,O\n',
+      /a\.csv:3: found no word; expected a word and its tag in each row$/,
+    ],
+    ['a.csv', 'Sentence,Word,Tag\n1,Ada,\n', /a\.csv:2: found the word "Ada" without a tag/],
+    ['a.jsonl', '{"entities": []}', /a\.jsonl:1: found an object without a text/],
+    ['a.jsonl', '{"text": "a", "entities": [[0, 1, []]]}', /found the entity \[0,1,\[\]\]/],
+    ['a.jsonl', '{"text": "a", "entities": [[0, 1, 7]]}', /found the entity \[0,1,7\]/],
+  ] as const)
+    await assert.rejects(named(context, list, { file }), { code: 'DataInvalid', message });
+});

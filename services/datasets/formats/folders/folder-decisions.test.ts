@@ -4,7 +4,7 @@ import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { nameWarnings } from './class-names.ts';
 import { fileKinds, passedOverWarnings } from './passed-over.ts';
-import { setsAmong } from './set-folders.ts';
+import { requireNoSets, setsAmong } from './set-folders.ts';
 import { setNamed } from './set-words.ts';
 
 test('names that are hardly meant are said, three of each kind', () => {
@@ -66,4 +66,24 @@ test('folders are sets by their names and what they hold, and a class may be cal
     undefined,
     undefined,
   ]);
+});
+
+test('sets that cannot be read as such are refused with what to write in the job', () => {
+  const refuse =
+    (...folders: readonly string[]) =>
+    () =>
+      requireNoSets(
+        folders,
+        folders.map((folder) => `${folder}/cat/1.png`),
+        { root: '/d', field: 'spec.data.source' },
+      );
+  assert.throws(
+    refuse('test', 'train', 'val'),
+    /expected spec\.data\.split: \{folders: \{train: "file:\/d\/train", validation: "file:\/d\/val", test: "file:\/d\/test"\}\}$/,
+  );
+  assert.throws(
+    refuse('test', 'train'),
+    /expected one of them as source, which is then divided, such as "file:\/d\/train";/,
+  );
+  assert.throws(refuse('test', 'val'), /such as "file:\/d\/test";/);
 });

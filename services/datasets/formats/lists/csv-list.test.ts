@@ -230,3 +230,60 @@ for (const [what, text, message] of [
     await assert.rejects(listed(context, text, undefined, clips), { code: 'DataInvalid', message });
   });
 }
+
+test('files and stretches that share an id are known by their paths, with the id as their likely group', async (context) => {
+  const named = async (text: string, of: SampleFiles) =>
+    (await listed(context, text, undefined, of)).samples.map(({ id, likelyGroup }) => `${id} of ${likelyGroup}`);
+  assert.deepEqual(await named('id,path,label\n7,in/a.png,cat\n7,b.png,dog\n', pictures), [
+    'in/a.png of 7',
+    'b.png of 7',
+  ]);
+  assert.deepEqual(await named('id,path,label,start,end\n7,a.mp4,run,0,2\n7,a.mp4,run,2,\n', clips), [
+    'a.mp4 0-2 of 7',
+    'a.mp4 2- of 7',
+  ]);
+});
+
+test('a list with shared ids still names the rows that it cannot use', async (context) => {
+  const folder = await temporaryFolder(context);
+  const list = 'id,path,label\n7,a.png,cat\n7,b.png,dog\n8,gone.png,cat\n9,c.png,\n';
+  await writeFiles(folder, { 'a.png': '', 'b.png': '', 'set.csv': list });
+  const { samples } = await readCsvList(path.join(folder, 'set.csv'), 'data', { of: pictures, mayMiss: true });
+  assert.deepEqual(
+    [samples.groupColumn, samples.missing, samples.lacking],
+    ['id', ['8'], [{ id: '9', column: 'label', line: 5 }]],
+  );
+});
+
+test('a list of which nothing is labelled yet says so, and twenty of many columns are named', async (context) => {
+  await assert.rejects(listed(context, '{"path": "a.png", "label": []}'), /set\.csv holds no row with a label$/);
+  const names = Array.from({ length: 23 }, (_, i) => `c${i}`).join(',');
+  await assert.rejects(
+    listed(context, `${names}\n${names}x\n`),
+    /found columns c0, .*, c19 and 3 more; expected a column "path"/,
+  );
+});
+
+test('an end without a start is refused, and a line names the mistake in an array of JSON', async (context) => {
+  await assert.rejects(
+    listed(context, 'path,label,end\na.mp4,run,1\n', undefined, clips),
+    /found a column "end" without "start"/,
+  );
+  await assert.rejects(
+    listed(context, '[\n{"path": "a.png", "label": 1},\n\n7]'),
+    /set\.csv:4: found 7, which is no sample;/,
+  );
+});
+
+test('by earlier rules a list in a field of JSON is no value, and columns have their documented names alone', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, {
+    'a.jsonl': '{"path": "a.png", "label": 1}\n{"path": "b.png", "label": ["cat"]}',
+    'a.csv': 'file,class\na.png,cat',
+  });
+  const read = (name: string, dataRules: 2 | 3) =>
+    readCsvList(path.join(folder, name), 'data', { of: pictures, dataRules });
+  await assert.rejects(read('a.jsonl', 3), /a\.jsonl:2: column "label" is empty/);
+  await assert.rejects(read('a.csv', 2), /found columns file, class; expected a column "path"/);
+  assert.deepEqual((await read('a.csv', 3)).samples.labels, ['cat']);
+});

@@ -40,3 +40,15 @@ test('a letter whose lines have as many commas as a row stays one text', () => {
   const text = `text,label\nHello,ham\n"${letter}",ham\nWin now,spam\n`;
   assert.deepEqual(rowsOf(text, ',')[2], [3, letter, 'ham']);
 });
+
+test('the marks may stand in a later column, and a column of more than a thousand values has no classes', () => {
+  const lastOf = (values: number) => {
+    const others = Array.from({ length: values }, (_, i) => `${i},Hello`);
+    return rowsOf(['label,text', ...others, '1,"Go', '2,away"'].join('\n'), ',').slice(values + 1);
+  };
+  assert.deepEqual(lastOf(1000), [
+    [1002, '1', '"Go'],
+    [1003, '2', 'away"'],
+  ]);
+  assert.deepEqual(lastOf(1001), [[1003, '1', 'Go\n2,away']]);
+});

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LabelColumn } from '../../sample-list.ts';
-import { readNumbers } from './number-labels.ts';
+import { numberByItself, readNumbers } from './number-labels.ts';
 
 function column(labels: readonly string[], separator?: string): LabelColumn {
   return { labels, separator, placeOf: (label) => `list.csv:${labels.indexOf(label) + 2}` };
@@ -138,4 +138,20 @@ test('the ends of a long tail, and of both signs, are not far outside', () => {
   const angles = Array.from({ length: 41 }, (_, i) => ((i - 20) / 20).toFixed(2));
   const ages = Array.from({ length: 99 }, (_, i) => String(i + 1));
   for (const labels of [tail, angles, ages]) assert.deepEqual(readNumbers(column(labels, ','), 'x').warnings, []);
+});
+
+test('a label by itself has a decimal point, and is a finite number', () => {
+  assert.deepEqual(['1.250', ' -3e2 '].map(numberByItself), [1.25, -300]);
+  for (const label of [' ', '1,5', 'Infinity'])
+    assert.throws(() => numberByItself(label), {
+      code: 'DataInvalid',
+      message: `found the label "${label}"; expected a number`,
+    });
+});
+
+test('a dot and a comma that could both be either are refused', () => {
+  assert.throws(
+    () => readNumbers(column(['1.250', '2,375'], ','), 'x'),
+    /:2: found the label "1\.250", which is 1\.25 or 1250;/,
+  );
 });

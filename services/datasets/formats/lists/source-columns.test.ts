@@ -76,3 +76,8 @@ test('a column that may be a trait is named, and keeps nothing together', async 
   assert.equal(samples.groupColumn, undefined);
   assert.match(warnings.join(), /^samples with the same "Reiterin" may lie in several sets/);
 });
+
+test('clips of a few videos are groups in any order, where a column names the files', async () => {
+  const { samples } = await listWith({ Vorlage: (i) => `${mixed(i, 7)}.mp4` });
+  assert.equal(samples.groupColumn, 'Vorlage');
+});

@@ -90,3 +90,11 @@ test('a list in place of the second text is refused by name', async (context) =>
     /list\.jsonl:1: column "answer" holds a list of 2 values \("It rained\.", "Yes\."\); expected one value/;
   await assert.rejects(readCsvList(path.join(folder, 'list.jsonl'), 'spec.data.source', { of: texts }), { message });
 });
+
+test('a job that names the second text alone has the usual first one', async (context) => {
+  assert.deepEqual(
+    (await read(context, 'premise,hypothesis,label', { columns: { textPair: 'hypothesis' } })).written,
+    both,
+  );
+  assert.deepEqual((await read(context, 'text,more,label', { columns: { textPair: 'more' } })).written, both);
+});

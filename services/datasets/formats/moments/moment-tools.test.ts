@@ -98,3 +98,93 @@ test('a video that a column names in two sets is refused with its line', async (
     /sets\.csv:4: found a\.mp4 in the set "test", and before in "train"/,
   );
 });
+
+test('a row that cannot be understood, and a list without videos or times, are refused', async () => {
+  for (const [name, content, message] of [
+    [
+      'l.csv',
+      'path,start,end,label,split\na.mp4,1,2,run,dev',
+      /l\.csv:2: found the set "dev"; expected train, validation or test$/,
+    ],
+    ['l.csv', 'path,start,end,label\n,1,2,run', /l\.csv holds no row with a video$/],
+    ['l.csv', 'path,label\na.mp4,run', /l\.csv: found the columns path, label; expected "start" and "end" in seconds/],
+    [
+      'l.jsonl',
+      { path: 'a.mp4', start: 1, end: 2, label: [...'abcd'] },
+      /l\.jsonl:1: found that column "label" holds a list of 4 values \("a", "b", "c", …\); expected one value/,
+    ],
+  ] as const)
+    await assert.rejects(taken(name, content), { code: 'DataInvalid', message });
+});
+
+test('a moment before its video, or without a time at its end, is left out, and repeated ones are counted', async () => {
+  const rows = ['a.mp4,-1,2,run', 'a.mp4,1,soon,run', ...Array(3).fill('a.mp4,0,2,run')];
+  const { lines, column, warnings } = await taken('odd.csv', ['path,start,end,label', ...rows].join('\n'));
+  assert.deepEqual(
+    [lines, warnings],
+    [['a.mp4 run 0-2'], ['2 moments listed twice and taken once (first at odd.csv:5)']],
+  );
+  assert.deepEqual(column.misplaced, [
+    { id: 'odd.csv:3', reason: 'has the time "soon", which is neither 62.5 nor 0:01:02.5' },
+    { id: 'odd.csv:2', reason: 'starts at -1 s, before a.mp4 does' },
+  ]);
+});
+
+test('a column tells the length of a video only where its file does not', async () => {
+  const rows = ['a.mp4,1,2,run,30', 'b.mp4,1,2,run,40', 'v_c.mp4,1,2,run,', 'gone.mp4,1,2,run,50'];
+  await writeFiles(folder, { 'lengths.csv': ['path,start,end,label,video_duration', ...rows].join('\n') });
+  const lasting = (seconds: number) => {
+    const secondsOf = async (file: string) => (file.endsWith('a.mp4') ? seconds : null);
+    return takeMoments(path.join(folder, 'lengths.csv'), { of: { ...clips, secondsOf } });
+  };
+  const { samples, column } = await lasting(65_535);
+  assert.deepEqual(
+    samples.map(({ id, stretch }) => `${id} ${stretch?.end}`),
+    ['a.mp4 65535', 'b.mp4 40'],
+  );
+  assert.deepEqual(
+    column.lacking.map(({ id, column, line }) => [id, column, line]),
+    [['v_c.mp4', 'video_duration', 4]],
+  );
+  assert.deepEqual([column.missing, [...(column.lists[0]?.lines ?? [])]], [['gone.mp4'], [2, 3]]);
+  await assert.rejects(lasting(65_536), {
+    code: 'DataInvalid',
+    message: /a\.mp4 lasts .*; expected at most .*: divide the video$/,
+  });
+});
+
+test('videos have the groups of the column that the job names, or likely ones of a column called group', async () => {
+  const rows = ['path,start,end,label,group,team', 'a.mp4,1,2,run,g1,red', 'b.mp4,1,2,run,g2,blue'];
+  const likely = await taken('groups.csv', rows.join('\n'));
+  assert.deepEqual(
+    [likely.column.groupColumn, ...likely.samples.map(({ likelyGroup }) => likelyGroup)],
+    ['group', 'g1', 'g2'],
+  );
+  const of = { ...clips, secondsOf: async () => 100 };
+  const { samples } = await takeMoments(path.join(folder, 'groups.csv'), { of, group: 'team' });
+  assert.deepEqual(
+    samples.map(({ group, likelyGroup }) => [group, likelyGroup]),
+    [
+      ['red', undefined],
+      ['blue', undefined],
+    ],
+  );
+});
+
+test('a database in which some videos have no set has no sets', async () => {
+  const { samples } = await taken('some.json', { database: { a: entry('training', 'run'), b: entry('extra', 'run') } });
+  assert.deepEqual(
+    samples.map(({ set }) => set),
+    [undefined, undefined],
+  );
+});
+
+test('times are refused where more than half of the moments begin behind the end of their video', async () => {
+  const startingAt = (...starts: readonly number[]) =>
+    taken('late.csv', ['path,start,end,label', ...starts.map((start) => `a.mp4,${start},${start + 1},run`)].join('\n'));
+  assert.deepEqual((await startingAt(1, 200.5)).lines, ['a.mp4 run 1-2']);
+  await assert.rejects(
+    startingAt(1, 200.5, 300),
+    /found 2 of 3 moments .*; expected seconds from the start of each file$/,
+  );
+});

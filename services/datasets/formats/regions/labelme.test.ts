@@ -128,3 +128,13 @@ test('a shape that is none is refused', async (context) => {
   await writeFiles(root, { 'a.json': drawn([{ label: 'cat', points: [[1]] }]), 'a.jpg': picture });
   await assert.rejects(takePictures(root), { code: 'DataInvalid', message: /a\.json: shapes\.0\.points\.0/ });
 });
+
+test('a mask that is no picture is refused with the number of its shape', async (context) => {
+  const root = await temporaryFolder(context);
+  const shapes = [square('cat', 0, 2), square('dog', 2, 4, { shape_type: 'mask', mask: 'AAAA' })];
+  await writeFiles(root, { 'a.json': drawn(shapes), 'a.jpg': picture });
+  await assert.rejects(takePictures(root), {
+    code: 'DataInvalid',
+    message: /a\.json: shapes\.1: found a mask that is a file that is no PNG$/,
+  });
+});

@@ -253,3 +253,31 @@ test('entities of XML are the signs that they stand for', () => {
   assert.equal(unescaped('a &amp; b &#233; &#xE9; &lt;c&gt; &nbsp;'), 'a & b é é <c> &nbsp;');
   assert.equal(unescaped('<![CDATA[a &amp; b]]>'), 'a &amp; b');
 });
+
+test('an object without a box is around its labelled points, which are scaled with it, as its area is', () => {
+  const object = placed({
+    name: 'a',
+    edges: [0, 0, 0, 0],
+    area: 6,
+    points: [
+      [4, 8, 1],
+      [0, 0, 0],
+      [10, 2, 1],
+    ],
+  });
+  assert.deepEqual(object.edges, [4, 2, 10, 8]);
+  const { points, area } = scaled(object, size, { width: 300, height: 25 });
+  assert.deepEqual([points?.flat(), area], [[12, 4, 1, 0, 0, 0, 30, 1, 1], 9]);
+});
+
+test('a circle of LabelMe needs two points, and a mask its picture', async () => {
+  for (const type of ['circle', 'mask'])
+    assert.equal(await shapeObject({ label: 'a', points: [[1, 1]], shape_type: type }), null);
+});
+
+test('COCO may have one polygon without a list around it, and run lengths as a text', () => {
+  const read = (segmentation: object) =>
+    objectOf({ category_id: 7, segmentation }, { classes: new Map([['7', 'cat']]), place: 'here', isAsBefore: false });
+  assert.deepEqual(read([1, 1, 2, 2, 3, 1]).polygons, [[1, 1, 2, 2, 3, 1]]);
+  assert.deepEqual(read({ size: [2, 3], counts: '15' }).runs?.counts, [1, 5]);
+});

@@ -110,3 +110,32 @@ describe('refuses, with its place,', () => {
     );
   }
 });
+
+it('spaces divide labels that are numbers, and between words the job is told how to say so', async (context) => {
+  assert.deepEqual((await read(context, 'path,label\na.png,3 12\nb.png,3\n')).labels, {
+    'a.png': '12 3',
+    'b.png': '3',
+  });
+  const { said } = await read(context, 'path,label\na.png,run fast\nb.png,3\n');
+  assert.equal(
+    said,
+    'no sample has more than one label; where spaces divide them, data.columns: {separator: " "} says so',
+  );
+  assert.equal((await read(context, 'path,label\na.png,run\n')).said, 'no sample has more than one label');
+});
+
+it('labels may have escaped quotation marks, or be choices in a list of JSON', async (context) => {
+  assert.deepEqual((await read(context, `path,label\na.png,"['it\\'s', 'b']"\n`)).labels, { 'a.png': "b it's" });
+  const choices = '{"path": "a.png", "label": {"choices": ["run", 7]}}';
+  assert.deepEqual((await read(context, choices)).labels, { 'a.png': '7 run' });
+});
+
+it('rows that name a sample again are counted, and five of the columns that are labels are named', async (context) => {
+  const again = await read(context, 'path,label\na.png,run\na.png,jump\na.png,fly\n');
+  assert.deepEqual(again, {
+    labels: { 'a.png': 'fly jump run' },
+    said: '2 rows that name a sample again add their labels to it',
+  });
+  const { said } = await read(context, 'path,a,b,c,d,e,f,g\na.png,1,1,1,1,1,1,1\n');
+  assert.match(said, /^the labels are the columns a, b, c, d, e and 2 more;/);
+});

@@ -3,10 +3,12 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
-import { type TarFiles, tarFile } from '../../../../test/support/fixtures/tar-file.ts';
+import { type TarFiles, tarEntry, tarFile } from '../../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listPlace } from '../../list-samples.ts';
+import { ListedPlace } from '../listed-place.ts';
 import type { SampleWishes } from '../sample-format.ts';
+import { tarShards } from './tar-shards.ts';
 
 /** Writes tars, and other files beside them, and returns their folder. */
 async function written(context: TestContext, tars: Readonly<Record<string, TarFiles | string>>): Promise<string> {
@@ -127,4 +129,45 @@ test('tars that cannot be read are refused with the place', async (context) => {
 test('tars beside unpacked samples are passed over, as ever', async (context) => {
   const root = await written(context, { 'cat/1.jpg': '', 'dog/1.jpg': '', 'all.tar': { 'a.jpg': '', 'a.cls': 'x' } });
   assert.deepEqual((await listed(root)).lines, ['cat/1.jpg cat', 'dog/1.jpg dog']);
+});
+
+test('links in a tar are left out with a warning, and hidden files without one', async (context) => {
+  const root = await temporaryFolder(context);
+  const rest = tarFile({ '._a.jpg': '', 'a.jpg': '', 'a.cls': 'cat' });
+  await writeFiles(root, { '0.tar': Buffer.concat([tarEntry('b.jpg', '', '1'), tarEntry('c.jpg', '', '2'), rest]) });
+  const { lines, lacking, warnings } = await listed(root);
+  assert.deepEqual([lines, lacking], [['0.tar/a.jpg cat'], []]);
+  assert.match(
+    warnings.join(),
+    /^2 files in tars stored as links to others and left out, such as 0\.tar\/b\.jpg; tar packs/,
+  );
+});
+
+test('a job chooses among the pictures of a sample by their ending, and needs no labels where none is learned', async (context) => {
+  const root = await written(context, { '0.tar': { 'x/a.left.jpg': '', 'x/a.right.jpg': '', 'x/a.json': '{' } });
+  const { lines, lacking } = await listed(root, { columns: { path: '.Right.jpg' }, labels: 'none' });
+  assert.deepEqual([lines, lacking], [['0.tar/x/a.right.jpg '], []]);
+});
+
+test('a caption is no label where other samples have theirs in a better place', async (context) => {
+  const root = await written(context, { '0.tar': { 'a.jpg': '', 'a.txt': 'a caption', 'b.jpg': '', 'b.cls': 'cat' } });
+  const { lines, lacking } = await listed(root);
+  assert.deepEqual([lines, lacking], [['0.tar/b.jpg cat'], ['0.tar/a.jpg']]);
+});
+
+test('a label that cannot be read is refused with its tar and its name', async (context) => {
+  for (const [label, message] of [
+    [{ 'a.json': '{"label"' }, /0\.tar: a\.json is no well-formed JSON: /],
+    [
+      { 'a.cls': Buffer.from('Käfer', 'latin1') },
+      /0\.tar: a\.cls: found letters that are not UTF-8; expected a label in UTF-8$/,
+    ],
+  ] as const)
+    await assert.rejects(listed(await written(context, { '0.tar': { 'a.jpg': '', ...label } })), refused(message));
+});
+
+test('another machine needs the tars and the names of their classes, and nothing else', async (context) => {
+  const root = await written(context, { '0.tar': { 'a.jpg': '' }, 'classes.txt': 'cat', 'README.md': 'Pets' });
+  const found = await tarShards.find(await ListedPlace.at(root, 'data'), { of: pictures });
+  assert.deepEqual(await found?.files(), [path.join(root, '0.tar'), path.join(root, 'classes.txt')]);
 });

@@ -155,3 +155,32 @@ test('a long text among marks is divided into paragraphs, and its end alone has 
   assert.equal(found.join(''), `Short.<|endoftext|>${long}<|endoftext|>`);
   assert.ok(found.length > 3);
 });
+
+test('a text without paragraphs is divided at the ends of lines', async (context) => {
+  const whole = `${'x'.repeat(99)}\n`.repeat(130);
+  const contents = await contentsOf(
+    await indexed(context, { 'a.txt': whole }, { source: 'file:a.txt', labels: 'none' }),
+  );
+  // A part ends with the line of its 2,049th character, as long as more than four times as many are left.
+  assert.deepEqual(
+    Object.keys(contents)
+      .sort()
+      .map((name) => contents[name]?.length),
+    [2100, 2100, 2100, 6700],
+  );
+});
+
+test('a large text of blanks, or in a code page that the job does not name, is refused', async (context) => {
+  const spec = { source: 'file:a.txt', labels: 'none' } as const;
+  await assert.rejects(indexed(context, { 'a.txt': ' \n\n' }, spec), {
+    code: 'DataInvalid',
+    message: /a\.txt: found no text; expected one$/,
+  });
+  const files = { 'a.txt': Buffer.from(`One.\n\n${'Un café noir.\n\n'.repeat(600)}`, 'latin1') };
+  await assert.rejects(indexed(context, files, spec), {
+    code: 'DataInvalid',
+    message: /a\.txt:3: found letters that are not UTF-8; /,
+  });
+  const contents = await contentsOf(await indexed(context, files, { ...spec, encoding: 'windows-1252' }));
+  assert.match(contents['a.txt part 000001'] ?? '', /^One\.\n\nUn café noir/);
+});

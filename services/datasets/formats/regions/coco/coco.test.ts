@@ -224,3 +224,25 @@ test('a list of no pictures is refused', async (context) => {
   await writeFiles(root, { 'result.json': list({ images: [], annotations: [] }), 'a.jpg': picture });
   await assert.rejects(takePictures(root), /found a list without pictures; expected some with labels/);
 });
+
+test('a picture that is listed twice has the objects of both, and may be known by its address alone', async (context) => {
+  const root = await temporaryFolder(context);
+  const twice = [images[0], { id: 7, coco_url: 'http://host/val2017/a.jpg' }];
+  const annotations = [dog, { image_id: 7, category_id: 3, bbox: [0, 0, 2, 1] }];
+  await writeFiles(root, { 'result.json': list({ images: twice, annotations }), 'a.jpg': picture });
+  const found = await takePictures(root);
+  assert.deepEqual([found.taken.length, boxLines(found)], [1, ['a.jpg dog 1 2 4 4', 'a.jpg cat 0 0 2 1']]);
+  await writeFiles(root, { 'result.json': list({ images: [images[0], { id: 7 }] }) });
+  await assert.rejects(takePictures(root), { code: 'DataInvalid', message: /images\.1.*expected a file_name/ });
+});
+
+test('five of the classes that never occur are named', async (context) => {
+  const root = await temporaryFolder(context);
+  const unused = [...'abcdefg'].map((name) => ({ id: name, name }));
+  await writeFiles(root, {
+    'result.json': list({ categories: [categories[2], ...unused] }),
+    'a.jpg': picture,
+    'b.jpg': picture,
+  });
+  assert.deepEqual((await takePictures(root)).warnings, ['7 classes never occur: a, b, c, d, e and 2 more']);
+});

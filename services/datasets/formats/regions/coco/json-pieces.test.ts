@@ -45,3 +45,14 @@ test('JSON may have a mark or be UTF-16; other letters are refused with their li
   const message = /latin\.json:2: found letters that are not UTF-8; expected JSON in UTF-8/;
   await assert.rejects(openJson(`${root}/latin.json`), { code: 'DataInvalid', message });
 });
+
+test('a missing key, value or file is refused with its place', async (context) => {
+  for (const [text, message] of [
+    ['{"a": 1, b: 2}', 'a.json: found no key at byte 9'],
+    ['{"a": , "b": 2}', 'a.json: found no value at byte 6'],
+    ['{"a":}', 'a.json: found no value at byte 5'],
+  ] as const)
+    assert.throws(() => new JsonPieces(Buffer.from(text), 'a.json').fields(), { code: 'DataInvalid', message });
+  const gone = `${await temporaryFolder(context)}/gone.json`;
+  await assert.rejects(openJson(gone), { code: 'SourceNotFound', message: `${gone} cannot be read (ENOENT)` });
+});

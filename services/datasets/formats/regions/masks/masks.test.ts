@@ -189,3 +189,18 @@ test('what has no one meaning is refused', async (context) => {
     await assert.rejects(takePictures(root, 'masks'), { code: 'DataInvalid', message: refused }, `case ${i}`);
   }
 });
+
+test('numbers follow the order of a list of colours, and a list of LabelMe without its first name', async (context) => {
+  const indexed = await sharp(await colours(black, green, green, black, black, red, red, edge))
+    .png({ palette: true })
+    .toBuffer();
+  for (const files of [
+    { 'masks/a.png': numbers, 'labelmap.txt': labelmap },
+    { 'masks/a.png': indexed, 'labelmap.txt': labelmap },
+    { 'masks/a.png': numbers, 'classes.txt': '__ignore__\n_background_\ncat\ndog' },
+  ]) {
+    const root = await temporaryFolder(context);
+    await writeFiles(root, { 'images/a.jpg': picture, ...files });
+    assert.deepEqual(maskLines(await takePictures(root, 'masks')), ['bccb', 'bdd?']);
+  }
+});

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { deflateSync } from 'node:zlib';
 import { pngValues } from './png-values.ts';
 
 const colourAt = (x: number, y: number): number => {
@@ -68,4 +69,62 @@ test('fewer places have the values of their middles', async () => {
   const { values, whole } = await pngValues(Buffer.from(base64, 'base64'), () => ({ width: 2, height: 1 }));
   assert.deepEqual([...values], [valueAt(1, 2), valueAt(4, 2)]);
   assert.deepEqual(whole, { width: 6, height: 4 });
+});
+
+/** A PNG of 8 bits with these lines, each with its filter first. */
+function pngOf(lines: readonly (readonly number[])[], { width = 1, type = 0, interlace = 0 } = {}): Buffer {
+  const header = Buffer.from([0, 0, 0, width, 0, 0, 0, lines.length, 8, type, 0, 0, interlace]);
+  const chunks = Object.entries({ IHDR: header, IDAT: deflateSync(Buffer.from(lines.flat())) }).flatMap(
+    ([name, body]) => [Buffer.of(0, 0, 0, body.length), Buffer.from(name), body, Buffer.alloc(4)],
+  );
+  return Buffer.concat([Buffer.from('\x89PNG\r\n\x1a\n', 'latin1'), ...chunks]);
+}
+
+/** What each filter subtracts from a byte, by section 9 of the specification. */
+const predictors: readonly ((left: number, up: number, corner: number) => number)[] = [
+  () => 0,
+  (left) => left,
+  (_, up) => up,
+  (left, up) => Math.floor((left + up) / 2),
+  (left, up, corner) => {
+    const distance = (value: number): number => Math.abs(left + up - corner - value);
+    return [left, up, corner].sort((a, b) => distance(a) - distance(b))[0] as number;
+  },
+];
+
+for (const [filter, predict] of predictors.entries()) {
+  test(`lines with filter ${filter} are restored`, async () => {
+    const [width, height] = [8, 8];
+    // Few levels make ties between the neighbours, and the highest one makes sums overflow.
+    const byteAt = (i: number, y: number): number =>
+      i < 0 || y < 0 ? 0 : ([0, 1, 2, 3, 4, 6, 255][((i + 31 * y) ** 3 % 1009) % 7] as number);
+    const lines = Array.from({ length: height }, (_, y) => [
+      filter,
+      ...Array.from(
+        { length: 3 * width },
+        (_, i) => byteAt(i, y) - predict(byteAt(i - 3, y), byteAt(i, y - 1), byteAt(i - 3, y - 1)),
+      ),
+    ]);
+    const { values } = await pngValues(pngOf(lines, { width, type: 2 }));
+    assert.deepEqual(
+      [...values].flatMap((colour) => [colour >> 16, (colour >> 8) & 255, colour & 255]),
+      Array.from({ length: 3 * width * height }, (_, at) => byteAt(at % (3 * width), Math.floor(at / (3 * width)))),
+    );
+  });
+}
+
+test('opacity is read by itself, and a PNG without any is opaque', async () => {
+  const opacityOf = async (png: Buffer) => [...(await pngValues(png, undefined, 'alpha')).values];
+  assert.deepEqual(await opacityOf(pngOf([[0, 9, 40, 8, 50]], { width: 2, type: 4 })), [40, 50]);
+  assert.deepEqual(await opacityOf(pngOf([[0, 9, 8]], { width: 2 })), [255, 255]);
+});
+
+test('a PNG that cannot be read says what it is', async () => {
+  for (const [png, message] of [
+    [pngOf([[0, 0]], { interlace: 1 }), /^an interlaced PNG;/],
+    [pngOf([[0, 0]], { type: 5 }), /^a PNG of an unknown kind$/],
+    [pngOf([[0, 0]]).subarray(0, 28), /^a PNG without a header$/],
+    [pngOf([[0, 0]], { width: 2 }), /^a PNG that is damaged or cut short$/],
+  ] as const)
+    await assert.rejects(pngValues(png), { message });
 });

@@ -4,7 +4,8 @@ import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { guessJob } from '../../../guess-job.ts';
 import { listPlace } from '../../../list-samples.ts';
-import { photograph, takePictures } from '../testing/take-pictures.ts';
+import { skeletonOfCategory } from '../coco/coco-points.ts';
+import { boxLines, photograph, takePictures } from '../testing/take-pictures.ts';
 import { cocoPerson } from './coco-person.ts';
 import { flipWarnings } from './flip-warnings.ts';
 import { settleSkeleton } from './settle-skeleton.ts';
@@ -162,4 +163,68 @@ test('flips are warned of where no points are paired', () => {
   const warned = (isFlipped: boolean, ...names: string[]) =>
     flipWarnings(settleSkeleton([named(...names)]), isFlipped).length;
   assert.deepEqual([warned(true, 'a', 'b'), warned(false, 'a', 'b'), warned(true, 'left', 'right')], [1, 0, 0]);
+});
+
+test('a skeleton that cannot be right is refused with what is wrong', () => {
+  for (const [fields, message] of [
+    [{ count: 0 }, 'found 0 points; expected 1 to 256'],
+    [{ count: 1.5 }, 'found 1.5 points; expected 1 to 256'],
+    [{ names: ['a'] }, 'found 1 names of points; expected 2'],
+    [{ names: ['a', 'b'.repeat(101)] }, 'found a name of 101 characters; expected at most 100'],
+    [{ mirrored: [0] }, 'found flip_idx [0]; expected for each of 2 points its partner or itself, counted from 0'],
+    [{ sigmas: [0.1] }, 'found the sigmas [0.1]; expected 2 numbers above 0'],
+    [{ sigmas: [0.1, 0] }, 'found the sigmas [0.1, 0]; expected 2 numbers above 0'],
+    [
+      { links: [[0, 2]] },
+      'found a line of the skeleton to a point that is not there; expected lines between the 2 points',
+    ],
+    [
+      { links: [[-1, 1]] },
+      'found a line of the skeleton to a point that is not there; expected lines between the 2 points',
+    ],
+  ] as const)
+    assert.throws(() => settleSkeleton([{ place: 'a', count: 2, ...fields }]), {
+      code: 'DataInvalid',
+      message: `a: ${message}`,
+    });
+});
+
+test('a list with more points is refused, and one without names is told where they stand', () => {
+  assert.throws(
+    () => settleSkeleton([named('a'), named('a', 'b')]),
+    /a,b: found 2 points; expected 1 as in a: all objects have the same points$/,
+  );
+  assert.throws(
+    () => settleSkeleton([named('a'), { place: 'b', count: 1 }]),
+    /found "1" as point 1; .*; kpt_names in data\.yaml names them$/,
+  );
+});
+
+test('COCO: lines that name a point 0 are counted from 0', () => {
+  assert.deepEqual(
+    skeletonOfCategory(
+      {
+        keypoints: fish.keypoints,
+        skeleton: [
+          [0, 1],
+          [1, 2],
+        ],
+      },
+      'fish',
+    )?.links,
+    [
+      [0, 1],
+      [1, 2],
+    ],
+  );
+});
+
+test('COCO: of its lists, that with points is read where points are wanted', async (context) => {
+  const [withPoints, without] = [coco({ keypoints: [1, 2, 2, 0, 0, 0, 0, 0, 0] }), coco({}, {})];
+  const root = await folderWith(context, {
+    'person_keypoints_val.json': withPoints['list.json'],
+    'instances_val.json': without['list.json'],
+  });
+  const [points, boxes] = [await takePictures(root, 'points'), await takePictures(root)];
+  assert.deepEqual([boxLines(points).length, boxLines(boxes).length], [1, 2]);
 });

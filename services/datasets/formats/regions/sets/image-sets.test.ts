@@ -104,3 +104,19 @@ test('what the official lists of Pascal VOC do not name is left out, unless an e
   );
   assert.equal(boxLines(before).length, 3);
 });
+
+test('the last release knew pictures by their names alone, and lists in UTF-16 are read today', async (context) => {
+  const root = await temporaryFolder(context);
+  const texts = { 'train.txt': 'v1/a.jpg\nb\n', 'val.txt': Buffer.from('\uFEFFc\r\n', 'utf16le') };
+  await writeFiles(root, texts);
+  const pictures = ['v1/a.jpg', 'v2/a.png', 'test/b.jpg', 'c.jpg'];
+  const known = async (isAsBefore: boolean) => {
+    const { setOf, isBackground } = await readImageSets(
+      { root, files: Object.keys(texts), wanted: 'boxes', isAsBefore },
+      { pictures },
+    );
+    return pictures.map((name) => (isBackground(name) ? setOf(name) : 'none'));
+  };
+  assert.deepEqual(await known(true), ['train', 'train', 'test', 'none']);
+  assert.deepEqual(await known(false), ['train', 'none', 'test', 'validation']);
+});

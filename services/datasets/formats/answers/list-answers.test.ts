@@ -1,0 +1,80 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { unpackRegions } from '@thaw/common/data/regions.ts';
+import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { listPlace } from '../../list-samples.ts';
+
+/** The questions of a folder, with a line such as `a.csv:2 Rome` for each; `-` stands for no answer. */
+async function listed(context: TestContext, files: Readonly<Record<string, string | Buffer>>) {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, files);
+  const written: string[] = [];
+  const add = (text: string) => ({ file: path.join(folder, 'texts'), offset: written.push(text), bytes: text.length });
+  const found = await listPlace(folder, 'data', { of: texts, labels: 'answers', written: { add } });
+  const lines = found.samples.map(({ id, regions }, i) => {
+    const labels = unpackRegions(regions as Uint8Array);
+    const boxes = labels.kind === 'boxes' ? labels.boxes : [];
+    return [id, ...boxes.map(({ label, edges }) => (label === 0 ? written[i]?.slice(edges[0], edges[2]) : '-'))].join(
+      ' ',
+    );
+  });
+  return { ...found, lines };
+}
+
+const asked = (...answers: readonly unknown[]): string =>
+  `${JSON.stringify({ question: 'Who?', context: 'Ada and Bob', answers })}\n`;
+
+test('a spreadsheet has a question in each row, and those about one text are a group', async (context) => {
+  const rows = ['Who?,Ada saw Ada,Ada,8', 'Why?,Ada saw Ada,,', 'Where?,In Rome,Rome,'];
+  const { lines, samples } = await listed(context, {
+    'a.csv': ['Question,Context,Answer,answer_start', ...rows].join('\n'),
+  });
+  assert.deepEqual(lines, ['a.csv:2 Ada', 'a.csv:3 -', 'a.csv:4 Rome']);
+  assert.deepEqual(
+    samples.map(({ group }) => group === samples[0]?.group),
+    [true, true, false],
+  );
+});
+
+test('a question keeps the answers that stand in its text, and is left out where none does', async (context) => {
+  const list = asked('Ada', 'Bob') + asked('x'.repeat(41), 'Bob') + asked({ text: ' ', answer_start: 3 });
+  const { lines, column } = await listed(context, { 'a.jsonl': list });
+  assert.deepEqual(lines, ['a.jsonl:1 Ada Bob', 'a.jsonl:2 Bob']);
+  assert.deepEqual(column.misplaced, [
+    { id: 'a.jsonl:2', reason: `has the answer "${'x'.repeat(40)}…", which stands 0 times in the text` },
+    { id: 'a.jsonl:3', reason: 'has an empty answer' },
+  ]);
+});
+
+test('lists of a folder are sets where there are several and each is called after one', async (context) => {
+  for (const [names, sets] of [
+    [
+      ['dev-v2', 'squad_train', 'test'],
+      ['validation', 'train', 'test'],
+    ],
+    [
+      ['more', 'train'],
+      [undefined, undefined],
+    ],
+    [['train'], [undefined]],
+  ] as const) {
+    const { samples } = await listed(context, Object.fromEntries(names.map((name) => [`${name}.jsonl`, asked('Ada')])));
+    assert.deepEqual(
+      samples.map(({ set }) => set),
+      sets,
+    );
+  }
+});
+
+test('a folder without a list, and a list in a code page, are refused', async (context) => {
+  for (const [files, message] of [
+    [{}, /: found nothing; expected a list of questions: /],
+    [
+      { 'a.jsonl': Buffer.from(asked('Zoë'), 'latin1') },
+      /a\.jsonl: found letters that are not UTF-8; expected UTF-8, or its code page/,
+    ],
+  ] as const)
+    await assert.rejects(listed(context, files), { code: 'DataInvalid', message });
+});

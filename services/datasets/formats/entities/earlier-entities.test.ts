@@ -1,0 +1,80 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type EarlierText, isEarlierConll, ofEarlierObject, readEarlierConll } from './earlier-entities.ts';
+
+const told = ({ line, text, names }: EarlierText): string =>
+  `${line}: ${text} (${names.map(({ name, start, end }) => `${name} ${text.slice(start, end)}`).join(', ')})`;
+const refusedIn = (line: number) => ({
+  code: 'DataInvalid',
+  message: new RegExp(`^line ${line} is no text with names by the rules`),
+});
+
+test('a list of words is known by its first line that begins no document', () => {
+  const lists = ['-DOCSTART-\n\nAda NNP B-PER', 'saw\tO', 'Ada PER\nsaw O', '-DOCSTART- O', ''];
+  assert.deepEqual(lists.map(isEarlierConll), [true, true, false, false, false]);
+});
+
+test('sentences end at empty lines and at documents, and are known by their first lines', () => {
+  const list = '-DOCSTART- O\n\nAda NNP B-PER\nLovelace NNP I-PER\nsaw VB O\n \nRome S-LOC\n-DOCSTART- O\nYes O';
+  assert.deepEqual(Array.from(readEarlierConll(list), told), [
+    '3: Ada Lovelace saw (PER Ada Lovelace)',
+    '7: Rome (LOC Rome)',
+    '9: Yes ()',
+  ]);
+  assert.throws(() => [...readEarlierConll('Ada B-PER\n\nRome\n')], refusedIn(3));
+});
+
+test('a name goes on with I, E or L of its own class, unless a word outside of it came between', () => {
+  for (const [tags, names] of [
+    ['B-X E-X B-X', 'X a bb, X c'],
+    ['I-X L-X O', 'X a bb'],
+    ['B-X O I-X', 'X a, X c'],
+    ['B-X I-Y-Z I-Y-Z', 'X a, Y-Z bb c'],
+  ] as const)
+    assert.equal(
+      told(ofEarlierObject({ words: ['a', 'bb', 'c'], ner_tags: tags.split(' ') }, 1)),
+      `1: a bb c (${names})`,
+    );
+});
+
+test('names of tools are read in the order of their places', () => {
+  const text = 'Ada saw Rome';
+  const values = [
+    { start: 8, end: 12, labels: ['LOC'] },
+    { start: 0, end: 3, labels: ['PER', 'LOC'] },
+  ];
+  for (const object of [
+    {
+      text,
+      label: [
+        [8, 12, 'LOC'],
+        [0, 3, 'PER'],
+      ],
+    },
+    {
+      text,
+      spans: [
+        { start: 8, end: 12, type: 'LOC' },
+        { start_offset: 0, end_offset: 3, label: 'PER' },
+      ],
+    },
+    { data: { text }, annotations: [{ result: values.map((value) => ({ value })) }] },
+  ])
+    assert.equal(told(ofEarlierObject(object, 4)), '4: Ada saw Rome (PER Ada, LOC Rome)');
+});
+
+test('what those rules refused is refused with its line', () => {
+  const names = [
+    [-1, 2, 'X'],
+    [1, 1, 'X'],
+    [0, 4, 'X'],
+    [0.5, 2, 'X'],
+    [0, '2', 'X'],
+    [0, 2, 7],
+  ];
+  for (const object of [
+    ...names.map((name) => ({ text: 'Ada', entities: [name] })),
+    ...[{ text: 'Ada' }, { entities: [] }, { tokens: ['a'], tags: [] }, { tokens: ['a'], tags: [0] }],
+  ])
+    assert.throws(() => ofEarlierObject(object, 4), refusedIn(4), JSON.stringify(object));
+});

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { LabelWriter } from '../label-writer.ts';
+import { nameLines, tagLines } from './write-entities.ts';
+
+const text = '🙂 Ada Lovelace Rome';
+
+function written(writer: LabelWriter, classes: readonly [string, string]): unknown {
+  const entities = [
+    { class: classes[0], text: 'Ada Lovelace', score: 1, start: 2, end: 14 },
+    { class: classes[1], text: 'Rome', score: 1, start: 15, end: 19 },
+  ];
+  const [file] = writer.write([{ name: 'a', doubt: 0, texts: [text], label: { kind: 'entities', entities } }], {
+    model: 'm',
+    classes,
+  });
+  return file?.content;
+}
+
+test('tags say where a name begins and where it goes on', () => {
+  assert.equal(written(tagLines, ['PER', 'LOC']), '🙂\tO\nAda\tB-PER\nLovelace\tI-PER\nRome\tB-LOC\n\n');
+});
+
+test('a class with a blank is no tag, and Doccano takes it, with places in units of UTF-16', () => {
+  const classes = ['PER', 'old town'] as const;
+  assert.throws(() => written(tagLines, classes), {
+    code: 'NotSupported',
+    message: /^--as conll: found the class "old town"/,
+  });
+  assert.equal(written(nameLines, classes), `{"text":"${text}","label":[[3,15,"PER"],[16,20,"old town"]]}\n`);
+});

@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { namedFiles } from './named-files.ts';
+
+test('braces name ranges and choices, below the folder that stands before them', () => {
+  for (const [location, folder, files] of [
+    ['/data/x-{08..10}.tar', '/data', ['x-08.tar', 'x-09.tar', 'x-10.tar']],
+    ['/data/{train,val}/{0..1}.tar', '/data', ['train/0.tar', 'train/1.tar', 'val/0.tar', 'val/1.tar']],
+    ['/{7..7}.tar', '/', ['7.tar']],
+  ] as const)
+    assert.deepEqual(namedFiles(location), { folder, files });
+});
+
+test('other braces are a part of the name', () => {
+  for (const name of ['a', '{a}', '{3..2}', '{0..1000000}']) assert.equal(namedFiles(`/data/${name}.tar`), null, name);
+});

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { SplitName } from '@thaw/common/data/manifest.ts';
+import { ListedNames } from './listed-names.ts';
+
+type Line = readonly [line: string, set?: SplitName];
+
+const pictures = ['x/v/0.jpg', 'y/v/0.jpg', 'x/w/1.png'];
+
+const lists: readonly (readonly [what: string, lines: readonly Line[], sets: string])[] = [
+  [
+    'the longest common end of paths decides',
+    [
+      ['/home/y/v/0.jpg', 'test'],
+      ['x\\v\\0', 'train'],
+    ],
+    'train test -',
+  ],
+  ['a path that fits two pictures as well means both', [['z/v/0.jpg', 'train']], 'train train -'],
+  [
+    'a path to nowhere means the only picture of its name',
+    [
+      ['z/0.jpg', 'test'],
+      ['z/1.jpg', 'train'],
+    ],
+    '- - train',
+  ],
+  [
+    'a bare name does not undo a path',
+    [
+      ['y/v/0', 'test'],
+      ['0', 'train'],
+    ],
+    'train test -',
+  ],
+  ['a list that is no set leaves the set', [['1', 'test'], ['1'], ['0']], 'listed listed test'],
+  [
+    'bare names stay without a set once two lists disagree',
+    [
+      ['0', 'train'],
+      ['0', 'test'],
+      ['0', 'test'],
+    ],
+    'listed listed -',
+  ],
+];
+
+for (const [what, lines, sets] of lists) {
+  test(what, () => {
+    const listed = new ListedNames(pictures);
+    for (const [line, set] of lines) listed.add(line, { folder: '', set });
+    const found = pictures.map((picture) => listed.get(picture));
+    assert.equal(found.map((said) => (said ? (said.set ?? 'listed') : '-')).join(' '), sets);
+  });
+}

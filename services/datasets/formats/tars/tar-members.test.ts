@@ -1,0 +1,97 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { tarEntry, tarFile } from '../../../../test/support/fixtures/tar-file.ts';
+import { readHeader, readPaxRecords } from './tar-header.ts';
+import { tarMembers } from './tar-members.ts';
+
+/** The members of these entries as `name content`, and how many bytes were read each time. */
+async function membersOf(entries: readonly Buffer[], steps = { long: 4096, short: 512 }) {
+  const bytes = Buffer.concat(entries);
+  const [members, reads]: [string[], number[]] = [[], []];
+  const read = async (position: number, length: number): Promise<Buffer> => {
+    reads.push(length);
+    return bytes.subarray(position, position + length);
+  };
+  for await (const member of tarMembers({ shown: 'a.tar', bytes: bytes.length, steps, read })) {
+    const content = bytes.toString('utf8', member.offset, member.offset + member.bytes);
+    members.push(`${member.name} ${member.isLink ? 'is a link' : content}`);
+  }
+  return { members, reads };
+}
+
+/** An entry with other bytes at a place of its header, whose sum is right again. */
+function changed(entry: Buffer, at: number, bytes: string, readAs = (byte: number) => byte): Buffer {
+  entry.write(bytes, at, 'latin1');
+  const sum = entry
+    .fill(' ', 148, 156)
+    .subarray(0, 512)
+    .reduce((all, byte) => all + readAs(byte), 0);
+  entry.write(`${sum.toString(8).padStart(6, '0')}\0`, 148);
+  return entry;
+}
+
+const long = `${'folder/'.repeat(20)}a.jpg`;
+const [first, second] = [() => tarEntry('a', 'one'), tarEntry('b', 'two')];
+
+const tars: readonly (readonly [what: string, entries: readonly Buffer[], members: readonly string[]])[] = [
+  ['a long name of GNU', [tarEntry('././@LongLink', `${long}\0`, 'L'), first()], [`${long} one`]],
+  ['a name in pax records', [tarEntry('pax', '11 mtime=1\n16 path=é=.jpg\n', 'x'), first()], ['é=.jpg one']],
+  ['a length in pax records', [tarEntry('pax', '9 size=3\n', 'x'), changed(first(), 124, '00000000000')], ['a one']],
+  [
+    'a length in binary',
+    [changed(tarEntry('a', 'x'.repeat(258)), 124, `\x80${'\0'.repeat(9)}\x01\x02`)],
+    [`a ${'x'.repeat(258)}`],
+  ],
+  ['a prefix of POSIX', [changed(first(), 345, 'pets/cat')], ['pets/cat/a one']],
+  ['times of GNU in the place of the prefix', [changed(changed(first(), 257, 'ustar  \0'), 345, '14712')], ['a one']],
+  ['a name that fills its field', [tarEntry('n'.repeat(100), 'one')], [`${'n'.repeat(100)} one`]],
+  ['a sum of signed bytes', [changed(first(), 265, '\xe9', (byte) => (byte > 127 ? byte - 256 : byte))], ['a one']],
+  [
+    'folders and links',
+    [tarEntry('d/', '', '5'), tarEntry('./h', '', '1'), tarEntry('/s', '', '2')],
+    ['h is a link', 's is a link'],
+  ],
+  ['another tar before it', [tarFile({ a: 'one' })], ['a one']],
+];
+
+for (const [what, entries, members] of tars) {
+  test(`a tar may have ${what}`, async () => {
+    assert.deepEqual((await membersOf([...entries, second])).members, [...members, 'b two']);
+  });
+}
+
+test('a megabyte of zeros in a row ends a tar', async () => {
+  const zeros = Buffer.alloc(2 ** 20);
+  assert.deepEqual((await membersOf([first(), zeros, second])).members, ['a one']);
+  assert.deepEqual((await membersOf([zeros.subarray(0, 1024), first(), zeros.subarray(512), second])).members, [
+    'a one',
+    'b two',
+  ]);
+});
+
+test('sparse files and half a header are refused', async () => {
+  for (const [entries, message] of [
+    [
+      [tarEntry('a', '', 'S')],
+      /^a\.tar: a is stored without its zeros; expected a tar that was packed without --sparse$/,
+    ],
+    [[tarEntry('pax', '24 GNU.sparse.name=real\n', 'x'), first()], /^a\.tar: real is stored without its zeros/],
+    [
+      [first(), second.subarray(0, 511)],
+      /^a\.tar is cut short: it has 1535 bytes, and lacks its last header, at byte 1024;/,
+    ],
+  ] as const)
+    await assert.rejects(membersOf(entries), { code: 'DataInvalid', message });
+});
+
+test('a header with a wrong sum or without a length is none, and pax records end where no length stands', () => {
+  assert.equal(readHeader(first().subarray(0, 512).fill('b', 0, 1)), null);
+  assert.equal(readHeader(changed(first(), 124, '00000000009').subarray(0, 512)), null);
+  assert.deepEqual([...readPaxRecords(Buffer.from('6 a=1\n\0\0\x006 b=2\n'))], [['a', '1']]);
+});
+
+test('small members are read several at a time, and of large ones little more than the header', async () => {
+  const entries = (bytes: number) => ['a', 'b', 'c', 'd', 'e'].map((name) => tarEntry(name, 'x'.repeat(bytes)));
+  assert.deepEqual((await membersOf(entries(512))).reads, [4096, 4096]);
+  assert.deepEqual((await membersOf(entries(5000))).reads, [4096, 512, 512, 512, 512]);
+});
