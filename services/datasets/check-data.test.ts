@@ -73,3 +73,38 @@ test('of two texts that are judged together none may be missing, as in training'
   assert.deepEqual([unreadable.map(({ id, set }) => [id, set]), isEnough], [[['list.csv:15', 'validation']], false]);
   assert.match(unreadable[0]?.reason ?? '', /found one text; expected two/);
 });
+
+test('a row without a label is found with its line, also where the others make no job', async (context) => {
+  const found = await checked(context, { 'list.csv': 'path,label\n0.txt,even\n1.txt,\n2.txt,even' }, 0.5);
+  assert.deepEqual(found.missing, [{ id: '1.txt', set: null, reason: 'has no "label" in line 3', line: 3 }]);
+  assert.deepEqual([found.samples, found.isEnough, found.over, found.told], [3, false, [], []]);
+  assert.match(found.problem ?? '', /has one class only \("even"\)/);
+  await assert.rejects(checked(context, { 'list.csv': 'path,label\n0.txt,even' }), /has one class only/);
+});
+
+test('a copy with another label says both', async (context) => {
+  const { copies } = await checked(context, { '13.txt': 'text number 4' });
+  assert.deepEqual(
+    copies.map(({ reason }) => reason),
+    ['is the same as 4.txt (train), byte for byte, and has the label "odd" where that has "even"'],
+  );
+});
+
+test('moments that do not fit are counted among all moments, and not among the videos', async (context) => {
+  const folder = await temporaryFolder(context);
+  const rows = ['a.mp4,1,2,run,9', 'a.mp4,3,4,run,9', 'a.mp4,5,4,run,9', 'a.mp4,7,,run,9'];
+  await writeFiles(folder, { 'a.mp4': '', 'list.csv': ['path,start,end,label,video_duration', ...rows].join('\n') });
+  const job = `
+    apiVersion: thaw.dev/v1alpha1
+    kind: FineTuneJob
+    metadata: { name: moments }
+    spec:
+      task: actionDetection
+      model: { source: "file:model" }
+      data: { source: "file:list.csv", maxBadSamples: 0.25 }
+  `;
+  const places = { baseDirectory: folder, cacheDirectory: `${folder}/cache` };
+  const { samples, missing, moments, over } = await checkData(parseJobFile(job, 'job.yaml').job.spec, places, () => {});
+  assert.deepEqual([samples, missing, over], [1, [], [{ of: 'moments', bad: 2, samples: 4, allowed: 1 }]]);
+  assert.deepEqual([moments?.listed, moments?.unusable.map(({ id }) => id)], [4, ['list.csv:5', 'list.csv:4']]);
+});

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { usualMicroBatch } from '@thaw/common/job/resolve.ts';
+import sharp from 'sharp';
 import { tarFile } from '../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { writeVideos } from './formats/moments/testing/take-moments.ts';
@@ -190,4 +192,52 @@ test('time lines of annotation tools are moments, and a table of stretches may b
   }
   const { task, hasMoments } = await guessJob(path.join(folder, 'list.csv'));
   assert.deepEqual([task, hasMoments], ['videoClassification', true]);
+});
+
+test('texts and lists of several labels are known by their files', async (context) => {
+  const tagged = 'path,label\n1.png,run|jump\n2.png,run\n3.png,jump\n';
+  for (const [files, name, expected] of [
+    [{ 'a.txt': '', 'b.txt': '' }, '.', 'languageModeling: 2 texts'],
+    [{ 'ham/a.txt': '', 'spam/b.txt': '' }, '.', 'textClassification: 2 texts in 2 classes'],
+    [
+      { '0.tar': tarFile({ '1.txt': '', '1.cls': 'ham', '2.txt': '', '2.cls': 'spam' }) },
+      '.',
+      'textClassification: 2 texts in 2 classes',
+    ],
+    [{ '0.tar': tarFile({ '1.txt': '' }), 'a.txt': '' }, '.', 'languageModeling: 1 text'],
+    [{ 'list.csv': tagged }, 'list.csv', 'imageTagging: 3 pictures with any of 2 labels'],
+  ] as const)
+    assert.equal(await guessed(context, files, name), expected);
+});
+
+test('a place without samples is refused with what it has, and broken JSON where it is meant as a list', async (context) => {
+  for (const [files, name, message] of [
+    [{}, '.', /: found nothing; expected pictures, videos or texts in a folder for each class$/],
+    [{ 'a.json': '{"cut', 'b.doc': '' }, '.', /: found 1 \.\w+, 1 \.\w+; expected pictures/],
+    [{ 'a.jsonl': '{"cut' }, '.', /a\.jsonl:1: the file ends within an object/],
+    [{ 'a.json': '{"cut' }, 'a.json', /a\.json:1: the file ends within an object/],
+    [{ 'b.doc': '' }, 'b.doc', /b\.doc: found a file; expected a folder, or a job file/],
+  ] as const)
+    await assert.rejects(guessed(context, files, name), { code: 'DataInvalid', message });
+});
+
+test('a small set gets steps so small that an epoch has ten of them', async (context) => {
+  const folder = await temporaryFolder(context);
+  const microBatchOf = async (count: number) => {
+    const rows = Array.from({ length: count }, (_, i) => `This is text ${i},${i % 2}`);
+    await writeFiles(folder, { 'list.csv': ['text,label', ...rows].join('\n') });
+    return (await guessJob(path.join(folder, 'list.csv'))).microBatch;
+  };
+  assert.deepEqual(
+    [await microBatchOf(299), await microBatchOf(300), await microBatchOf(100 * usualMicroBatch)],
+    [2, 3, undefined],
+  );
+});
+
+test('pictures with masks are known by their folders', async (context) => {
+  const mask = await sharp({ create: { width: 2, height: 2, channels: 3, background: 'white' } })
+    .png()
+    .toBuffer();
+  const found = await guessed(context, { 'images/1.jpg': '', 'masks/1.png': mask });
+  assert.match(found, /^semanticSegmentation: .* with masks$/);
 });

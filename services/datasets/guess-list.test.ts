@@ -93,3 +93,10 @@ test('texts that nobody has labelled yet do not count, so that the few others fi
   const { found, microBatch } = await guessJob(path.join(folder, 'texts.jsonl'));
   assert.deepEqual([found, microBatch], ['40 texts in 2 classes', 2]);
 });
+
+test('two columns of 0 and 1, or two with several values in a cell, are not certain to be labels', async (context) => {
+  const rows = (...cells: readonly string[]) => [...cells, ...cells].map((cell, i) => `${i}.png,${cell}`);
+  const flags = await guessed(context, 'path,ill,seen', ...rows('1,1', '0,1', '1,0'));
+  const cells = await guessed(context, 'path,does,wears', ...rows('a|b,x|y', 'a,x', 'b,y'));
+  assert.deepEqual([flags.task, cells.task], ['imageClassification', 'imageClassification']);
+});

@@ -6,7 +6,7 @@ import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
 import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { type IndexedDataSet, indexDataSet } from './index-data-set.ts';
+import { findSamples, type IndexedDataSet, indexDataSet } from './index-data-set.ts';
 import type { DataSpec } from './list-samples.ts';
 
 const byHash = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
@@ -362,4 +362,21 @@ test('files that are missing and rows that lack a value are left out alike, up t
     message:
       /^spec\.data\.source: 2 of 20 .*; expected at most 5 % .* `--set data\.maxBadSamples=0\.1` leaves them out/,
   });
+});
+
+test('a refusal names the samples that were left out before, which may be its cause', async (context) => {
+  const folder = await folderWith(context, { '1.png': '', 'set.csv': 'path,label\n1.png,a\ngone.png,b' });
+  await assert.rejects(indexed(folder, { source: 'file:set.csv', missingMax: 0.5 }), {
+    code: 'DataInvalid',
+    message: /has one class only \("a"\); .*; 1 of 2 listed samples cannot be used: 1 is not there \(gone\.png\)$/,
+  });
+});
+
+test('earlier rules read no HEIC, and the first ones no JFIF either', async (context) => {
+  const folder = await folderWith(context, { 'set/a/1.heic': '', 'set/a/2.jfif': '', 'set/a/3.png': '' });
+  const countBy = async (dataRules: 1 | 2 | 3): Promise<number> => {
+    const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
+    return (await findSamples({ source: 'file:set', split: byHash, of: pictures }, places)).listed.length;
+  };
+  assert.deepEqual([await countBy(1), await countBy(2), await countBy(3)], [1, 2, 3]);
 });

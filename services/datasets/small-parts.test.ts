@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { TextList } from '@thaw/common/data/columns.ts';
+import { DigestColumn, TextList } from '@thaw/common/data/columns.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
@@ -71,4 +71,21 @@ test('labels are numbers of classes, numbers themselves, or nothing', () => {
   assert.equal(readLabels(column('a', 'b'), { ...reading, labels: 'classes' }).numberOf('a'), 1);
   assert.equal(readLabels(column('2,5', '3'), { ...reading, classes: [], labels: 'numbers' }).numberOf('2,5'), 2.5);
   assert.equal(readLabels(column('a'), { ...reading, labels: 'regions' as never }).numberOf('a'), 0);
+});
+
+test('a file that is only looked at has its look at each of its samples', async () => {
+  const looks = new DigestColumn(Buffer.from('aabb', 'hex'), 2);
+  const found = await eachOnce(['a', 'a', 'b'], async () => ({
+    bytes: Float64Array.of(1, 2),
+    looks,
+    isOfServer: false,
+  }));
+  assert.ok('looks' in found);
+  assert.deepEqual(
+    [[...found.bytes], [...found.looks]],
+    [
+      [1, 1, 2],
+      ['aa', 'aa', 'bb'],
+    ],
+  );
 });

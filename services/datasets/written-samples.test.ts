@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
@@ -49,4 +49,13 @@ test('a list that fails leaves no file, and one without texts neither', async (c
   assert.deepEqual(await readdir(path.join(folder, writtenFolder)), []);
   await listWriting(folder, 'another', async () => ({}));
   assert.deepEqual(await readdir(path.join(folder, writtenFolder)), []);
+});
+
+test('a cache folder that takes no texts is said with what was being done', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFile(path.join(folder, writtenFolder), 'a file where the folder would be');
+  await assert.rejects(
+    listWriting(folder, 'list', async (list) => list.add('text')),
+    { code: 'StorageFailed', message: /writing the texts of a list/ },
+  );
 });

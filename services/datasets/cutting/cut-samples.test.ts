@@ -76,3 +76,18 @@ test('texts that cannot be read are named, and left out as far as the job allows
   const named = await prepared(folder, { maxBadSamples: 0.9, encoding: 'windows-1252' });
   assert.match(named.plan.warnings?.join() ?? '', /^2 texts are left out: /);
 });
+
+test('three of the texts that are left out are named, and a set whose texts fill no row is refused', async (context) => {
+  const folder = await aFolder(context);
+  await writeFiles(
+    folder,
+    Object.fromEntries([1, 2, 3, 4, 5].map((i) => [`texts/calm/blank-${i}.txt`, ' '.repeat(i)])),
+  );
+  const { plan } = await prepared(folder, { maxBadSamples: 0.9 });
+  assert.match(plan.warnings?.join() ?? '', /5 texts are left out: .*; and 2 more/);
+  await writeFiles(folder, Object.fromEntries([...'abcdefghij'].map((letter) => [`short/${letter}.txt`, letter])));
+  await assert.rejects(prepared(folder, { source: 'file:short' }), {
+    code: 'DataInvalid',
+    message: /found no row in the \w+ set: its texts are too short to fill one; expected more of them/,
+  });
+});

@@ -61,3 +61,20 @@ test('a window that two parts share is counted once', () => {
   const counts = windowCounts(cutVideos({ classes: [], sets, digest: '' }, windowing), windowing);
   assert.deepEqual(counts, { train: 8 + 3, validation: 8, test: 0, ofSample: 4, seconds: 2 });
 });
+
+test('a part has the size and the digest of its video, and its name has hours and minutes', () => {
+  const two = videosOf({ seconds: 3, moments: [] }, { seconds: 7400, moments: [] });
+  const known = { ...two, ids: ['b', 'a'], byteLengths: [5, 7], contents: ['x', 'y'], looks: ['v', 'w'] };
+  const {
+    ids,
+    paths,
+    byteLengths,
+    contents = [],
+    looks = [],
+  } = partsIn(known, 'test', { ...windowing, seconds: 1, count: 3725 });
+  assert.deepEqual([...ids], ['a from 00:00:00', 'a from 01:02:05', 'b from 00:00:00']);
+  assert.deepEqual(
+    [paths, byteLengths, contents, looks].map((column) => [...column].join()),
+    ['1.mp4,1.mp4,0.mp4', '7,7,5', 'y,y,x', 'w,w,v'],
+  );
+});

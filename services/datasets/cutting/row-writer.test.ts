@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { appendFile, readdir, readFile } from 'node:fs/promises';
+import { appendFile, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -80,4 +80,23 @@ test('kept rows are found with their warnings, unless a byte is missing or too m
   assert.equal(await findKept(folder, `${digest.slice(0, -1)}0`), null);
   await appendFile(path.join(folder, rowsFile(digest)), '.');
   assert.equal(await findKept(folder, digest), null);
+});
+
+test('rows of more than a megabyte are written once each', async (context) => {
+  const folder = await temporaryFolder(context);
+  const all = [Buffer.alloc(2 ** 20, 'a'), Buffer.from('last')];
+  const rows = await openRows(folder, digest);
+  for (const [label, bytes] of all.entries()) await rows.add('train', { id: String(label), label, bytes });
+  await rows.finish();
+  await rows.close();
+  assert.ok((await readFile(path.join(folder, rowsFile(digest)))).equals(Buffer.concat(all)));
+});
+
+test('a folder that takes no rows is said with what was being done', async (context) => {
+  const file = path.join(await temporaryFolder(context), 'file');
+  await writeFile(file, '');
+  await assert.rejects(openRows(path.join(file, 'cut'), digest), {
+    code: 'StorageFailed',
+    message: /writing samples as rows/,
+  });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -91,4 +91,12 @@ test('a sample that is not there is named', async (context) => {
   const file = path.join(cacheDirectory, 'gone.png');
   const digested = digestFiles([file], { source: cacheDirectory, cacheDirectory, now: later() });
   await assert.rejects(digested, { code: 'SourceNotFound', message: /gone\.png cannot be read: ENOENT/ });
+});
+
+test('digests that are used again have the time of that use', async (context) => {
+  const { digested, kept } = await begun(context);
+  await digested();
+  const tomorrow = 1000 * (Math.floor(Date.now() / 1000) + 86_400);
+  await digested(tomorrow);
+  assert.equal((await stat(await kept())).mtimeMs, tomorrow);
 });

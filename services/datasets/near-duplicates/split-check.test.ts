@@ -8,6 +8,7 @@ import { type DataManifest, type SplitName, splitNames } from '@thaw/common/data
 import { pictureFingerprints } from '@thaw/common/modalities/pictures/fingerprint.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import sharp from 'sharp';
+import { smallBucket } from '../remote/testing/small-bucket.ts';
 import { comparedSamples } from './compared-samples.ts';
 import { readSplitCheck } from './kept-check.ts';
 import { searchBeside } from './search-beside.ts';
@@ -158,4 +159,31 @@ it('does not look again where a search on the same data came to its end', async 
   const found = await second.conclude();
   assert.deepEqual(found?.compared, { train: 2, validation: 2, test: 0 });
   assert.deepEqual(found, await first.conclude());
+});
+
+/** A sample is a number, and two are the more alike the closer they are. */
+const numbers: CheckOptions['fingerprints'] = {
+  of: async (bytes) => Number(bytes.toString()),
+  likeness(one, other) {
+    const distance = Math.abs(Number(one) - Number(other));
+    return distance < 10 ? 1 - distance / 10 : null;
+  },
+};
+
+it('reads pieces of a file on a disk and on a server, and names the most alike of the earlier samples', async (context) => {
+  const content = [13, 11, 19, 50, 10].join('');
+  await writeFile(path.join(folder, 'pieces'), content);
+  const address = `${await smallBucket(context, { pieces: content, whole: '52' })}/data`;
+  for (const place of ['pieces', `${address}/pieces`]) {
+    const pieces = (['train', 'train', 'train', 'validation', 'test'] as const).map((set, i) => {
+      return { set, id: `piece ${i}`, path: place, piece: { offset: 2 * i, bytes: 2 } };
+    });
+    const whole = ['whole', 'gone'].map((id) => ({ set: 'test', id, path: `${address}/${id}` }) as const);
+    const { check, isWhole } = await checkSplits([...pieces, ...whole], { fingerprints: numbers, dataRoot: folder });
+    assert.deepEqual(check.listed, [
+      { set: 'test', id: 'piece 4', other: { set: 'train', id: 'piece 1' }, likeness: 0.9 },
+      { set: 'test', id: 'whole', other: { set: 'validation', id: 'piece 3' }, likeness: 0.8 },
+    ]);
+    assert.deepEqual([check.compared, isWhole], [{ train: 3, validation: 1, test: 2 }, false]);
+  }
 });

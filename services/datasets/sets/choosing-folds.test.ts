@@ -67,3 +67,8 @@ it('refuses too few groups, and too small a sample', () => {
   const few = { folds: 2, samplesMax: 3 };
   assert.throws(() => choosingFolds(listOf(), spec, few), /--samples: found 3 for 2 classes; expected at least 4/);
 });
+
+it('takes numbers for no classes, of which each would need two samples', () => {
+  const list = listOf((place) => ({ label: String(place) }));
+  assert.equal(choosingFolds(list, { ...spec, labels: 'numbers' }, { folds: 2, samplesMax: 10 }).foldOf.size, 10);
+});

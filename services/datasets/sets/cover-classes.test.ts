@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
+import { coverClasses, learnClasses } from './cover-classes.ts';
 import { splitSamples } from './split-samples.ts';
 
 const fractions = { train: 0.8, validation: 0.1, test: 0.1 };
@@ -41,4 +43,40 @@ test('a small class among large ones is in each set', () => {
   const samples = labels.map((label, i) => ({ id: `${i}`, label }));
   const sets = splitSamples(samples, fractions);
   assert.equal(new Set(sets.filter((_, place) => labels[place] === 'rare')).size, 3);
+});
+
+/** Groups of one sample, written as `train:ab` for one in the training set with the classes a and b. */
+function groupsOf(written: string) {
+  const groups = written.split(' ').map((group) => group.split(':') as [SplitName, string]);
+  const classesOf = (group: number): string => groups[group]?.[1] ?? '';
+  return {
+    sets: groups.map(([set]) => set),
+    order: Uint32Array.from(groups.keys()),
+    sizes: groups.map(() => 1),
+    classesOf,
+  };
+}
+
+for (const [what, before, after] of [
+  ['gives a group that it has no need of for one with a new class', 'train:ab train:a test:c', 'train test train'],
+  ['keeps all groups that it needs', 'train:a train:b validation:c', 'train train train'],
+  [
+    'takes one group of a class, and gives one',
+    'train:a train:a train:a test:b validation:b',
+    'test train train train validation',
+  ],
+  ['never gives the last group of a class', 'train:a train:a test:b validation:c', 'test train train train'],
+  ['takes nothing where it has every class', 'train:ab train:a test:b', 'train train test'],
+] as const) {
+  test(`the training set ${what}`, () => {
+    const { sets, ...groups } = groupsOf(before);
+    learnClasses(sets, groups);
+    assert.equal(sets.join(' '), after);
+  });
+}
+
+test('a set that grows by a class gives back what no class needs, and a set without a share stays empty', () => {
+  const { sets, ...groups } = groupsOf('train:a train:b train:b validation:a validation:a train:c');
+  coverClasses(sets, groups, { train: 4, validation: 2, test: 0 });
+  assert.equal(sets.join(' '), 'train validation train train validation train');
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
+import { packRegions } from '@thaw/common/data/regions.ts';
 import { clips } from '@thaw/common/modalities/clips/clips.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { type ListedSample, SampleList } from '../sample-list.ts';
@@ -76,4 +77,93 @@ test('groups that leave a set empty, and groups that a list divides, are said to
   const listed = samples(64, (i) => ({ likelyGroup: i < 32 ? 'one' : 'two', set: sets[i % 3] as SplitName }));
   listed.groupColumn = 'group';
   assert.match(divideSamples(listed, { split, of: anySample }).warnings.join(), torn);
+});
+
+const countsOf = (sets: readonly SplitName[]): number[] =>
+  ['train', 'validation', 'test'].map((set) => sets.filter((one) => one === set).length);
+
+for (const [other, counts, warning] of [
+  ['validation', [80, 20, 20], 'there is no test set: half of the validation samples test the model'],
+  ['test', [72, 8, 40], 'there is no validation set: a tenth of the training samples validates'],
+] as const) {
+  test(`data with sets for train and ${other} gets its third one`, () => {
+    const list = samples(120, (i) => ({ set: i < 40 ? other : 'train' }));
+    const { sets, warnings, dividedBy } = divideSamples(list, { split, of: anySample });
+    assert.deepEqual([countsOf(sets), warnings, dividedBy], [counts, [warning], 'column']);
+    assert.equal(countsOf(sets.slice(0, 40))[0], 0);
+    assert.equal(countsOf(sets.slice(40))[2], 0);
+  });
+}
+
+test('likely groups stay whole when the missing set is taken, and no training set is made', () => {
+  const list = samples(120, (i) => ({ set: i < 40 ? 'validation' : 'train', likelyGroup: film(i) }));
+  list.groupColumn = 'group';
+  const divided = divideSamples(list, { split, of: anySample });
+  assert.deepEqual([tornOf(divided, film), new Set(divided.sets).size], [0, 3]);
+  const untrained = samples(8, (i) => ({ set: i < 4 ? 'validation' : 'test' }));
+  assert.deepEqual(countsOf(divideSamples(untrained, { split, of: anySample }).sets), [0, 4, 4]);
+});
+
+test('questions about one text move into the first set that has one of them', () => {
+  const divided = (...questions: readonly (readonly [text: string, set: SplitName])[]) => {
+    const list = samples(questions.length, (i) => ({
+      group: questions[i]?.[0] as string,
+      set: questions[i]?.[1] as SplitName,
+    }));
+    const { sets, warnings } = divideSamples(list, { split, of: anySample, labels: 'answers' });
+    return [sets.join(' '), ...warnings];
+  };
+  const apart = [
+    ['a', 'train'],
+    ['b', 'validation'],
+    ['c', 'test'],
+  ] as const;
+  assert.deepEqual(divided(...apart), ['train validation test']);
+  assert.deepEqual(divided(['a', 'test'], ...apart), [
+    'train train validation test',
+    '1 question is about texts that an earlier set has too, and moves there',
+  ]);
+  assert.deepEqual(divided(...apart, ['a', 'validation'], ['b', 'test']), [
+    'train validation test train validation',
+    '2 questions are about texts that an earlier set has too, and move there',
+  ]);
+});
+
+const inFold = (number: number, of: number) => ({ ...split, fold: { number, of } });
+
+test('samples that have their sets are refused for cross-validation, with what to change', () => {
+  const list = samples(8, () => ({ set: 'train' }));
+  const divide = () => divideSamples(list, { split: inFold(1, 2), of: anySample });
+  assert.throws(divide, {
+    code: 'DataInvalid',
+    message: /^spec\.data\.split\.fold: found folders that are sets, .*: name one of them as data\.source$/,
+  });
+  list.lists.push({ file: 'list.csv', lines: [] });
+  assert.throws(divide, /found a column that names the set of each sample; .*: leave the column out$/);
+});
+
+test('likely groups stay whole in folds where there are enough of them, and are said to be torn elsewhere', () => {
+  const list = samples(32, (i) => ({ likelyGroup: film(i) }));
+  list.groupColumn = 'film';
+  const whole = divideSamples(list, { split: inFold(2, 4), of: anySample });
+  assert.deepEqual([tornOf(whole, film), countsOf(whole.sets)[2], whole.groupColumn], [0, 8, 'film']);
+  const torn = divideSamples(list, { split: inFold(2, 16), of: anySample });
+  assert.deepEqual([countsOf(torn.sets)[2], torn.groupColumn], [2, undefined]);
+  assert.match(torn.warnings.join(), /of 8 groups of the column "film" lie in more than one set/);
+});
+
+test('pictures of a rare object are spread over the folds, and only a label among several may be in one alone', () => {
+  const withRare = (count: number): SampleList => {
+    const list = samples(24, (i) => {
+      const boxes = [{ label: i < count ? 1 : 0, edges: [0, 0, 1, 1], isIgnored: false }] as const;
+      return { label: '', regions: packRegions({ kind: 'boxes', width: 1, height: 1, boxes }) };
+    });
+    list.regionNames = ['usual', 'rare'];
+    return list;
+  };
+  const setsOf = (count: number, labels: 'boxes' | 'tags', number = 1) =>
+    divideSamples(withRare(count), { split: inFold(number, 4), of: anySample, labels }).sets;
+  for (const number of [1, 2, 3, 4]) assert.equal(countsOf(setsOf(4, 'boxes', number).slice(0, 4))[2], 1);
+  assert.throws(() => setsOf(1, 'boxes'), /found the class "rare" in one fold alone/);
+  assert.equal(countsOf(setsOf(1, 'tags'))[2], 6);
 });

@@ -41,3 +41,9 @@ test('what a set lacks is said, and a list without any label is refused', () => 
     message: /list\.csv has no sample with a label; expected some/,
   });
 });
+
+test('five of the labels that a set lacks are named', () => {
+  const all = [...'abcdefg'];
+  const { warnings } = shownTags(listed([all, all, []]), ['train', 'validation', 'test'], 'list.csv');
+  assert.deepEqual(warnings, ['no test sample has a, b, c, d, e and 2 more: the test says nothing about that']);
+});

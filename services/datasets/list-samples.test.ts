@@ -1,0 +1,85 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { classesIn } from '@thaw/common/data/regions.ts';
+import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
+import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { photograph } from './formats/regions/testing/take-pictures.ts';
+import { type DataSpec, listSamples } from './list-samples.ts';
+
+type Lists = readonly [train: string, validation: string, test: string];
+
+const picture = await photograph({ width: 4, height: 4 });
+
+/** Lists the samples of three lists that are one set each, beside three pictures. */
+async function listed(context: TestContext, ending: string, [train, validation, test]: Lists, spec: Partial<DataSpec>) {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { [`a.${ending}`]: train, [`b.${ending}`]: validation, [`c.${ending}`]: test });
+  await writeFiles(folder, { '1.jpg': picture, '2.jpg': picture, '3.jpg': picture });
+  const split = {
+    kind: 'explicit',
+    train: `file:a.${ending}`,
+    validation: `file:b.${ending}`,
+    test: `file:c.${ending}`,
+  } as const;
+  const written = { add: (text: string) => ({ file: 'texts', offset: 0, bytes: text.length }) };
+  const options = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), written };
+  return listSamples({ source: 'file:.', split, of: texts, ...spec }, folder, options);
+}
+
+test('sets have one list of labels, and what one of them lacks is named with it', async (context) => {
+  const lists = [
+    'path,label\n1.jpg,run|jump',
+    'path,label\n2.jpg,fly|jump\ngone.jpg,run',
+    'path,label\n3.jpg,fly\n,run',
+  ] as const;
+  const { samples } = await listed(context, 'csv', lists, { of: pictures, labels: 'tags', missingMax: 1 });
+  const labelsOf = (regions?: Uint8Array) =>
+    Array.from(classesIn(regions as Uint8Array), (label) => samples.regionNames[label]).sort();
+  assert.deepEqual(
+    Array.from(samples, ({ id, regions }) => `${id} ${labelsOf(regions)}`),
+    ['train/1.jpg jump,run', 'validation/2.jpg fly,jump', 'test/3.jpg fly'],
+  );
+  assert.deepEqual(
+    [samples.missing, samples.lacking],
+    [['validation/gone.jpg'], [{ id: 'test/c.csv:3', column: 'path', line: 3 }]],
+  );
+});
+
+test('an answer that is misplaced is named with its set', async (context) => {
+  const asked = (answer: string) => JSON.stringify({ question: 'Who?', context: 'Ada', answer });
+  const { samples } = await listed(context, 'jsonl', [asked('Ada'), asked('Bob'), asked('Ada')], { labels: 'answers' });
+  assert.deepEqual(
+    samples.misplaced.map(({ id }) => id),
+    ['validation/b.jsonl:1'],
+  );
+});
+
+test('all sets have pairs of texts, which is said once, or none has', async (context) => {
+  const [pair, single] = ['premise,hypothesis,label\nIt rains.,It is wet.,yes', 'text,label\nIt rains.,yes'];
+  const { arePairs, warnings } = await listed(context, 'csv', [pair, pair, pair], {});
+  assert.deepEqual([arePairs, warnings.length], [true, 1]);
+  assert.equal((await listed(context, 'csv', [single, single, single], {})).arePairs, undefined);
+  await assert.rejects(listed(context, 'csv', [pair, single, pair], {}), {
+    code: 'DataInvalid',
+    message:
+      /^spec\.data\.split\.folders: found two texts for each sample of train and test, and one in the other sets;/,
+  });
+});
+
+test('all sets have the points of the training set', async (context) => {
+  const coco = (id: number, point: string) =>
+    JSON.stringify({
+      images: [{ id, file_name: `${id}.jpg` }],
+      categories: [{ id: 1, name: 'fish', keypoints: [point] }],
+      annotations: [{ image_id: id, category_id: 1, bbox: [0, 0, 2, 2], keypoints: [1, 1, 2] }],
+    });
+  const withLast = (point: string) =>
+    listed(context, 'json', [coco(1, 'eye'), coco(2, 'eye'), coco(3, point)], { of: pictures, labels: 'points' });
+  assert.deepEqual((await withLast('eye')).samples.skeleton?.names, ['eye']);
+  await assert.rejects(
+    withLast('fin'),
+    /spec\.data\.split\.folders\.test: found "fin" as point 1; expected "eye" as in the training set/,
+  );
+});
