@@ -26,3 +26,14 @@ for (const [what, written, name] of [
     assert.deepEqual(pages, [{ objects: [{ path: `${name}.png`, bytes: 7, etag: '"e"' }], folders: [`${name}/`] }]);
   });
 }
+
+it('refuses an answer that is no list of objects', async (context) => {
+  const server = createServer((_request, response) => response.end('<html>Sign in</html>'));
+  const root = bucketRoot('s3://pictures', 'data', {
+    endpoint: `http://127.0.0.1:${await listeningPort(context, server)}`,
+  });
+  await assert.rejects(listObjects(root, 'cat/', { field: 'data', isFlat: false }).next(), {
+    code: 'SourceNotFound',
+    message: 'data: s3://pictures/cat/ cannot be listed: its server answers with no list of objects',
+  });
+});

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, test } from 'node:test';
-import { s3Refusal } from './s3-refusal.ts';
+import { regionIn, s3Refusal } from './s3-refusal.ts';
 import { s3Bucket } from './s3-server.ts';
 
 process.env.AWS_EC2_METADATA_DISABLED = 'true';
@@ -126,3 +126,17 @@ for (const [what, environment, message] of [
     );
   });
 }
+
+test('an answer that sends a request elsewhere names the region in a header or in its text', async () => {
+  const regionOf = (status: number, header?: string) => {
+    const headers = header === undefined ? {} : { 'x-amz-bucket-region': header };
+    return regionIn(new Response(xml('PermanentRedirect', '<Region>eu-west-1</Region>'), { status, headers }));
+  };
+  assert.deepEqual(await Promise.all([regionOf(400), regionOf(307), regionOf(301, 'ap-south-1')]), [
+    'eu-west-1',
+    'eu-west-1',
+    'ap-south-1',
+  ]);
+  assert.deepEqual(await Promise.all([regionOf(200), regionOf(403), regionOf(301, 'no.region/')]), [null, null, null]);
+  assert.equal(await regionIn(new Response(xml('InvalidRequest'), { status: 400 })), null);
+});

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { clientCommit } from './client-cache.ts';
 import { openSnapshot } from './open-snapshot.ts';
 import { smallHub } from './testing/small-hub.ts';
 
@@ -67,4 +68,20 @@ test('with HF_HUB_OFFLINE nobody is asked, and what is on this machine is taken'
       /hf:owner\/net@main is not in the cache folder, and HF_HUB_OFFLINE is set, so that nobody is asked for it$/,
   });
   assert.deepEqual(hub.asked, []);
+});
+
+test('a commit of the client is found by a branch or by itself, with its links alone, and only with weights', async (context) => {
+  const commit = 'c'.repeat(40);
+  const cache = await clientCache(context, commit);
+  const snapshot = path.join(cache, 'models--owner--net', 'snapshots', commit);
+  await mkdir(path.join(snapshot, 'onnx'));
+  await symlink('../../refs/main', path.join(snapshot, 'notes.txt'));
+  const namesAt = async (revision: string) => {
+    const found = await clientCommit(cache, { repository: 'owner/net', revision });
+    return found?.files.map(({ name, bytes }) => `${name} ${bytes}`).sort() ?? null;
+  };
+  const names = ['config.json 8', 'model.safetensors 5000'];
+  assert.deepEqual(await Promise.all(['main', commit, 'v2', 'd'.repeat(40)].map(namesAt)), [names, names, null, null]);
+  await rm(path.join(snapshot, 'model.safetensors'));
+  assert.equal(await namesAt('main'), null);
 });

@@ -191,3 +191,20 @@ it('refused: an endpoint that cannot be meant, without its password', async () =
     message: /^HF_ENDPOINT: found https:\/\/…; expected https:\/\/HOST/,
   });
 });
+
+it('refused: a small file of the listed length with other bytes', async () => {
+  const snapshot = await open();
+  hub.files = { 'config.json': Buffer.from(config).reverse() };
+  await assert.rejects(snapshot.fetch('config.json'), {
+    code: 'ModelInvalid',
+    message: /config\.json: found other bytes than the hub lists; expected 28 with blob [0-9a-f]{40}$/,
+  });
+});
+
+it('a download is announced from a megabyte on', async () => {
+  hub.files = { small: Buffer.alloc(2 ** 20 - 1), large: Buffer.alloc(2 ** 20) };
+  const said: string[] = [];
+  const snapshot = await open('hf:owner/net', { fetching: (what) => void said.push(what) });
+  for (const name of Object.keys(hub.files)) await snapshot.fetch(name);
+  assert.deepEqual(said, ['hf:owner/net (large)']);
+});

@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { createServer } from 'node:http';
+import { type TestContext, test } from 'node:test';
+import { listeningPort } from '../../../test/support/loopback-proxy.ts';
+import { commitOf, filesOf } from './hub-listing.ts';
+import { openHub } from './hub-server.ts';
+
+const name = { repository: 'owner/net', revision: 'v1' };
+const [commit, blob, sha256] = ['a'.repeat(40), 'b'.repeat(40), 'c'.repeat(64)];
+
+/** A hub that has these answers below the model's address; a number is a status, and anything else is not there. */
+async function hubWith(context: TestContext, answers: Readonly<Record<string, object | number>>) {
+  const server = createServer(({ url = '' }, response) => {
+    const answer = answers[url.replace('/api/models/owner/net', '')] ?? 404;
+    if (typeof answer === 'number') response.writeHead(answer).end();
+    else response.end(JSON.stringify(answer));
+  });
+  return openHub(name, { endpoint: `http://127.0.0.1:${await listeningPort(context, server)}` });
+}
+
+const file = (path: string) => ({ type: 'file', path, size: 3, oid: blob });
+
+test('a licence is a name, or none', async (context) => {
+  for (const [cardData, licence] of [
+    [{ license: 'mit' }, 'mit'],
+    [{ license: ['mit'] }, null],
+    [null, null],
+  ]) {
+    const hub = await hubWith(context, { '/revision/v1': { sha: commit, cardData } });
+    assert.deepEqual(await commitOf(hub, name), { commit, licence });
+  }
+});
+
+test('a mirror that gives no reason is asked whether the model or its revision is missing', async (context) => {
+  await assert.rejects(commitOf(await hubWith(context, { '': {} }), name), /owner\/net has no revision "v1"/);
+  await assert.rejects(commitOf(await hubWith(context, {}), name), /there is no model owner\/net/);
+});
+
+test('a server that answers otherwise is no hub', async (context) => {
+  await assert.rejects(commitOf(await hubWith(context, { '/revision/v1': { sha: 'v1' } }), name), {
+    code: 'SourceNotFound',
+    message: /127\.0\.0\.1:\d+ does not answer as a Hugging Face hub; expected one in HF_ENDPOINT$/,
+  });
+});
+
+test('files are those at the top and those beside a named one, whose folder may be missing', async (context) => {
+  const hub = await hubWith(context, {
+    [`/tree/${commit}`]: [file('config.json'), { type: 'directory', path: 'onnx', oid: blob }],
+    [`/tree/${commit}/onnx`]: [{ ...file('onnx/a.onnx'), lfs: { oid: sha256 } }],
+  });
+  const top = { name: 'config.json', bytes: 3, sha256: null, blob };
+  assert.deepEqual(await filesOf(hub, { ...name, file: 'onnx/a.onnx' }, commit), [
+    top,
+    { ...top, name: 'onnx/a.onnx', sha256 },
+  ]);
+  assert.deepEqual(await filesOf(hub, { ...name, file: 'other/a.onnx' }, commit), [top]);
+});
+
+test('the files of a branch stand in for those of its commit only where that is not found', async (context) => {
+  const forbidden = await hubWith(context, { [`/tree/${commit}`]: 403, '/tree/v1': [file('config.json')] });
+  await assert.rejects(filesOf(forbidden, name, commit), /the hub gives no access to owner\/net/);
+  await assert.rejects(filesOf(await hubWith(context, {}), name, commit), /there is no model owner\/net/);
+});

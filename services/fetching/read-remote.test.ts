@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { createServer, type RequestListener } from 'node:http';
+import { type TestContext, test } from 'node:test';
+import { listeningPort } from '../../test/support/loopback-proxy.ts';
+import { type ReadOptions, readRemote } from './read-remote.ts';
+import { webServer } from './web-server.ts';
+
+async function read(context: TestContext, answer: RequestListener, options: Partial<ReadOptions> = {}) {
+  const url = new URL(`http://127.0.0.1:${await listeningPort(context, createServer(answer))}/a`);
+  return readRemote({ server: webServer, url, shown: 'a.csv' }, 'data', { bytesMax: 5, ...options });
+}
+
+const answering =
+  (status: number, headers = {}, body = ''): RequestListener =>
+  (_, response) =>
+    response.writeHead(status, headers).end(body);
+
+test('a file of the largest size is read, and a part of one tells the length of the whole', async (context) => {
+  assert.deepEqual(await read(context, answering(200, { etag: '"e"' }, '12345')), {
+    bytes: Buffer.from('12345'),
+    etag: '"e"',
+  });
+  const echo: RequestListener = ({ headers }, response) =>
+    response.writeHead(206, { 'content-range': 'bytes 2-10/70' }).end(headers.range);
+  assert.deepEqual(await read(context, echo, { bytesMax: 10, part: { offset: 2, bytes: 8 } }), {
+    bytes: Buffer.from('bytes=2-9'),
+    etag: null,
+    fileBytes: 70,
+  });
+});
+
+const refusals: readonly (readonly [what: string, RequestListener, reason: string, Partial<ReadOptions>?])[] = [
+  ['a file that is too large', answering(200, {}, '123456'), 'it has more than 5 bytes'],
+  ['a file that is not there', answering(404), 'its server says 404 Not Found'],
+  [
+    'a server that is busy for too long',
+    answering(503, { 'retry-after': '301' }),
+    'its server says 503 Service Unavailable; it takes requests again in 301 s',
+  ],
+  ['a way in a circle', answering(302, { location: '/a' }), 'its server leads on 10 times; expected the file'],
+  [
+    'another part than the one asked for',
+    answering(206, { 'content-range': 'bytes 0-0/9' }, '1'),
+    'its server gives no parts of files',
+    { part: { offset: 1, bytes: 1 } },
+  ],
+];
+
+for (const [what, answer, reason, options] of refusals) {
+  test(`${what} is refused at once`, (context) =>
+    assert.rejects(read(context, answer, options), {
+      code: 'SourceNotFound',
+      message: `data: a.csv cannot be read: ${reason}`,
+    }));
+}
