@@ -6,7 +6,7 @@ import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { layerOutput } from '../../../../../test/support/layer-gradients.ts';
-import { modelMessage } from '../onnx-model.ts';
+import { modelMessage, type StoredTensor } from '../onnx-model.ts';
 
 /** A node's name is that of its output too. An operation of another domain is `DOMAIN:OPERATION`. */
 export type NodeRow = readonly [name: string, operation: string, inputs: string, attributes?: Record<string, number[]>];
@@ -24,6 +24,12 @@ export interface FileWishes {
 
 export function someNumbers(shape: readonly number[]): Tensor {
   return { shape, data: Float32Array.from({ length: elementsOf(shape) }, (_, i) => Math.sin(1 + 7 * i)) };
+}
+
+/** A tensor as it is decoded, with nothing in the fields that are not given. */
+export function aTensor(fields: Partial<StoredTensor>): StoredTensor {
+  const lists = { floats: [], ints: [], longs: [], doubles: [], external: [] };
+  return { name: 'w', dims: [2], dataType: 1, raw: new Uint8Array(), ...lists, ...fields };
 }
 
 export function anOnnxFile({

@@ -1,0 +1,114 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Case, flowingInput, testCases, testRefusals, translated, whole } from '../testing/an-operation.ts';
+
+const x = [-4, -1, 0, 0.5, 2, 5];
+const each = (compute: (value: number) => number): number[] => x.map(compute);
+const within = (value: number, low: number, high: number): number => Math.min(high, Math.max(low, value));
+const belowZero = (compute: (value: number) => number): number[] => each((one) => (one < 0 ? compute(one) : one));
+const softplus = (value: number): number => Math.log(1 + Math.exp(value));
+/** The error function of x, from tables. */
+const erf = [-1, -0.8427008, 0, 0.5204999, 0.9953223, 1];
+
+// biome-ignore format: a table
+testCases('arithmetic stretches its operands, whichever of them depends on the sample', [
+  ['Add', [[[1], [2]], [10, 20]], [[11, 21], [12, 22]]],
+  ['Add', [[1, 2], 3], [4, 5]],
+  ['Sub', [[[1], [2]], [10, 20]], [[-9, -19], [-8, -18]]],
+  ['Sub', [[1, 2], 3], [-2, -1]],
+  ['Mul', [[1, 2], 3], [3, 6]],
+  ['Div', [[1, 2], 4], [0.25, 0.5]],
+  ['Div', [[1, 6], [4, 2]], [0.25, 3]],
+  ['Max', [[1, 6], 4], [4, 6]],
+  ['Min', [[1, 6], [4, 5], 2], [1, 2]],
+  ['Sum', [[1, 2], [3, 4], 5], [9, 11]],
+  ['Mean', [[1, 2], [3, 5], 5], [3, 4]],
+], [0, 1]);
+
+// biome-ignore format: a table
+testCases('functions are those of their names', [
+  ['Neg', [x], each((one) => -one)],
+  ['Abs', [x], each(Math.abs)],
+  ['Exp', [x], each(Math.exp)],
+  ['Erf', [x], erf],
+  ['Softplus', [x], each(softplus)],
+  ['Log', [[1, Math.E]], [0, 1]],
+  ['Sqrt', [[4, 0.25]], [2, 0.5]],
+  ['Reciprocal', [[4, -0.5]], [0.25, -2]],
+  ['Clip', [x, -1, 1], [-1, -1, 0, 0.5, 1, 1]],
+  ['Clip', [x, 0, 3], [0, 0, 0, 0.5, 2, 3]],
+  ['Clip', [x, null, 1], [-4, -1, 0, 0.5, 1, 1]],
+  ['Clip', [x, 1], [1, 1, 1, 1, 2, 5]],
+  ['Clip@9', [x], [-2, -1, 0, 0.5, 2, 3], { min: -2, max: 3 }],
+]);
+
+// biome-ignore format: a table
+testCases('activations have the formulas and the usual settings of ONNX', [
+  ['Relu', [x], belowZero(() => 0)],
+  ['LeakyRelu', [x], belowZero((one) => 0.01 * one)],
+  ['LeakyRelu', [x], belowZero((one) => 0.25 * one), { alpha: 0.25 }],
+  ['PRelu', [[[-2, 2], [-2, 2]], [[0.5], [3]]], [[-1, 2], [-6, 2]]],
+  ['Elu', [x], belowZero(Math.expm1)],
+  ['Elu', [x], belowZero((one) => 0.5 * Math.expm1(one)), { alpha: 0.5 }],
+  ['Selu', [x], belowZero((one) => 1.67326319 * Math.expm1(one)).map((one) => 1.05070102 * one)],
+  ['Selu', [x], belowZero((one) => 2 * Math.expm1(one)).map((one) => 3 * one), { alpha: 2, gamma: 3 }],
+  ['Sigmoid', [x], each((one) => (1 + Math.tanh(one / 2)) / 2)],
+  ['Tanh', [x], each(Math.tanh)],
+  ['Gelu', [[-1, 2]], [-0.1586553, 1.9544997]],
+  ['Gelu', [x], each((one) => (one / 2) * (1 + Math.tanh(Math.sqrt(2 / Math.PI) * (one + 0.044715 * one ** 3)))), { approximate: 'tanh' }],
+  ['Mish', [x], each((one) => one * Math.tanh(softplus(one)))],
+  ['HardSwish', [x], each((one) => one * within(one / 6 + 0.5, 0, 1))],
+  ['HardSigmoid', [x], each((one) => within(0.2 * one + 0.5, 0, 1))],
+  ['HardSigmoid', [x], each((one) => within(one / 6 + 0.5, 0, 1)), { alpha: 1 / 6 }],
+  ['HardSigmoid', [x], each((one) => within(one / 6 + 0.25, 0, 1)), { alpha: 1 / 6, beta: 0.25 }],
+]);
+
+const powers = (bases: readonly number[], exponents: readonly number[]): Case[] =>
+  exponents.map((exponent) => ['Pow', [bases, exponent], bases.map((base) => base ** exponent)]);
+
+// biome-ignore format: a table
+testCases('whole powers up to the eighth take bases below 0, and all others those above', [
+  ...powers([-2, 0.5], [1, 2, 3, 8, -1, -2]),
+  ...powers([4, 0.5], [0, 0.5, -0.5, 1.5, 9]),
+  ['Pow', [[2, 3], [3, 2]], [8, 9]],
+]);
+
+testCases('an exponent may depend on the sample', [['Pow', [2, [3, -1]], [8, 0.5]]], [1]);
+
+// biome-ignore format: a table
+testCases('whole numbers are cut towards 0, and truth values are 0 or 1', [
+  ['Div', [whole([7, -7]), whole(2)], [3, -3]],
+  ['Div', [whole([7, -7]), 2], [3.5, -3.5]],
+  ['Pow', [whole([2, 5]), 0.5], [1, 2]],
+  ['Cast', [[1.7, -1.7]], [1, -1], { to: 7 }],
+  ['Cast', [[0.5, 0, -3]], [1, 0, 1], { to: 9 }],
+  ['CastLike', [[1.7], whole(0)], [1]],
+  ['CastLike', [[1.7], 0], [1.7]],
+  ['IsNaN', [[1, Number.NaN]], [0, 1]],
+], []);
+
+test('whole numbers become fractions by a cast, and what depends on the sample stays as it is', () => {
+  const sample = flowingInput([2]);
+  const cast = (input: typeof sample) => translated('Cast', [input], { attributes: { to: 10 } })[0];
+  assert.deepEqual(cast(whole([3])), { shape: [1], data: Float32Array.of(3) });
+  assert.equal(cast(sample), sample);
+  assert.deepEqual(translated('IsNaN', [sample]), [whole(0)]);
+});
+
+// biome-ignore format: a table
+testCases('a known condition chooses between constants and what depends on the sample', [
+  ['Where', [whole([1, 0]), [[1], [2]], [8, 9]], [[1, 9], [2, 9]]],
+  ['Where', [whole([[1], [1]]), [1, 2], 9], [[1, 2], [1, 2]]],
+  ['Where', [whole(0), 0, [8, 9]], [8, 9]],
+], [1, 2]);
+
+// biome-ignore format: a table
+testCases('a mask may hold infinities, which no weight may', [
+  ['Max', [[1, 2], [Number.NEGATIVE_INFINITY, 3]], [1, 3]],
+  ['Min', [[1, 2], [0, Number.POSITIVE_INFINITY]], [0, 2]],
+]);
+
+testRefusals('neither whole numbers nor conditions may depend on the sample', 'NotSupported', [
+  ['Cast', [flowingInput([2])], /found a cast to int64 of what depends on the picture/, { to: 7 }],
+  ['Where', [flowingInput([2]), 1, 2], /its input "input0" depends on the picture/],
+]);

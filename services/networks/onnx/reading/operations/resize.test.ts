@@ -1,0 +1,63 @@
+import { type Attributes, type Case, type Nested, testCases, testRefusals, whole } from '../testing/an-operation.ts';
+
+const line = [0, 10, 20, 30];
+
+/** A line that is brought to the length of what is expected. */
+function sized(from: Nested, expected: readonly number[], attributes: Attributes): Case {
+  return ['Resize', [from, null, null, whole([expected.length])], expected, attributes];
+}
+const linear = (coordinates: string): Attributes => ({ mode: 'linear', coordinate_transformation_mode: coordinates });
+const nearest = (rounding: string): Attributes => ({
+  coordinate_transformation_mode: 'asymmetric',
+  nearest_mode: rounding,
+});
+
+// The line is ten times the number of its entries, so that a linear resizing shows where each new one lies.
+testCases('new entries lie where the transformation of coordinates says', [
+  sized(line, [0, 2.5, 7.5, 12.5, 17.5, 22.5, 27.5, 30], { mode: 'linear' }),
+  sized(line, [15], linear('half_pixel')),
+  sized(line, [5, 25], linear('pytorch_half_pixel')),
+  sized(line, [0], linear('pytorch_half_pixel')),
+  sized(line, [0, 7.5, 15, 22.5, 30], linear('align_corners')),
+  sized(line, [0, 30], linear('align_corners')),
+  sized(line, [0], linear('align_corners')),
+  sized(line, [0, 8, 16, 24, 30], linear('asymmetric')),
+]);
+
+// The new entries lie at 0, 0.25, 0.5, 0.75, 1 and behind the last one.
+testCases('the nearest entry is found by each way of rounding', [
+  sized([1, 2], [1, 1, 1, 2, 2, 2, 2, 2], { coordinate_transformation_mode: 'asymmetric' }),
+  sized([1, 2], [1, 1, 2, 2, 2, 2, 2, 2], nearest('round_prefer_ceil')),
+  sized([1, 2], [1, 1, 1, 1, 2, 2, 2, 2], nearest('floor')),
+  sized([1, 2], [1, 2, 2, 2, 2, 2, 2, 2], nearest('ceil')),
+]);
+
+// Half way between two entries, Keys' filter weighs them by (4 - a) / 8, and those beside them by a / 8.
+testCases('a cubic resizing weighs four entries, and repeats those at the ends', [
+  sized([0, 32, 0, 0], [0, 19, 32, 19, 0, -3, 0], { ...linear('align_corners'), mode: 'cubic' }),
+  sized([16, 0, 0], [16, 8, 0, -1, 0], { ...linear('align_corners'), mode: 'cubic', cubic_coeff_a: -0.5 }),
+]);
+
+// biome-ignore format: a table
+testCases('each axis has its scale or size, and a scale counts as it is, not by the length that it gives', [
+  ['Resize', [[[1, 2], [3, 4]], null, [2, 1]], [[1, 2], [1, 2], [3, 4], [3, 4]]],
+  ['Resize', [[[1, 2], [3, 4]], null, null, whole([4])], [[1, 1, 2, 2], [3, 3, 4, 4]], { axes: [-1] }],
+  ['Resize@11', [[[0, 2], [4, 6]], [], [], whole([3, 3])], [[0, 1, 2], [2, 3, 4], [4, 5, 6]], linear('align_corners')],
+  ['Resize', [line, null, [0.625]], [0, 16], linear('asymmetric')],
+]);
+
+const doubled = [line, null, [2]];
+
+testRefusals('ways of resizing that Thaw lacks are refused by their names', 'NotSupported', [
+  ['Resize@10', doubled, /found opset 10; expected at least 11/],
+  ['Resize', doubled, /found the attribute antialias/, { antialias: 1 }],
+  ['Resize', doubled, /found the attribute exclude_outside/, { exclude_outside: 1 }],
+  ['Resize', doubled, /"not_larger"; expected stretch$/, { keep_aspect_ratio_policy: 'not_larger' }],
+  ['Resize', doubled, /found mode "area"; expected nearest, linear, cubic$/, { mode: 'area' }],
+  ['Resize', doubled, /"tf_crop_and_resize"/, linear('tf_crop_and_resize')],
+]);
+
+testRefusals('an axis that would have no entries is refused', 'ModelInvalid', [
+  ['Resize', [line], /found a length of 0 for axis 0/],
+  ['Resize', [line, null, [0.2]], /found a length of 0 for axis 0/],
+]);

@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { assertNear, testCases, testRefusals, translated, whole } from '../testing/an-operation.ts';
+
+const x = [[1, 2, 3], [4, 5, 6]]; // biome-ignore format: a matrix
+const line = [1, 2, 3, 4, 5];
+
+// biome-ignore format: a table
+testCases('tensors tell their shapes, and get others', [
+  ['Dropout', [x], x],
+  ['Shape', [[x]], [1, 2, 3]],
+  ['Shape', [[x]], [2], { start: 1, end: -1 }],
+  ['Size', [x], 6],
+  ['Reshape', [x, whole([3, -1])], [[1, 2], [3, 4], [5, 6]]],
+  ['Reshape', [x, whole([-1, 0, 1])], [[[1], [2], [3]], [[4], [5], [6]]]],
+  ['Flatten', [[x]], [[1, 2, 3, 4, 5, 6]]],
+  ['Flatten', [[x]], x, { axis: -1 }],
+  ['Squeeze', [[[[1], [2]]]], [1, 2]],
+  ['Squeeze', [[[[1], [2]]], whole([-1])], [[1, 2]]],
+  ['Squeeze@11', [[[[1], [2]]]], [[1], [2]], { axes: [0] }],
+  ['Unsqueeze', [[1, 2], whole([-1, 0])], [[[1], [2]]]],
+  ['Unsqueeze@11', [x], [[[1, 2, 3]], [[4, 5, 6]]], { axes: [1] }],
+  ['Transpose', [x], [[1, 4], [2, 5], [3, 6]]],
+  ['Transpose', [[x]], [[[1], [2], [3]], [[4], [5], [6]]], { perm: [1, 2, 0] }],
+]);
+
+// biome-ignore format: a table
+testCases('tensors are joined, repeated and picked from', [
+  ['Concat', [x, [[7], [8]]], [[1, 2, 3, 7], [4, 5, 6, 8]], { axis: -1 }],
+  ['Concat', [x, [[7, 8, 9]]], [...x, [7, 8, 9]], { axis: 0 }],
+  ['Expand', [[[1], [2]], whole([2, 1, 2])], [[[1, 1], [2, 2]], [[1, 1], [2, 2]]]],
+  ['Tile', [[[1, 2]], whole([2, 3])], [[1, 2, 1, 2, 1, 2], [1, 2, 1, 2, 1, 2]]],
+  ['Gather', [x, whole(1)], [4, 5, 6]],
+  ['Gather', [x, whole([[-1, 0]])], [[[3, 1]], [[6, 4]]], { axis: 1 }],
+]);
+
+// biome-ignore format: a table
+testCases('slices count from either end, in either direction, and stop at the ends', [
+  ['Slice', [line, whole([1]), whole([-1])], [2, 3, 4]],
+  ['Slice', [line, whole([-99]), whole([99]), whole([0]), whole([2])], [1, 3, 5]],
+  ['Slice', [line, whole([99]), whole([-99]), whole([0]), whole([-2])], [5, 3, 1]],
+  ['Slice', [line, whole([-2]), whole([0]), whole([0]), whole([-1])], [4, 3, 2]],
+  ['Slice', [line, whole([-99]), whole([-99]), whole([0]), whole([-1])], [1]],
+  ['Slice', [line, whole([3]), whole([1])], []],
+  ['Slice', [x, whole([1, 0]), whole([3, 1]), whole([-1, 0])], [[2, 3]]],
+  ['Slice@9', [x], [[2], [5]], { starts: [1], ends: [2], axes: [1] }],
+]);
+
+test('a tensor is split into parts of given sizes, or into equal ones with a shorter last', () => {
+  const even = translated('Split', [line], { outputs: 3 });
+  const given = translated('Split', [x, whole([1, 2])], { outputs: 2, attributes: { axis: 1 } });
+  const expected = [[1, 2], [3, 4], [5], [[1], [4]], [[2, 3], [5, 6]]]; // biome-ignore format: tensors
+  assert.deepEqual([even.length, given.length], [3, 2]);
+  for (const [i, part] of expected.entries()) assertNear([...even, ...given][i], part);
+});
+
+// biome-ignore format: a table
+testCases('tensors are padded with a number or with their own, and cropped by a negative padding', [
+  ['Pad', [x, whole([1, 0, 0, 2])], [[0, 0, 0, 0, 0], [1, 2, 3, 0, 0], [4, 5, 6, 0, 0]]],
+  ['Pad', [x, whole([1, -1]), 0.5, whole([-1])], [[0.5, 1, 2], [0.5, 4, 5]]],
+  ['Pad', [line, whole([-1, -2]), 9], [2, 3]],
+  ['Pad@9', [[1, 2]], [1, 2, 7], { pads: [0, 1], value: 7 }],
+  ['Pad', [[1, 2, 3], whole([2, 1])], [1, 1, 1, 2, 3, 3], { mode: 'edge' }],
+  ['Pad', [[1, 2, 3], whole([2, 2])], [3, 2, 1, 2, 3, 2, 1], { mode: 'reflect' }],
+  ['Pad', [[1, 2, 3], whole([2, 1])], [2, 3, 1, 2, 3, 1], { mode: 'wrap' }],
+]);
+
+test('a padded list of sizes is one of whole numbers still', () => {
+  assert.deepEqual(translated('Pad', [whole([4, 5]), whole([1, 0]), whole(1)]), [whole([1, 4, 5])]);
+});
+
+/** Eight channels of one row and two columns. */
+const deep = [[0, 1, 2, 3, 4, 5, 6, 7].map((channel) => [[channel, channel + 10]])];
+const wide = [[[[0, 2, 10, 12], [4, 6, 14, 16]], [[1, 3, 11, 13], [5, 7, 15, 17]]]]; // biome-ignore format: a tensor
+
+// biome-ignore format: a table
+testCases('channels become blocks of pixels, and blocks channels', [
+  ['DepthToSpace', [deep], wide, { blocksize: 2 }],
+  ['DepthToSpace', [deep], [[[[0, 1, 10, 11], [2, 3, 12, 13]], [[4, 5, 14, 15], [6, 7, 16, 17]]]], { blocksize: 2, mode: 'CRD' }],
+  ['SpaceToDepth', [wide], deep, { blocksize: 2 }],
+]);
+
+testRefusals('shapes, orders and indices that do not fit are refused', 'ModelInvalid', [
+  ['Reshape', [x, whole([4, -1])], /found the shape \[4,1\.5\] for a tensor of \[2,3\]/],
+  ['Reshape', [x, whole([0, 3])], /found the shape \[0,3\]/, { allowzero: 1 }],
+  ['Transpose', [x], /found the order \[1,1\] .*; expected each axis once/, { perm: [1, 1] }],
+  ['Gather', [x, whole(2)], /found the index 2; expected one of the 2 entries/],
+  ['Gather', [x, whole(-3)], /expected one of the 2 entries/],
+  ['Concat', [x, [[1, 2]]], /\[2,3\].*\[1,2\]/, { axis: 0 }],
+  ['Expand', [x, whole([2])], /found the shapes \[2,3\] and \[2\]/],
+  ['Slice', [line, whole([0]), whole([1]), whole([0]), whole([0])], /found a step of 0/],
+]);
+
+testRefusals('an unknown way of padding is refused', 'NotSupported', [
+  ['Pad', [line, whole([1, 1])], /found the mode "symmetric"/, { mode: 'symmetric' }],
+]);

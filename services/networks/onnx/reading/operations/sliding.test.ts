@@ -1,0 +1,58 @@
+import { type Nested, testCases, testRefusals } from '../testing/an-operation.ts';
+
+/** One sample, or one filter, with these channels. */
+const of = (...channels: readonly Nested[]): Nested => [channels];
+const line = of([1, 2, 3, 4, 5]);
+const square = of([[1, 2, 3], [4, 5, 6], [7, 8, 9]]); // biome-ignore format: a matrix
+/** A kernel by which the digits of a result are the numbers under it. */
+const digits = of([10, 1]);
+
+// biome-ignore format: a table
+testCases('a convolution pads, steps and spreads as its attributes say', [
+  ['Conv', [line, digits, [0.5]], of([12.5, 23.5, 34.5, 45.5])],
+  ['Conv', [line, digits], of([0, 12, 34, 50]), { pads: [2, 1], strides: [2] }],
+  ['Conv', [line, digits], of([12, 23, 34, 45, 50]), { auto_pad: 'SAME_UPPER' }],
+  ['Conv', [line, digits], of([1, 12, 23, 34, 45]), { auto_pad: 'SAME_LOWER' }],
+  ['Conv', [line, digits], of([13, 35]), { dilations: [2], strides: [2] }],
+  ['Conv', [square, of([[1000, 100], [10, 1]])], of([[12, 23, 30], [4578, 5689, 6090]]), { pads: [1, 0, 0, 1], strides: [2, 1] }],
+]);
+
+// biome-ignore format: a table
+testCases('each group of filters sees its own channels', [
+  ['Conv', [of([1], [2], [3], [4]), [[[10], [1]], [[100], [1]]]], of([12], [304]), { group: 2 }],
+  ['Conv', [of([1], [2]), [[[1]], [[10]], [[100]], [[1000]]]], of([1], [10], [200], [2000]), { group: 2 }],
+  ['Conv', [of([1, 2, 3, 4], [5, 6, 7, 8]), [[[10, 1]], [[1, 10]]]], of([12, 34], [65, 87]), { group: 2, strides: [2] }],
+]);
+
+const negative = of([-1, -2, -3, -4, -5]);
+
+// biome-ignore format: a table
+testCases('a padding is never the largest number of a window', [
+  ['MaxPool', [square], of([[4, 5, 6], [7, 8, 9]]), { kernel_shape: [2, 1] }],
+  ['MaxPool', [negative], of([-1, -1, -2, -3, -4, -5]), { kernel_shape: [2], pads: [1, 1] }],
+  ['MaxPool', [negative], of([-1, -3]), { kernel_shape: [2], strides: [2] }],
+  ['MaxPool', [negative], of([-1, -3, -5]), { kernel_shape: [2], strides: [2], ceil_mode: 1 }],
+  ['MaxPool', [line], of([1, 3, 5]), { kernel_shape: [2], strides: [2], pads: [1, 1], ceil_mode: 1 }],
+]);
+
+// biome-ignore format: a table
+testCases('a mean counts the padding only if it is told to, and never what a last window overhangs', [
+  ['AveragePool', [square], of([[5]]), { kernel_shape: [3, 3] }],
+  ['AveragePool', [square], of([[2], [5], [8]]), { kernel_shape: [1, 3] }],
+  ['AveragePool', [square], of([[1, 1.5, 2.5], [2.5, 3, 4], [5.5, 6, 7]]), { kernel_shape: [2, 2], pads: [1, 1, 0, 0] }],
+  ['AveragePool', [line], of([1.5, 2, 3, 4, 4.5]), { kernel_shape: [3], pads: [1, 1] }],
+  ['AveragePool', [line], of([1, 2, 3, 4, 3]), { kernel_shape: [3], pads: [1, 1], count_include_pad: 1 }],
+  ['AveragePool', [line], of([1.5, 3.5, 5]), { kernel_shape: [2], strides: [2], ceil_mode: 1, count_include_pad: 1 }],
+]);
+
+// biome-ignore format: a table
+testRefusals('only pictures and lines are slid over, and poolings have no gaps', 'NotSupported', [
+  ['Conv', [[[1, 2]], digits], /found an input of the shape \[1,2\]/],
+  ['Conv', [[square], digits], /found an input of the shape \[1,1,1,3,3\]/],
+  ['Conv', [[[[1, 2]], [[3, 4]]], digits], /found an input of the shape \[2,1,2\]/],
+  ['MaxPool', [line], /found a dilated pooling/, { kernel_shape: [2], dilations: [2] }],
+]);
+
+testRefusals('a kernel for another number of channels is refused', 'ModelInvalid', [
+  ['Conv', [line, digits], /found a kernel of \[1,1,2\] in 2 groups/, { group: 2 }],
+]);

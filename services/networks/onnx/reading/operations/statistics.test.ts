@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Attributes, flowingInput, testCases, testRefusals, translated, whole } from '../testing/an-operation.ts';
+import { startNetwork } from '../values/network.ts';
+
+const x = [[3, -4], [-12, 5]]; // biome-ignore format: a matrix
+const picture = [[[[1, 2], [3, 6]], [[-1, -5], [-2, -4]]]]; // biome-ignore format: a tensor
+
+// biome-ignore format: a table
+testCases('reductions go along the named axes, or along all', [
+  ['ReduceMean', [x], [[-2]]],
+  ['ReduceMean', [x], x, { noop_with_empty_axes: 1 }],
+  ['ReduceMean', [x, whole([0])], [[-4.5, 0.5]], { noop_with_empty_axes: 1 }],
+  ['ReduceMax', [x, whole([-1])], [[3], [5]]],
+  ['ReduceMin', [x, whole([0])], [-12, -4], { keepdims: 0 }],
+  ['ReduceSum@11', [x], [-1, -7], { axes: [1], keepdims: 0 }],
+  ['ReduceSumSquare', [x, whole([1])], [[25], [169]]],
+  ['ReduceL1', [x, whole([1])], [[7], [17]]],
+  ['ReduceL2', [x, whole([1])], [[5], [13]]],
+  ['GlobalAveragePool', [picture], [[[[3]], [[-3]]]]],
+  ['GlobalMaxPool', [picture], [[[[6]], [[-1]]]]],
+]);
+
+const logarithms = [[[1, 3], [4, 12]].map((row) => row.map(Math.log))]; // biome-ignore format: a tensor
+
+// biome-ignore format: a table
+testCases('a softmax is along one axis, and before opset 13 over all from that one on', [
+  ['Softmax@13', [logarithms], [[[0.25, 0.75], [0.25, 0.75]]]],
+  ['Softmax', [logarithms], [[[0.2, 0.2], [0.8, 0.8]]], { axis: 1 }],
+  ['Softmax@12', [logarithms], [[[0.05, 0.15], [0.2, 0.6]]]],
+  ['Softmax', [[1000, 1000]], [0.5, 0.5]],
+  ['LogSoftmax', [[0, Math.log(3)]], [Math.log(0.25), Math.log(0.75)]],
+]);
+
+/** Two channels with the variances 9 and 0, so that an epsilon of 16 gives the deviations 5 and 4. */
+const channels = [[[1, 7], [2, 2]]]; // biome-ignore format: a tensor
+
+// biome-ignore format: a table
+testCases('normalisations take away the mean, divide by the deviation, scale and shift', [
+  ['BatchNormalization', [channels, [10, 2], [1, -1], [2, 4], [9, 0]], [[[-1, 11], [-2, -2]]], { epsilon: 16 }],
+  ['BatchNormalization', [[[1]], [1], [0], [0], [0]], [[1 / Math.sqrt(1e-5)]]],
+  ['InstanceNormalization', [channels, [10, 1], [0, -1]], [[[-6, 6], [-1, -1]]], { epsilon: 16 }],
+  ['InstanceNormalization', [channels, [1, 1], [0, 0]], [[[-0.6, 0.6], [0, 0]]], { epsilon: 16 }],
+  ['LayerNormalization', [channels, [10, 5], [1, 2]], [[[-5, 5], [1, 2]]], { epsilon: 16 }],
+  ['LayerNormalization', [channels, [10, 5]], [[[-6, 3], [0, 0]]], { epsilon: 16 }],
+  ['LayerNormalization', [channels, [10], [1]], [[[-5, 7], [1, 1]]], { epsilon: 16 }],
+  ['LayerNormalization', [channels, [3, 6], [0, 1]], [[[-2, 9], [-1, -1]]], { axis: 1, epsilon: 3.5 }],
+  ['LpNormalization', [x], [[3 / 5, -4 / 5], [-12 / 13, 5 / 13]]],
+  ['LpNormalization', [[[3], [4]]], [[0.6], [0.8]], { axis: 0 }],
+]);
+
+// biome-ignore format: a table
+testCases('a kernel is standardised by its own statistics, not by the stored ones', [
+  ['BatchNormalization', [channels, [10, 1], [0, 1], [5, 5], [5, 5]], [[[-6, 6], [1, 1]]], { epsilon: 16, training_mode: 1 }],
+  ['BatchNormalization', [[[1], [7]], [1], [0], [5], [5]], [[-0.6], [0.6]], { epsilon: 16, training_mode: 1 }],
+], []);
+
+test('a normalisation keeps the momentum of its file, which is 0.9 where that names none', () => {
+  const momentum = (attributes: Attributes): unknown => {
+    const net = startNetwork();
+    translated('BatchNormalization', [flowingInput([1, 1], net), [1], [0], [0], [1]], { attributes, net });
+    return net.latest().config.momentum;
+  };
+  assert.deepEqual([momentum({}), momentum({ momentum: 0.5 })], [0.9, 0.5]);
+});
+
+testRefusals('normalisations by the batch, and by other lengths than Euclid’s, are refused', 'NotSupported', [
+  ['BatchNormalization', [flowingInput([1, 1])], /exported after model\.eval\(\)/, { training_mode: 1 }],
+  ['LpNormalization', [x], /found p = 1; expected 2/, { p: 1 }],
+]);
+
+test('in older files a normalisation by the batch is told by its further outputs', () => {
+  assert.throws(() => translated('BatchNormalization@9', [flowingInput([1, 1])], { outputs: 5 }), /by its batch/);
+});

@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { StoredTensor } from './onnx-model.ts';
+import { readTensor } from './stored-tensors.ts';
+import { aTensor } from './testing/an-onnx-file.ts';
+
+/** Bytes that begin at an odd place, as those of a file may. */
+const bytes = (hex: string): Uint8Array => Buffer.from(`00${hex.replaceAll(' ', '')}`, 'hex').subarray(1);
+const files = new Map([['data', bytes('ffff 0000803f 000000c0')]]);
+const read = (fields: Partial<StoredTensor>) => readTensor(aTensor(fields), files).data;
+const beside = (offset: number): Partial<StoredTensor> => ({
+  external: Object.entries({ location: 'data', offset: String(offset) }).map(([key, value]) => ({ key, value })),
+});
+const [asFractions, asWhole] = [Float32Array.of(1, -2), Float64Array.of(1, -2)];
+
+test('bytes of every type are read, fractions as float32 and whole numbers as float64', () => {
+  for (const [dataType, hex, expected] of [
+    [1, '0000803f 000000c0', asFractions],
+    [2, '01 fe', Float64Array.of(1, 254)],
+    [3, '01 fe', asWhole],
+    [6, '01000000 feffffff', asWhole],
+    [7, '0100000000000000 feffffffffffffff', asWhole],
+    [9, '01 00', Float64Array.of(1, 0)],
+    [10, '003c 00c0', asFractions],
+    [11, '000000000000f03f 00000000000000c0', asFractions],
+    [16, '803f 00c0', asFractions],
+  ] as const) {
+    assert.deepEqual(read({ dataType, raw: bytes(hex) }), expected, `type ${dataType}`);
+  }
+});
+
+test('numbers are read from lists, those of 16 bits by their bits, and from their place in another file', () => {
+  assert.deepEqual(read({ floats: [1, -2] }), asFractions);
+  assert.deepEqual(read({ dataType: 11, doubles: [1, -2] }), asFractions);
+  assert.deepEqual(read({ dataType: 6, ints: [1, -2] }), asWhole);
+  assert.deepEqual(read({ dataType: 7, longs: [1, -2] }), asWhole);
+  assert.deepEqual(read({ dataType: 10, ints: [0x3c00, 0xc000] }), asFractions);
+  assert.deepEqual(read(beside(2)), asFractions);
+});
+
+test('a tensor of an unknown type, or with other numbers than its shape has, is refused by its name', () => {
+  for (const [fields, code, message] of [
+    [{ dataType: 8 }, 'NotSupported', 'w: found numbers of the type 8; expected float32'],
+    [{ floats: [1, 2, 3] }, 'ModelInvalid', 'w: found 3 numbers; expected 2 for the shape [2]'],
+    [{ raw: bytes('0000803f') }, 'ModelInvalid', 'w: found 1 numbers; expected 2 for the shape [2]'],
+    [{ floats: [1, 2], dims: [-1, -2] }, 'ModelInvalid', /for the shape \[-1,-2\]$/],
+    [beside(3), 'ModelInvalid', 'w: found 10 bytes in data; expected its numbers from 3 to 11'],
+    [beside(-1), 'ModelInvalid', /from -1 to 7$/],
+  ] as const) {
+    assert.throws(() => read(fields), { code, message });
+  }
+});

@@ -1,0 +1,124 @@
+// Translates one node of ONNX for tests. Tensors are written as nested lists, as in ONNX' own examples.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { graphVersion } from '@thaw/common/model/graph.ts';
+import type { Attribute, OnnxNode } from '../onnx-model.ts';
+import type { Operation } from '../operations/call.ts';
+import { operations } from '../operations/operations.ts';
+import { readTensor } from '../stored-tensors.ts';
+import { arranged } from '../values/arrange.ts';
+import { fractions, integers } from '../values/constants.ts';
+import { type Network, startNetwork } from '../values/network.ts';
+import { type Constant, isConstant, range, type Value } from '../values/value.ts';
+import { viewOf } from '../values/views.ts';
+import { outputOf } from './an-onnx-file.ts';
+
+export type Nested = number | readonly Nested[];
+/** Lists are tensors of fractions. An input that is left out is null. */
+export type Input = Nested | Value | null;
+export type Attributes = Readonly<Record<string, number | string | readonly number[] | Pick<Attribute, 'tensor'>>>;
+
+/** An operation of an earlier opset is `OPERATION@VERSION`. */
+export type Case = readonly [operation: string, inputs: readonly Input[], expected: Nested, attributes?: Attributes];
+export type Refusal = readonly [operation: string, inputs: readonly Input[], said: RegExp, attributes?: Attributes];
+
+const isNested = (input: Nested | Value): input is Nested => typeof input === 'number' || Array.isArray(input);
+const shapeOf = (x: Nested = 0): number[] => (typeof x === 'number' ? [] : [x.length, ...shapeOf(x[0])]);
+const numbersOf = (x: Nested): number[] => (typeof x === 'number' ? [x] : x.flatMap(numbersOf));
+const valueFor = (x: Nested | Value): Value => (isNested(x) ? fractions(numbersOf(x), shapeOf(x)) : x);
+
+/** A tensor of whole numbers or truth values. */
+export const whole = (x: Nested): Constant => integers(numbersOf(x), shapeOf(x));
+
+/** Begins a network with a tensor that depends on the sample. */
+export function flowingInput(shape: readonly number[], net = startNetwork()): Value {
+  const config = { batch_input_shape: [null, shape.reduce((product, size) => product * size, 1)] };
+  return viewOf(net.add({ kind: 'InputLayer', config, inputs: [] }), shape);
+}
+
+function attributeFor([name, value]: readonly [string, Attributes[string]]): Attribute {
+  const empty = { name, float: 0, int: 0, text: '', tensor: null, floats: [], ints: [] };
+  if (typeof value === 'number') return { ...empty, float: Math.fround(value), int: value };
+  if (typeof value === 'string') return { ...empty, text: value };
+  return 'tensor' in value ? { ...empty, ...value } : { ...empty, floats: value, ints: value };
+}
+
+interface NodeWishes {
+  readonly attributes?: Attributes | undefined;
+  /** How many outputs the node has. */
+  readonly outputs?: number;
+  readonly net?: Network;
+}
+
+/** The outputs of a node. */
+export function translated(operation: string, inputs: readonly Input[], wishes: NodeWishes = {}): Value[] {
+  const { attributes = {}, outputs = 1, net = startNetwork() } = wishes;
+  const [opType = '', version = 20] = operation.split('@');
+  const node: OnnxNode = {
+    ...{ name: 'node', opType, domain: '', metadata: [] },
+    input: inputs.map((_, i) => `input${i}`),
+    output: range(outputs).map((i) => `output${i}`),
+    attribute: Object.entries(attributes).map(attributeFor),
+  };
+  const given = (operations[opType] as Operation)({
+    ...{ net, node, version: Number(version) },
+    inputs: inputs.map((input) => (input === null ? undefined : valueFor(input))),
+    isFresh: () => false,
+    readTensor: (tensor) => readTensor(tensor, new Map()),
+  });
+  return [given].flat();
+}
+
+export function assertNear(found: Value | undefined, expected: Nested): void {
+  assert.ok(found && isConstant(found));
+  assert.deepEqual(found.shape, shapeOf(expected));
+  const isNear = (one: number, i: number): boolean =>
+    Math.abs(one - (found.data[i] as number)) <= 1e-5 * Math.max(1, Math.abs(one));
+  assert.ok(numbersOf(expected).every(isNear), `found ${found.data}; expected ${numbersOf(expected)}`);
+}
+
+/** What layers compute of a node whose input of this index depends on the sample. */
+async function ofLayers([operation, inputs, , attributes]: Case, index: number): Promise<Constant> {
+  const net = startNetwork();
+  const { shape, data } = valueFor(inputs[index] ?? 0) as Constant;
+  const [y] = translated(operation, inputs.with(index, flowingInput(shape, net)), { attributes, net }) as [Value];
+  if (isConstant(y)) return y;
+  const { path: output } = arranged(net, y, range(y.shape.length));
+  const graph = { version: graphVersion, layers: [...net.layers.values()], input: 'backbone/input', output } as const;
+  const sample = { shape: [1, data.length], data: Float32Array.from(data) };
+  return { shape: y.shape, data: await outputOf({ graph, weights: net.weights }, sample) };
+}
+
+function titleOf([operation, inputs, , attributes]: Case | Refusal): string {
+  const shapes = inputs.map((input) => (input === null ? 'none' : `[${valueFor(input).shape}]`));
+  return [operation, ...shapes, ...(attributes ? [JSON.stringify(attributes)] : [])].join(' ');
+}
+
+/** Tests cases with constants alone, and again for each index in `flowing` with that input as the sample. */
+export function testCases(name: string, cases: readonly Case[], flowing: readonly number[] = [0]): void {
+  test(name, async () => {
+    for (const one of cases) {
+      const [operation, inputs, expected, attributes] = one;
+      const net = startNetwork();
+      flowingInput([1], net);
+      try {
+        const [y] = translated(operation, inputs, { attributes, net });
+        // Operations with weights become layers also where they read a constant.
+        if (flowing.length === 0 || net.layers.size === 1) assertNear(y, expected);
+        for (const index of flowing) assertNear(await ofLayers(one, index), expected);
+      } catch (cause) {
+        throw new Error(`${titleOf(one)}: ${(cause as Error).message}`, { cause });
+      }
+    }
+  });
+}
+
+export function testRefusals(name: string, code: 'NotSupported' | 'ModelInvalid', cases: readonly Refusal[]): void {
+  test(name, () => {
+    for (const one of cases) {
+      const [operation, inputs, message, attributes] = one;
+      assert.throws(() => translated(operation, inputs, { attributes }), { code, message }, titleOf(one));
+    }
+  });
+}
