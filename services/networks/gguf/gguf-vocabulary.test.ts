@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { dividing } from '../../../test/support/fixtures/made-decoders.ts';
-import { tokenNames, vocabularyProblem, vocabularySettings } from './gguf-vocabulary.ts';
+import { type TokenizerJson, tokenNames, vocabularyProblem, vocabularySettings } from './gguf-vocabulary.ts';
 
 const model = { type: 'BPE', vocab: { a: 0, b: 1, ab: 2 }, merges: [['a', 'b']] };
 const usual = { pre_tokenizer: dividing['gpt-2'], model };
@@ -35,4 +35,47 @@ it('lists a token for each row of the table, with its kind', () => {
     'tokenizer.ggml.token_type': { wholes: [1, 1, 1, 3, 4, 5] },
     'tokenizer.ggml.merges': { texts: ['a b'] },
   });
+});
+
+it('names each known way of dividing a text as llama.cpp does', () => {
+  for (const [name, pre_tokenizer] of Object.entries(dividing)) {
+    const ignore_merges = name === 'llama-bpe' || name === 'tekken';
+    const json = { normalizer: { type: 'NFC' }, pre_tokenizer, model: { ...model, ignore_merges } } as TokenizerJson;
+    assert.equal(vocabularyProblem(json), null, name);
+    assert.equal(vocabularySettings(json, [])['tokenizer.ggml.pre'], name);
+  }
+});
+
+it('refuses a known pattern that is applied otherwise, and a tokenizer that does not divide', () => {
+  const [split, bytes] = dividing.qwen2.pretokenizers;
+  for (const steps of [
+    [{ ...split, invert: true }, bytes],
+    [{ ...split, behavior: 'Removed' }, bytes],
+    [{ type: 'Digits', individual_digits: false }, dividing['gpt-2']],
+  ]) {
+    const json = { model, pre_tokenizer: { type: 'Sequence', pretokenizers: steps } } as TokenizerJson;
+    assert.match(vocabularyProblem(json) ?? '', /pre_tokenizer \(\w+, ByteLevel\) that is not/);
+  }
+  assert.match(vocabularyProblem({ model }) ?? '', /pre_tokenizer \(none\)/);
+});
+
+it('lists pieces with bytes for the rest, and scores them by their first merge', () => {
+  const vocab = { '<unk>': 0, '<0x0A>': 1, a: 2, aa: 3, aaa: 4, beyond: 5 };
+  const normalizers = [{ type: 'Prepend' }, { type: 'Replace', pattern: { String: ' ' } }];
+  const json = {
+    added_tokens: [{ id: 0, content: '<unk>', special: true }],
+    normalizer: { type: 'Sequence', normalizers },
+    pre_tokenizer: { type: 'Metaspace' },
+    model: { vocab, merges: ['a a', 'aa a', 'a aa'], byte_fallback: true, unk_token: '<unk>' },
+  };
+  assert.equal(vocabularyProblem(json), null);
+  assert.deepEqual(vocabularySettings(json, tokenNames(json, 5)), {
+    'tokenizer.ggml.model': 'llama',
+    'tokenizer.ggml.pre': 'default',
+    'tokenizer.ggml.tokens': { texts: ['<unk>', '<0x0A>', 'a', 'aa', 'aaa'] },
+    'tokenizer.ggml.token_type': { wholes: [2, 6, 1, 1, 1] },
+    'tokenizer.ggml.scores': { floats: [-3, -3, -3, -0, -1] },
+  });
+  const other = { ...json, normalizer: { type: 'Replace', pattern: { String: '\t' } } };
+  assert.match(vocabularyProblem(other) ?? '', /the normalizer Replace/);
 });

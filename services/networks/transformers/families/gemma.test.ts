@@ -22,7 +22,24 @@ test('a setting that llama.cpp would pass over keeps a Gemma from GGUF, by its n
     [{ query_pre_attn_scalar: 7 }, 'another query_pre_attn_scalar than 16'],
     [{ sliding_window_pattern: 3 }, 'layer_types of its own'],
     [{ attention_bias: true }, 'attention_bias'],
+    [{ tie_word_embeddings: false }, 'an output table of its own'],
+    [{ rope_scaling: { rope_type: 'llama3' } }, 'scaled rotary places'],
+    [{ rope_parameters: { sliding_attention: { rope_type: 'linear', factor: 2 } } }, 'scaled rotary places'],
+    [{ num_hidden_layers: 62, hidden_size: 64 }, 'another query_pre_attn_scalar than 32'],
+    [{ model_type: 'gemma2', num_hidden_layers: 46, hidden_size: 64 }, 'another query_pre_attn_scalar than 32'],
+    [{ model_type: 'gemma2', final_logit_softcapping: null }, 'no softcapping'],
     [{ model_type: 'gemma2', attn_logit_softcapping: null }, 'no softcapping'],
   ] as const)
     assert.equal(ggufOf(changes), named);
+});
+
+test('GGUF has the window, both bases of angles, and the limits of scores and logits', () => {
+  const keys = ['attention.sliding_window', 'rope.freq_base', 'rope.freq_base_swa'];
+  const limits = ['attn_logit_softcapping', 'final_logit_softcapping'];
+  const said = (changes: object): unknown[] => {
+    const { architecture, settings } = Object(ggufOf(changes));
+    return [architecture, ...[...keys, ...limits].map((key) => settings[key]?.whole ?? settings[key]?.float)];
+  };
+  assert.deepEqual(said({}), ['gemma3', 7, 1000, 50, undefined, undefined]);
+  assert.deepEqual(said({ model_type: 'gemma2' }), ['gemma2', 7, 1000, 1000, 50, 30]);
 });

@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { ggufPieces } from './gguf-file.ts';
+import { readGguf } from './testing/read-gguf.ts';
+
+it('writes settings with their types, and tensors of several pieces at multiples of 32 bytes', () => {
+  const settings = {
+    ...{ name: 'größe', yes: true, no: false, count: { whole: 2 ** 31 }, share: { float: 0.25 } },
+    ...{ words: { texts: ['▁a', ''] }, ids: { wholes: [1, -2] }, scores: { floats: [-0.5, 3] } },
+  };
+  const numbers = Float32Array.from({ length: 8 }, (_, i) => i + 1);
+  const file = Buffer.concat([
+    ...ggufPieces(settings, [
+      { name: 'matrix', shape: [2, 3], values: () => [numbers.subarray(0, 2), numbers.subarray(2, 6)] },
+      { name: 'full', shape: [8], values: () => [numbers] },
+      { name: 'last', shape: [1], values: () => [numbers.subarray(7)] },
+    ]),
+  ]);
+  const tensors = new Map([
+    ['matrix', { shape: [2, 3], data: numbers.slice(0, 6) }],
+    ['full', { shape: [8], data: numbers }],
+    ['last', { shape: [1], data: Float32Array.of(8) }],
+  ]);
+  assert.deepEqual(readGguf(file), { settings, tensors });
+  assert.equal(file.length % 32, 0);
+});

@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { it, type TestContext } from 'node:test';
+import { type MadeDecoder, madeDecoders, writeMadeDecoder } from '../../../test/support/fixtures/made-decoders.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { ggufTokenizer } from './gguf-tokenizer.ts';
+
+/** The settings of a made tokenizer. In conversations the tokens `<over>` and `<turn>` end an answer too. */
+async function settingsOf(context: TestContext, made: MadeDecoder) {
+  const folder = await temporaryFolder(context);
+  await writeMadeDecoder(folder, made);
+  const inFolder = (name: string): string => path.join(folder, 'made', name);
+  const files = { tokenizer: inFolder('tokenizer.json'), config: inFolder('tokenizer_config.json') };
+  const plain = await ggufTokenizer(files, 352, undefined);
+  const names: string[] = Object(plain.settings['tokenizer.ggml.tokens']).texts;
+  const chat = { end: names.indexOf('<over>'), otherEnds: [names.indexOf('<turn>')], system: 'Be short.' };
+  const { settings, ...facts } = made.template ? await ggufTokenizer(files, 352, chat) : plain;
+  return {
+    ...facts,
+    names,
+    settings,
+    switches: ['bos_token', 'eos_token', 'space_prefix'].filter((name) => settings[`tokenizer.ggml.add_${name}`]),
+    token: (role: string) => names[Object(settings[`tokenizer.ggml.${role}_token_id`]).whole],
+  };
+}
+
+for (const [name, switches, begin, why] of [
+  ['GPT-2', [], '', 'adds nothing'],
+  ['Llama for texts', ['bos_token', 'space_prefix'], '<s>', 'begins a text with a token and a space'],
+  ['Mistral', ['bos_token'], '<s>', 'begins a conversation with the token, and puts no space behind it'],
+  ['Llama 2', ['space_prefix'], '', 'leaves out the token that its template does not write'],
+] as const) {
+  it(`tells llama.cpp that the tokenizer of ${name} ${why}`, async (context) => {
+    const found = await settingsOf(context, madeDecoders[name]);
+    assert.deepEqual([found.switches, found.begin, found.token('bos')], [switches, begin, '<s>']);
+  });
+}
+
+it('names all ends of an answer, that of texts first, and carries the template', async (context) => {
+  const { token, ends, names, settings, system } = await settingsOf(context, madeDecoders.Qwen2);
+  assert.deepEqual(ends, ['</s>', '<over>', '<turn>']);
+  assert.deepEqual(['eos', 'eot', 'eom', 'unknown'].map(token), [...ends, '<unk>']);
+  assert.deepEqual(settings['tokenizer.ggml.eos_token_ids'], { wholes: ends.map((end) => names.indexOf(end)) });
+  assert.equal('tokenizer.ggml.padding_token_id' in settings, false);
+  assert.deepEqual([settings['tokenizer.chat_template'], system], [madeDecoders.Qwen2.template, 'Be short.']);
+});
