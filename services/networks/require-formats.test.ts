@@ -6,7 +6,7 @@ import { tokenCases } from '../../test/support/token-cases.ts';
 import { startRecording } from './program/recording.ts';
 import { opsForLayers, recordingOps } from './program/recording-ops.ts';
 import { inputValue } from './program/values.ts';
-import { requireFormats, withReadable } from './require-formats.ts';
+import { possibleFormats, requireFormats, usualFormats, withReadable } from './require-formats.ts';
 
 const preprocessing = { channelOrder: 'rgb', scale: 1, mean: [0, 0, 0], std: [1, 1, 1] };
 const network = (graph: Graph) => ({ graph, task: 'imageClassification', preprocessing }) as const;
@@ -50,4 +50,27 @@ it('names what a layer computes that no exported file has', () => {
 it('adds a format that Thaw reads where there is none', () => {
   assert.deepEqual(withReadable(['onnx', 'savedModel']), ['onnx', 'savedModel', 'safetensors']);
   assert.deepEqual(withReadable(['onnx', 'keras']), ['onnx', 'keras']);
+});
+
+it('writes for TensorFlow.js, unless a layer or the head is one that it lacks or computes otherwise', () => {
+  const graphOf = (config: object) =>
+    chain('x', [['Conv2D', { filters: 6, kernel_size: 1, ...config }]], [2, 2, 3]).graph;
+  assert.deepEqual(usualFormats(graphOf({ groups: 1 })), ['tfjs', 'safetensors']);
+  assert.deepEqual(usualFormats(graphOf({}), [{ attentivePooling: { heads: 2 } }]), ['safetensors']);
+  for (const [config, message] of [
+    [{ groups: 3 }, /found h5 for .* has groups of channels/],
+    [{ activation: 'mish' }, /found h5 for .* has the activation mish, which only Thaw calls so/],
+  ] as const) {
+    assert.deepEqual(usualFormats(graphOf(config)), ['safetensors']);
+    assert.throws(() => requireFormats(network(graphOf(config)), ['h5']), { code: 'NotSupported', message });
+    assert.deepEqual(possibleFormats(network(graphOf(config)), ['tfjs', 'onnx', 'keras']), ['onnx']);
+  }
+});
+
+it('refuses formats of operations for a task whose answers they cannot give', () => {
+  const ofVideos = { ...found(chain('x', [['Flatten']])), task: 'actionDetection' } as const;
+  assert.throws(() => requireFormats(ofVideos, ['savedModel']), {
+    code: 'NotSupported',
+    message: /found savedModel, which has no form for a network that sees videos in windows; expected safetensors$/,
+  });
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
+import { pixelPresets } from '@thaw/common/modalities/pictures/settings.ts';
 import { chain } from '../../test/support/layer-cases.ts';
 import { caseValues, layerOutput } from '../../test/support/layer-gradients.ts';
 import { relativeDistance } from '../../test/support/tensor-distance.ts';
@@ -13,6 +14,7 @@ import { fromOriginLayout, originShape, toOriginLayout } from './peft/origin-mod
 import { readPeftConfig } from './peft/peft-config.ts';
 import { pictureProcessor } from './picture-processor.ts';
 import { productsOf, productsOfStep } from './products.ts';
+import { tinyWriter } from './program/testing/tiny-writer.ts';
 import { refuseByName } from './sources/refused-files.ts';
 import { thawMetadata } from './sources/thaw-metadata.ts';
 
@@ -31,6 +33,13 @@ test('a layer is multiplied forward, back to what is trained before it, and to i
     picture.layers.map((layer) => productsOf(picture, layer)),
     [0, 6 * 4 * 9 * 3 * 5, 0],
   );
+});
+
+test('an attention multiplies all places with each other twice, and a tied layer the table of tokens', () => {
+  const { graph } = tinyWriter(6);
+  const of = (wanted: string) =>
+    graph.layers.flatMap((layer) => (layer.kind === wanted ? productsOf(graph, layer) : []));
+  assert.deepEqual([of('Attention'), of('TiedDense'), of('Embedding')], [[2 * 6 * 6 * 8], [6 * 10 * 8], [0]]);
 });
 
 test('clips whose frames are repeated compute the same in layers that Keras has', () => {
@@ -144,4 +153,12 @@ test('what Thaw notes in a model is read back, and files of PyTorch are refused 
   assert.throws(() => refuseByName('a.PTH'), /runs code when it is opened/);
   assert.throws(() => refuseByName('a.safetensors'), /expected builtin:NAME as model\.source/);
   refuseByName('a.keras');
+});
+
+test('notes of settings that fit no kind of sample are refused by the mistake for the nearest kind', () => {
+  const preprocessing = { ...pixelPresets.tf, height: 8, width: 8, resize: 'stretch' };
+  assert.throws(() => thawMetadata({ preprocessing }, 'x'), {
+    code: 'ModelInvalid',
+    message: /^x\.preprocessing\.resize: /,
+  });
 });

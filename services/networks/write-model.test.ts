@@ -3,9 +3,10 @@ import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { dividing } from '../../test/support/fixtures/made-decoders.ts';
+import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { tinyGraph } from '../../test/support/fixtures/tiny-graph.ts';
-import { writeTinyTexts } from '../../test/support/fixtures/tiny-texts.ts';
+import { byteTokenizer, writeTinyTexts } from '../../test/support/fixtures/tiny-texts.ts';
 import { writeModel } from './write-model.ts';
 
 test('a result names the token that ends a text, unless a chat template might write it then', async (context) => {
@@ -27,4 +28,28 @@ test('a result names the token that ends a text, unless a chat template might wr
   };
   assert.deepEqual(await written('languageModeling'), { model_max_length: 48, eos_token: '<|endoftext|>' });
   assert.deepEqual(await written('chat'), { model_max_length: 48 });
+});
+
+test('a chat model tells transformers where answers end, and keeps a tokenizer whose digits stand alone', async (context) => {
+  const folder = await temporaryFolder(context);
+  const settings = { tokenizer_class: 'GPT2Tokenizer', eos_token: '<|endoftext|>' };
+  await writeFiles(folder, {
+    'model/.keep': '',
+    'tokenizer.json': JSON.stringify({ ...byteTokenizer(), pre_tokenizer: dividing.smollm }),
+    'config.json': JSON.stringify(settings),
+  });
+  const network = {
+    task: 'chat',
+    ...{ graph: tinyGraph(), weights: new Map(), weightsDigest: '', classes: [], temperature: 1 },
+    preprocessing: { tokens: 8, chat: { end: 256, otherEnds: [10] } },
+    tokenizer: { tokenizer: path.join(folder, 'tokenizer.json'), config: path.join(folder, 'config.json') },
+  } as const;
+  await writeModel(folder, network, { formats: [], endedAt: 0 });
+  const { generationConfig, tokenizerConfig } = resultFiles(folder);
+  assert.deepEqual(JSON.parse(await readFile(generationConfig, 'utf8')), { eos_token_id: [256, 10] });
+  assert.deepEqual(JSON.parse(await readFile(tokenizerConfig, 'utf8')), {
+    ...settings,
+    tokenizer_class: 'PreTrainedTokenizerFast',
+    model_input_names: ['input_ids', 'attention_mask'],
+  });
 });

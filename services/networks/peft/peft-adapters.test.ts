@@ -128,6 +128,8 @@ test('a tensor without a place in the network, or of another shape, is refused b
     [`${block}.attention.q_lin.lora_A.weight`, of(2, 9), /q_lin\.lora_A\.weight: found the shape \[2,9\]; expected \[2,8\]/],
     [`${block}.attention.q_lin.lora_A.weight`, of(3, 8), /q_lin\.lora_A\.weight: found the shape \[3,8\]; expected \[2,8\]/],
     [`${block}.attention.q_lin.lora_B.weight`, of(9, 2), /q_lin\.lora_B\.weight: found the shape \[9,2\]; expected \[8,2\]/],
+    [`${block}.sa_layer_norm.lora_A.weight`, of(2, 8), /found an adapter at .*sa_layer_norm, where .* has no place/],
+    [`${block}.attention.k_lin.lora_A.weight`, of(2, 8), /k_lin\.lora_B\.weight: found nothing; expected \[8,2\]/],
     [`${block}.ffn.lin1.weight`, of(8, 32), /lin1\.weight: found the shape \[8,32\]; expected \[32,8\]/],
   ]; // biome-ignore format: a table
   for (const [name, tensor, message] of cases) {
@@ -135,6 +137,30 @@ test('a tensor without a place in the network, or of another shape, is refused b
   }
   const { weights } = await read({}, { 'base_model.model.classifier.weight': of(5, 8) });
   assert.ok(!weights.has('head/output/kernel') && weights.has('head/dense/kernel'));
+});
+
+test('adapters name their source and task, and are for networks that PyTorch has', async (context) => {
+  const { folder, network, trained } = await aResult(context);
+  const job = { ...network.job, model: { ...network.job.model, source: 'hf:owner/net@main' } };
+  assert.ok(
+    await writeForPeft(
+      path.join(folder, 'out'),
+      { ...network, job, pretrained: { commit: 'abc' } },
+      withoutAdapters(network.graph),
+      trained,
+    ),
+  );
+  const config = JSON.parse(await readFile(fileOf(folder, 'adapter_config.json'), 'utf8')) as Fields;
+  assert.deepEqual(
+    [config.base_model_name_or_path, config.revision, config.task_type],
+    ['owner/net', 'abc', 'SEQ_CLS'],
+  );
+  const { transformersConfig: _, ...ofKeras } = network;
+  assert.equal(await written(folder, ofKeras, trained), false);
+  await assert.rejects(readPeftAdapters(source, { graph: network.graph, source: {}, baseDirectory: folder }), {
+    code: 'NotSupported',
+    message: /neither of transformers nor of timm/,
+  });
 });
 
 test('keys of patterns are regular expressions for the end of a name, and the first one counts', async (context) => {

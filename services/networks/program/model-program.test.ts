@@ -108,6 +108,31 @@ test('a network for outlines has the boxes of its first numbers, and all of them
   near(found.output, [...bias]);
 });
 
+test('a network for points has the boxes of the numbers before those of its skeleton', () => {
+  const skeleton = { names: ['nose', 'tail'], mirrored: [0, 1], sigmas: [0.1, 0.1], links: [] };
+  const bias = Float32Array.from({ length: 15 }, (_, i) => (i === 0 ? 4 : i < 5 ? Math.log(1 / 32) : i));
+  const weights = [
+    { shape: [1, 1, 3, 15], data: new Float32Array(45) },
+    { shape: [15], data: bias },
+  ];
+  const steps: readonly Step[] = [['Conv2D', { filters: 15, kernel_size: 1, skeleton }]];
+  const found = answers({ task: 'keypointDetection' }, steps, weights, [1, 2, 3]);
+  near(found.scores, [0.5]);
+  near(found.boxes, [0.375, 0.375, 0.625, 0.625]);
+  near(found.output, [...bias]);
+});
+
+test('a network for questions tells at each place how likely an answer starts, and ends', () => {
+  const steps: readonly Step[] = [['Reshape', { target_shape: [3, 2] }]];
+  const preprocessing = { channelOrder: 'rgb', scale: 1, mean: [0, 0, 0], std: [1, 1, 1] };
+  const found = answers({ task: 'questionAnswering', preprocessing }, steps, [], [1, 2, 3, 4, 5, 6]);
+  assert.deepEqual(found, { start_logits: [1, 3, 5], end_logits: [2, 4, 6] });
+});
+
+test('a network that finds actions in videos has no program', () => {
+  assert.throws(() => answers({ task: 'actionDetection' }, [['Flatten']], []), { code: 'NotSupported' });
+});
+
 test('tokens behind the end of a text become -1, whatever stands there', () => {
   const { inputs, enter } = textInputs(4);
   const ops = recordingOps(startRecording({ input: inputs[0] }));

@@ -141,6 +141,39 @@ test('the size is the job’s, else the file’s, else that of preprocessor_conf
   assert.deepEqual(Object((await opened(context, open, { files })).preprocessing).mean, [0.5, 0.5, 0.5]);
 });
 
+test('a file with channels last is read without turning its pictures, and written back so', async (context) => {
+  const nodes = [['y', 'MatMul', 'x kernel']] satisfies FileWishes['nodes'];
+  const { graph, weights } = await opened(context, { nodes, weights: { kernel: [3, 2] }, input: [0, 4, 6, 3] });
+  assert.deepEqual(
+    graph.layers.map(({ outputShape }) => outputShape.join()),
+    ['4,6,3', '4,6,2'],
+  );
+  const model = { graph, weights, task: 'regression', preprocessing: { channelOrder: 'rgb' }, temperature: 1 } as const;
+  const { inputs } = decodeModel(Buffer.concat(onnxFile(onnxProgram(model), {})), 'net.onnx');
+  assert.deepEqual(inputs[0]?.shape, [null, 4, 6, 3]);
+});
+
+test('a sum behind a product is its bias, unless another node reads the product too', async (context) => {
+  const product = ['product', 'Conv', 'x kernel'] as const;
+  const weights = { kernel: [2, 3, 1, 1], bias: [2, 1, 1], row: [8] };
+  const kinds = async (...nodes: FileWishes['nodes']) =>
+    (await opened(context, { nodes: [product, ...nodes], weights })).graph.layers.slice(1).map(({ kind }) => kind);
+  assert.deepEqual(await kinds(['sum', 'Add', 'bias product']), ['Conv2D']);
+  assert.deepEqual(await kinds(['sum', 'Add', 'product row']), ['Conv2D', 'Arithmetic']);
+  assert.deepEqual(await kinds(['sum', 'Add', 'product bias'], ['y', 'Mul', 'sum product']), [
+    'Conv2D',
+    'Arithmetic',
+    'Multiply',
+  ]);
+});
+
+test('a processor that Thaw cannot follow leaves the pixels to the job, with a warning', async (context) => {
+  const files = { 'preprocessor_config.json': JSON.stringify({ size: 8, do_rescale: false }) };
+  const { preprocessing, warnings } = await opened(context, classifier, { files });
+  assert.equal(preprocessing, undefined);
+  assert.match(warnings?.join() ?? '', /^model\.input has to say how pictures are prepared, because of .*do_rescale/);
+});
+
 const after = (operation: string): FileWishes => ({
   ...withDataFile,
   nodes: [...classifier.nodes, ['last', operation, '/fc/Gemm']],
@@ -167,6 +200,13 @@ const refusals: readonly (readonly [FileWishes, RegExp, Beside?])[] = [
   [classifier, /is no whole ONNX file/, { files: { 'net.onnx': anOnnxFile(classifier).subarray(0, 500) } }],
   [classifier, /found no graph with an output/, { files: { 'net.onnx': '' } }],
   [{ nodes: [['whole', 'Floor', 'x']] }, /the node "whole" \(Floor\): found that its input "x" depends on the picture/],
+  [{ nodes: [['sizes', 'Shape', 'x']] }, /found that sizes does not depend on the picture/],
+  [{ nodes: [['sum', 'Add', 'x y']] }, /the node "sum" \(Add\): found the input "y"; expected the first output/],
+  [{ ...withDataFile, input: [1, 1, 8, 8] }, /\[1, 1, 8, 8\]\); expected a network for pictures/],
+  [
+    { nodes: [['y', 'Conv', 'x kernel bias']], weights: { kernel: [2, 3, 1, 1], bias: [3] } },
+    /found 3 numbers for backbone\/.*bias; expected the shape \[2\]/,
+  ],
   [{ nodes: [['lost', 'Relu', 'y']] }, /found the input "y"|found no input/],
   [placed, /\(Add\): found the shapes .* exported for pictures of 8 x 8; leave/, { inputShape: [6, 6, 3] }],
 ];

@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { mkdir, readFile } from 'node:fs/promises';
+import { type TestContext, test } from 'node:test';
+import { pixelPresets } from '@thaw/common/modalities/pictures/settings.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { chain, type Step } from '../../../test/support/layer-cases.ts';
+import { caseValues } from '../../../test/support/layer-gradients.ts';
+import { onnxFilesOf, writeOnnx } from './onnx-files.ts';
+import { decodeModel } from './reading/onnx-model.ts';
+
+const preprocessing = { ...pixelPresets.tf, height: 2, width: 2, resize: 'squash' };
+const classifier = (activation: string): Step[] => [['Flatten'], ['Dense', { units: 2, activation }]];
+
+interface Wishes {
+  readonly steps?: readonly Step[];
+  readonly input?: readonly number[];
+  readonly resize?: string;
+}
+
+async function written(context: TestContext, task: TaskName, wishes: Wishes = {}) {
+  const { steps = classifier('softmax'), input = [2, 2, 3], resize = 'squash' } = wishes;
+  const out = await temporaryFolder(context);
+  const files = resultFiles(out);
+  await mkdir(files.modelFolder);
+  const one = chain('x', steps, input);
+  const about = { task, classes: ['cat', 'dog'], weightsDigest: 'sha256:0', temperature: 1 };
+  const network = { ...one, ...caseValues(one), ...about, preprocessing: { ...preprocessing, resize } };
+  await writeOnnx(out, network);
+  assert.deepEqual(onnxFilesOf(out, network), [files.onnx]);
+  const json = (file: string) => readFile(file, 'utf8').then(JSON.parse, () => null);
+  return {
+    model: decodeModel(await readFile(files.onnx), 'model.onnx'),
+    processor: (await json(files.pictureProcessor))?.image_processor_type ?? null,
+    config: await json(files.transformersConfig),
+  };
+}
+
+test('a classifier notes what it is, and has the files by which transformers.js opens it', async (context) => {
+  const { model, processor, config } = await written(context, 'imageClassification');
+  assert.deepEqual(Object.fromEntries(model.metadata), {
+    task: 'imageClassification',
+    weightsDigest: 'sha256:0',
+    labels: '["cat","dog"]',
+    preprocessing: JSON.stringify(preprocessing),
+  });
+  assert.equal(processor, 'ViTImageProcessor');
+  const labels = { id2label: { 0: 'cat', 1: 'dog' }, label2id: { cat: 0, dog: 1 } };
+  assert.deepEqual(config, { model_type: 'mobilenet_v4', ...labels });
+});
+
+test('there is a config.json only where a pipeline would give the model’s own answers', async (context) => {
+  const byPlace: Step[] = [['Conv2D', { filters: 2, kernel_size: 1, activation: 'softmax' }]];
+  for (const [task, wishes, expected] of [
+    ['semanticSegmentation', { steps: byPlace }, ['SegformerImageProcessor', true]],
+    ['videoClassification', { input: [2, 2, 2, 3] }, ['VideoMAEImageProcessor', false]],
+    ['regression', {}, ['ViTImageProcessor', false]],
+    ['imageClassification', { steps: classifier('sigmoid') }, ['ViTImageProcessor', false]],
+    ['imageClassification', { resize: 'pad' }, [null, false]],
+  ] as const) {
+    const { processor, config } = await written(context, task, wishes);
+    assert.deepEqual([processor, config !== null], expected, `${task} ${JSON.stringify(wishes)}`);
+  }
+});
