@@ -100,3 +100,50 @@ test('pictures have the size and the pixels that each network was trained with, 
     [0.485, 0.456, 0.406],
   );
 });
+
+/** The settings that all layers of a kind have among them. */
+function settingsOf(graph: Graph, kind: string, key: string): unknown[] {
+  return [...new Set(graph.layers.filter((layer) => layer.kind === kind).map(({ config }) => config[key]))];
+}
+
+// From model.summary() of keras.applications. Neither strides nor sums change the number of parameters.
+const summaries = {
+  vgg16: [0, { block1_pool: [112, 112, 64], block4_conv3: [28, 28, 512], block5_pool: [7, 7, 512] }],
+  resnet50: [16, { conv1_pad: [230, 230, 3], pool1_pad: [114, 114, 64], conv2_block3_out: [56, 56, 256], conv3_block1_1_conv: [28, 28, 128], conv5_block3_out: [7, 7, 2048] }],
+  inceptionV3: [0, { conv2d: [149, 149, 32], conv2d_2: [147, 147, 64], conv2d_4: [71, 71, 192], mixed2: [35, 35, 288], mixed7: [17, 17, 768], mixed10: [8, 8, 2048] }],
+  mobilenetV2: [10, { Conv1: [112, 112, 32], block_1_pad: [113, 113, 96], block_5_add: [28, 28, 32], block_12_add: [14, 14, 96], out_relu: [7, 7, 1280] }],
+  efficientnetB0: [9, { stem_conv_pad: [225, 225, 3], block3a_dwconv_pad: [59, 59, 144], block4c_add: [14, 14, 80], block5c_add: [14, 14, 112], top_activation: [7, 7, 1280] }],
+} as const; // biome-ignore format: a table
+
+for (const [name, [sums, shapes]] of Object.entries(summaries)) {
+  test(`${name} has the sizes of maps and the ${sums} sums that it has in Keras`, () => {
+    const { layers } = built(name);
+    const shapeOf = (layer: string) => layers.find(({ path }) => path === `backbone/${layer}`)?.outputShape;
+    assert.deepEqual(Object.fromEntries(Object.keys(shapes).map((layer) => [layer, shapeOf(layer)])), shapes);
+    assert.equal(layers.filter(({ kind }) => kind === 'Add').length, sums);
+  });
+}
+
+test('normalisations and activations have the settings that the published weights were trained with', () => {
+  for (const [name, kind, key, expected] of [
+    ['vgg16', 'Conv2D', 'activation', ['relu']],
+    ['resnet50', 'BatchNormalization', 'epsilon', [1.001e-5]],
+    ['resnet50', 'Activation', 'activation', ['relu']],
+    ['inceptionV3', 'BatchNormalization', 'epsilon', [1e-3]],
+    ['inceptionV3', 'Activation', 'activation', ['relu']],
+    ['mobilenetV2', 'BatchNormalization', 'epsilon', [1e-3]],
+    ['mobilenetV2', 'ReLU', 'max_value', [6]],
+    ['efficientnetB0', 'BatchNormalization', 'epsilon', [1e-3]],
+    ['efficientnetB0', 'Activation', 'activation', ['swish']],
+  ] as const) {
+    assert.deepEqual(settingsOf(built(name), kind, key), expected, `${name}: ${key}`);
+  }
+});
+
+test('EfficientNet drops whole blocks, the later of its sixteen more often', () => {
+  const withSums = [2, 4, 6, 7, 9, 10, 12, 13, 14];
+  assert.deepEqual(
+    settingsOf(built('efficientnetB0'), 'Dropout', 'rate'),
+    withSums.map((block) => (0.2 * block) / 16),
+  );
+});

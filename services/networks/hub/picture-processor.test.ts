@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readPictureProcessor } from './picture-processor.ts';
+import { readPictureProcessor, scaledOtherwise } from './picture-processor.ts';
 
 const [image_mean, image_std] = [
   [0.5, 0.5, 0.5],
@@ -25,6 +25,23 @@ const forms: readonly (readonly [what: string, file: object, expected: object])[
       do_pad: null,
     },
     { size: 224, resize: 'squash' },
+  ],
+  [
+    'an older ConvNext',
+    { ...values, feature_extractor_type: 'ConvNextFeatureExtractor', size: 224 },
+    { size: 224, resize: 'crop', cropFraction: 0.875 },
+  ],
+  ['a shortest edge alone', { ...values, size: { shortest_edge: 224 } }, { size: 224, resize: 'crop' }],
+  ['a crop without a size', { ...values, size: 224, do_center_crop: true }, { size: 224, resize: 'crop' }],
+  [
+    'a crop by its size alone',
+    { ...values, size: 256, crop_size: 192 },
+    { size: 192, resize: 'crop', cropFraction: 0.75 },
+  ],
+  [
+    'a crop that is turned off',
+    { ...values, size: 256, crop_size: 192, do_center_crop: false },
+    { size: 256, resize: 'squash' },
   ],
   ['an older ViT', { ...values, size: 224 }, { size: 224, resize: 'squash' }],
   [
@@ -58,4 +75,15 @@ test('refused: a size that is no square, by its field', () => {
     code: 'NotSupported',
     message: /^p: size: /,
   });
+});
+
+test('refused: a model without the file, with the way to write it', () => {
+  assert.throws(() => readPictureProcessor(null, 'p'), { code: 'NotSupported', message: /save_pretrained/ });
+});
+
+test('a network whose pictures were not scaled bicubic is warned of, with the name of PIL’s filter', () => {
+  const warnings = (resample: number) =>
+    scaledOtherwise('n', readPictureProcessor({ size: 8, resample }, 'p').interpolation);
+  assert.deepEqual(warnings(2), ['n was trained on pictures that were scaled bilinear; Thaw scales them bicubic']);
+  assert.deepEqual(warnings(3), []);
 });

@@ -7,10 +7,11 @@ import { after, before, it } from 'node:test';
 import type { Graph, Weights } from '@thaw/common/model/graph.ts';
 import { kerasName } from '@thaw/common/model/keras-name.ts';
 import { clipCases, frozenClipCases } from '../../../test/support/clip-cases.ts';
-import { frozenCases, type LayerCase, layerCases } from '../../../test/support/layer-cases.ts';
+import { chain, frozenCases, type LayerCase, layerCases } from '../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
 import { writeHdf5, writeHdf5File } from './hdf5-file.ts';
+import { openKerasArchive } from './keras-archive.ts';
 import { openBytes } from './keras-bytes.ts';
 import { withHdf5 } from './keras-hdf5.ts';
 import { writeKerasArchive } from './write-archive.ts';
@@ -66,6 +67,30 @@ for (const [format, write] of Object.entries(formats)) {
 function isExported({ graph }: LayerCase): boolean {
   return graph.layers.every(({ config }) => config.activation !== 'hard_sigmoid');
 }
+
+it('has what only Keras reads: versions, the date, and the counter of a Normalization', async () => {
+  const one = chain('x', [['Normalization', { axis: -1 }]], [2]);
+  const { weights } = caseValues(one);
+  await formats.h5(one.graph, weights);
+  await formats.keras(one.graph, weights);
+  const [h5, archive] = [openBytes(inFolder('model.h5'), 'h5'), openBytes(inFolder('model.keras'), 'keras')];
+  try {
+    await withHdf5(h5, 'h5', (root) => {
+      for (const group of [root, root.group('model_weights')]) {
+        assert.deepEqual([group?.attribute('keras_version'), group?.attribute('backend')], ['2.15.0', 'tensorflow']);
+      }
+      const names = ['mean', 'variance', 'count'].map((name) => `x_layer0/${name}:0`);
+      assert.deepEqual(root.group('model_weights/x_layer0')?.attribute('weight_names'), names);
+    });
+    const { metadata, weights: stored } = await openKerasArchive(archive, 'keras');
+    assert.match(JSON.stringify(metadata), /^{"keras_version":"3\.[\d.]+","date_saved":"1970-01-01@00:00:00"/);
+    const keys = await withHdf5(stored, 'keras', (root) => root.group('layers/normalization/vars')?.keys());
+    assert.deepEqual(keys, ['0', '1', '2']);
+  } finally {
+    h5.close();
+    archive.close();
+  }
+});
 
 it('a list that is longer than an attribute may be comes back from several', async () => {
   const names = Array.from({ length: 3000 }, (_, i) => `a_layer_with_a_rather_long_name_${i}`);

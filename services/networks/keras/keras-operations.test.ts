@@ -32,6 +32,10 @@ for (const [what, layer, config] of [
   ['x / 4', operation('TrueDivide', 'o', tensor('input'), 4), { scale: 0.25, offset: 0 }],
   ['x / 4 of Keras 2', lambda('math.truediv', 'input', { y: 4, name: null }), { scale: 0.25, offset: 0 }],
   ['x - 1', operation('Subtract', 'o', tensor('input'), 1), { scale: 1, offset: -1 }],
+  ['x * 3', operation('Multiply', 'o', tensor('input'), 3), { scale: 3, offset: 0 }],
+  ['3 * x', operation('Multiply', 'o', 3, tensor('input')), { scale: 3, offset: 0 }],
+  ['3 + x', operation('Add', 'o', 3, tensor('input')), { scale: 1, offset: 3 }],
+  ['divide(x, 4)', operation('Divide', 'o', tensor('input'), 4), { scale: 0.25, offset: 0 }],
   ['1 - x', operation('Subtract', 'o', 1, tensor('input')), { scale: -1, offset: 1 }],
   ['-x', operation('Negative', 'o', tensor('input')), { scale: -1, offset: 0 }],
   [
@@ -93,4 +97,66 @@ test('channels in another order that no convolution follows are refused with wha
     code: 'ModelInvalid',
     message: /^b\/flat: found channels in another order .* without preprocess_input, and say model\.input\.preset$/,
   });
+});
+
+test('a constant with more than one axis is no number for each channel', () => {
+  const column = { ...constants, config: { value: [[1], [2], [3]] } };
+  assert.throws(() => read(operation('Multiply', 'o', tensor('input'), column)), /expected tensors only/);
+});
+
+test('a function of one tensor is an activation', () => {
+  for (const name of ['Relu', 'Relu6', 'Sigmoid', 'Tanh', 'Silu', 'Elu']) {
+    const { kind, config, inputs } = read(operation(name, 'o', tensor('input'))).graph.layers.at(-1) ?? {};
+    assert.deepEqual([kind, config?.activation, inputs], ['Activation', name.toLowerCase(), ['b/input']]);
+  }
+  assert.throws(() => read(lambda('nn.elu', 'input', { alpha: 2 })), /layer class "TFOpLambda"/);
+});
+
+const ellipsis = { class_name: '__ellipsis__' };
+const backwards = { start: null, stop: null, step: -1 };
+
+test('only a whole last axis that is read backwards reverses the channels', () => {
+  const sliced = (...slices: object[]) => read(operation('GetItem', 'o', tensor('input'), slices));
+  assert.deepEqual(sliced(ellipsis, { class_name: '__slice__', config: backwards }).channelOrders, [
+    { after: 'b/input', order: 'reversed' },
+  ]);
+  for (const slices of [
+    [ellipsis, { ...backwards, start: 1 }],
+    [ellipsis, { ...backwards, stop: 0 }],
+    [ellipsis, { ...backwards, step: 1 }],
+    [ellipsis, backwards, backwards],
+    [backwards, backwards],
+  ]) {
+    assert.throws(() => sliced(...slices), { code: 'ModelInvalid' }, JSON.stringify(slices));
+  }
+});
+
+/** Takes channels one by one, each from its layer, and stacks them, as preprocess_input of Keras 3 does. */
+function stacked(channels: readonly number[], sources = ['input', 'input', 'input']): KerasLayer[] {
+  const parts = channels.map((channel, i) =>
+    operation('GetItem', `c${i}`, tensor(`${sources[i]}`), [ellipsis, channel]),
+  );
+  return [
+    ...parts,
+    operation(
+      'Stack',
+      'stack',
+      channels.map((_, i) => tensor(`c${i}`)),
+    ),
+  ];
+}
+
+test('channels that are taken apart and stacked again are an order of channels', () => {
+  const { graph, channelOrders } = read(...stacked([2, 0, 1]), kerasLayer('Flatten', 'flat', ['stack']));
+  assert.deepEqual(channelOrders, [{ after: 'b/input', order: [2, 0, 1] }]);
+  assert.deepEqual(
+    graph.layers.map(({ path }) => path),
+    ['b/input', 'b/flat'],
+  );
+});
+
+test('a stack with one channel twice, or with channels of two layers, is refused', () => {
+  assert.throws(() => read(...stacked([0, 0, 1])), { code: 'ModelInvalid' });
+  const other = operation('Relu', 'other', tensor('input'));
+  assert.throws(() => read(other, ...stacked([2, 1, 0], ['input', 'other', 'input'])), { code: 'ModelInvalid' });
 });

@@ -120,6 +120,19 @@ test('open sizes are the job’s to fill', () => {
   );
 });
 
+test('sizes that the model names stay, and the frames of a clip are not its concern', () => {
+  const shapeFor = (own: readonly (number | null)[], wanted: readonly number[]) =>
+    read(functional([kerasInput(own)]), wanted).layers[0]?.outputShape;
+  assert.deepEqual(shapeFor([8, null, 3], [6, 10, 3]), [8, 10, 3]);
+  assert.deepEqual(shapeFor([null, null, 3], [4, 6, 10, 3]), [6, 10, 3]);
+  assert.deepEqual(shapeFor([8, 8, 3], [16]), [8, 8, 3]);
+});
+
+test('the first layer of a Sequential of Keras 3 may have the shape of the input', () => {
+  const model = sequential([listed(convolution('a', [], 4, { batch_shape: [null, 5, 7, 3] }))]);
+  assert.deepEqual(read(model).layers.at(-1)?.outputShape, [5, 7, 4]);
+});
+
 const withInput = (...layers: KerasLayer[]): KerasLayer => functional([kerasInput(), ...layers]);
 const shared = { ...convolution('conv', []), inbound_nodes: [[['input', 0, 0, {}]], [['conv', 0, 0, {}]]] };
 
@@ -149,6 +162,13 @@ const refused: readonly (readonly [what: string, model: unknown, message: RegExp
     'one name twice',
     sequential([listed(kerasInput()), listed(convolution('a', [])), listed(convolution('a', []))]),
     /backbone\/a: two layers have this name/,
+  ],
+  ['a model without layers', { class_name: 'Functional', config: {} }, /backbone: found no list of layers/],
+  ['calls that are no list', withInput({ ...shared, inbound_nodes: {} }), /backbone\/conv: malformed inbound_nodes/],
+  [
+    'a call without arguments',
+    withInput({ ...shared, inbound_nodes: [{}] }),
+    /backbone\/conv: malformed inbound_nodes/,
   ],
   ['an empty Sequential', sequential([]), /backbone: a Sequential without layers/],
   [

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
@@ -56,6 +57,27 @@ test('a layers-model that several jobs fetch at once comes whole to each of them
   const [{ file }] = fetched as [Awaited<ReturnType<typeof fetchIt>>];
   assert.ok(fetched.every((one) => one.file === file));
   assert.deepEqual((await readdir(path.dirname(file))).sort(), ['.sha256sums', 'model.json', ...names].sort());
+});
+
+test('a digest pins the list of all files, which are fetched again only if one of them has changed', async (context) => {
+  modelJson = withPaths('a.bin');
+  const hashOf = (content: string | Buffer): string => createHash('sha256').update(content).digest('hex');
+  const sha256 = hashOf(`${hashOf(modelJson)}  model.json\n${hashOf(shard)}  a.bin\n`);
+  const said: string[] = [];
+  const options = { cacheDirectory: await temporaryFolder(context), fetching: (what: string) => void said.push(what) };
+  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/net/model.json`;
+  const pinned = (digest: string) => fetchSource(`${address}#sha256=${digest}`, options);
+  const first = await pinned(sha256);
+  assert.deepEqual([first.warning, said], [null, [`${address} and its weight files`]]);
+  assert.deepEqual([(await pinned(sha256)).file, asked.length], [first.file, 2]);
+  const weights = path.join(path.dirname(first.file), 'a.bin');
+  await writeFile(weights, 'changed');
+  await pinned(sha256);
+  assert.deepEqual(await readFile(weights), shard);
+  await assert.rejects(pinned('0'.repeat(64)), {
+    code: 'ModelInvalid',
+    message: new RegExp(`found sha256=${sha256} of the list that sha256sum prints for its 2 files`),
+  });
 });
 
 test('weight files that are there already count towards the limit of all', async (context) => {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { digestOf } from '@thaw/common/data/digest.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
-import { madeTensors, timmNetwork } from '../../../test/support/made-timm.ts';
+import { classes, madeTensors, recordedNetworks, timmNetwork } from '../../../test/support/made-timm.ts';
 import { readTorchConfig } from './read-config.ts';
 import { readTorchWeights, torchModules } from './torch-weights.ts';
 
@@ -37,4 +38,14 @@ test('adapters know the module of a layer, and which part of it', () => {
   const modules = torchModules(timmNetwork('vit_tiny_patch16_224')({ height: 32, width: 32, classes: 2 }));
   assert.deepEqual(modules.get('block_3_value'), { name: 'blocks.3.attn.qkv', part: { index: 2, count: 3 } });
   assert.deepEqual([modules.get('predictions'), modules.get('places')], [{ name: 'head' }, undefined]);
+});
+
+test('networks of transformers have the names and shapes of tensors that Python recorded', async () => {
+  const small = [...(await recordedNetworks())].filter(([, { config }]) => config !== undefined);
+  assert.ok(small.length > 0);
+  for (const [name, { config, shapes, height, width }] of small) {
+    const tensors = madeTensors(readTorchConfig(config, name).build({ height, width, classes }));
+    const listed = [...tensors].map(([key, { shape }]) => `${key} ${shape.join()}`).sort();
+    assert.ok(digestOf(listed.join('\n')).startsWith(`sha256:${shapes}`), name);
+  }
 });

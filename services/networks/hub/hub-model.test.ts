@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { type TestContext, test } from 'node:test';
+import { inputShapeOf } from '@thaw/common/model/grid.ts';
+import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { madeTensors } from '../../../test/support/made-timm.ts';
+import { openModelSource } from '../sources/open-model-source.ts';
+import { readTorchConfig } from '../torch/read-config.ts';
+import { requireKnownModel } from './hub-model.ts';
+
+const json = (value: object): Buffer => Buffer.from(JSON.stringify(value));
+const swin = { model_type: 'swin', embed_dim: 4, depths: [1], num_heads: [1], window_size: 2 };
+
+/** The files of a Swin as transformers writes them. Without a classifier, names have no prefix. */
+function swinFiles(classes?: number): Record<string, Buffer> {
+  const made = [...madeTensors(readTorchConfig(swin, 'a test').build({ height: 8, width: 8, classes }))];
+  const tensors = new Map(made.map(([name, tensor]) => [classes ? name : name.replace(/^swin\./, ''), tensor]));
+  return {
+    'config.json': json(swin),
+    'preprocessor_config.json': json({ size: 8, resample: classes ? 3 : 2 }),
+    'model.safetensors': Buffer.from(writeSafetensors(tensors)),
+  };
+}
+
+async function hubWith(context: TestContext, files: Record<string, Buffer>) {
+  const hub = await smallHub(files);
+  context.after(hub.close);
+  const folder = await temporaryFolder(context);
+  return { ...hub, options: { baseDirectory: folder, cacheDirectory: folder, hub: { endpoint: hub.endpoint } } };
+}
+
+test('a model says where it comes from: commit, licence and the digest of each file that was taken', async (context) => {
+  const files = swinFiles(2);
+  const { options, commit } = await hubWith(context, { ...files, 'README.md': Buffer.from('A network.') });
+  const { origin, pretrained, graph, warnings } = await openModelSource('hf:owner/net', options);
+  assert.equal(origin, `owner/net of the Hugging Face hub (swin, licence mit), commit ${commit}`);
+  const taken = Object.entries(files).map(([name, content]) => ({
+    name,
+    sha256: createHash('sha256').update(content).digest('hex'),
+  }));
+  assert.deepEqual(pretrained, { source: 'hf:owner/net', commit, licence: 'mit', files: taken });
+  assert.deepEqual([inputShapeOf(graph), graph.layers.at(-1)?.outputShape, warnings], [[8, 8, 3], [2], undefined]);
+});
+
+test('a network without a classifier opens at the job’s size, with the warnings of its processor', async (context) => {
+  const { options } = await hubWith(context, swinFiles());
+  const { graph, warnings } = await openModelSource('hf:owner/net', { ...options, inputShape: [16, 8, 3] });
+  assert.deepEqual(inputShapeOf(graph), [16, 8, 3]);
+  assert.ok(graph.layers.every(({ path }) => path !== 'backbone/predictions'));
+  assert.deepEqual(warnings, [
+    'hf:owner/net was trained on pictures that were scaled bilinear; Thaw scales them bicubic',
+  ]);
+});
+
+test('whether a model is known is told by its config.json alone', async (context) => {
+  const gpt2 = { model_type: 'gpt2', n_layer: 1, n_head: 2, n_embd: 8, n_positions: 16, vocab_size: 10 };
+  const asked = async (files: Record<string, Buffer>, source = 'hf:owner/net'): Promise<string[]> => {
+    const hub = await hubWith(context, files);
+    await requireKnownModel(source, hub.options);
+    return hub.asked.flatMap((request) => /\/resolve\/\w+\/(\S+)/.exec(request)?.[1] ?? []);
+  };
+  assert.deepEqual(await asked(swinFiles()), ['config.json']);
+  assert.deepEqual(await asked({ 'config.json': json(gpt2) }), ['config.json']);
+  assert.deepEqual(await asked({ 'net.onnx': json({}) }, 'hf:owner/net/net.onnx'), []);
+  await assert.rejects(asked({ 'config.json': json({ model_type: 't5' }) }), {
+    code: 'NotSupported',
+    message: /found t5/,
+  });
+  await assert.rejects(asked({ 'net.onnx': json({}) }), {
+    code: 'NotSupported',
+    message: /found no config\.json at commit a{40}/,
+  });
+});

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { floats, hdf5Bytes, putArray, type Write } from '../../../test/support/fixtures/hdf5-bytes.ts';
+import { bytesInMemory } from './keras-bytes.ts';
+import { type Group, withHdf5 } from './keras-hdf5.ts';
+
+const read = async <T>(write: Write, use: (root: Group) => T): Promise<T> =>
+  withHdf5(bytesInMemory(await hdf5Bytes(write)), 'm.h5', use);
+
+test('single numbers, whole or not, and arrays without numbers are read', async () => {
+  const write: Write = (file) => {
+    putArray(file, 'fraction', floats([], 0.25));
+    file.create_dataset({ name: 'count', data: BigInt64Array.of(7n), shape: [], dtype: '<q' });
+    putArray(file, 'empty', floats([0, 3]));
+  };
+  assert.deepEqual(await read(write, (root) => ['fraction', 'count', 'empty'].map((key) => root.array(key))), [
+    { shape: [], data: Float32Array.of(0.25) },
+    { shape: [], data: Float32Array.of(7) },
+    { shape: [0, 3], data: new Float32Array() },
+  ]);
+});
+
+test('a group is no array, and an array no group', async () => {
+  const write: Write = (file) => putArray(file.create_group('layer'), 'bias', floats([1]));
+  for (const [use, message] of [
+    [(root: Group) => root.array('layer'), 'm.h5: layer: found a group; expected an array'],
+    [(root: Group) => root.array('gone'), 'm.h5: gone: found nothing; expected an array'],
+    [(root: Group) => root.group('layer')?.group('bias'), 'm.h5: layer/bias: found an array; expected a group'],
+  ] as const) {
+    await assert.rejects(read<unknown>(write, use), { code: 'ModelInvalid', message });
+  }
+});
+
+test('groups are followed 32 deep, and no further', async () => {
+  const nested: Write = (file) => {
+    for (let depth = 1; depth <= 33; depth++) file.create_group('/a'.repeat(depth));
+  };
+  const below = (depth: number) => (root: Group) => root.group(Array(depth).fill('a').join('/'))?.keys();
+  assert.deepEqual(await read(nested, below(32)), ['a']);
+  await assert.rejects(read(nested, below(33)), { code: 'ModelInvalid', message: /found groups 32 deep/ });
+});
+
+test('a packed array may be larger than its file, but not a hundred times', async () => {
+  const packed =
+    (length: number): Write =>
+    (file) =>
+      void file.create_dataset({
+        name: 'zeros',
+        data: new Float32Array(length),
+        chunks: [length],
+        compression: 'gzip',
+      });
+  const lengthOf = (root: Group): number => root.array('zeros').data.length;
+  assert.equal(await read(packed(20_000), lengthOf), 20_000);
+  await assert.rejects(read(packed(500_000), lengthOf), /2000000 bytes; expected what the file can hold$/);
+});

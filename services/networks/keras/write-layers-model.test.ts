@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { chain, type Step } from '../../../test/support/layer-cases.ts';
+import { caseValues } from '../../../test/support/layer-gradients.ts';
+import { writeLayersModel } from './write-layers-model.ts';
+
+/** What model.json says of one layer that reads a vector. */
+function written(step: Step) {
+  const one = chain('x', [step], [2]);
+  const { modelTopology, weightsManifest } = Object(writeLayersModel(one.graph, caseValues(one).weights, {}).modelJson);
+  const { class_name: kind, config } = modelTopology.model_config.config.layers[1];
+  const { name: _, ...settings } = config;
+  return [kind, settings, weightsManifest[0].weights.map(({ name }: { name: string }) => name)];
+}
+
+test('layers that TensorFlow.js lacks are written as others that compute the same', () => {
+  assert.deepEqual(written(['Flatten']), ['Activation', { activation: 'linear' }, []]);
+  assert.deepEqual(written(['Activation', { activation: 'silu' }]), ['Activation', { activation: 'swish' }, []]);
+  assert.deepEqual(written(['Normalization', { axis: -1, mean: [1, -6], variance: [4, 16] }]), [
+    'Rescaling',
+    { scale: [0.5, 0.25], offset: [-0.5, 1.5] },
+    [],
+  ]);
+  assert.deepEqual(written(['Normalization', { axis: -1 }]), [
+    'BatchNormalization',
+    { axis: -1, epsilon: 0, scale: false, center: false },
+    ['x_layer0/moving_mean', 'x_layer0/moving_variance'],
+  ]);
+});

@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { builtinTopology } from '../builtin/builtin-model.ts';
+import { withGrid } from './with-grid.ts';
+
+const source = { ...builtinTopology('vgg16', [64, 64, 3]), weights: new Map(), digest: 'sha256:0' } as const;
+const head = (isOfTokens: boolean) => (isOfTokens ? [] : [{ dropout: { rate: 0.5 } }]);
+const wishes = { stride: 8, microBatch: 1, layers: [], head };
+
+test('a network is cut at its last map whose places are no larger than the stride, and gets the head for maps', () => {
+  const { defaultCut, usualHead } = withGrid(source, wishes);
+  assert.deepEqual([defaultCut, usualHead], ['block4_conv3', head(false)]);
+});
+
+test('a network without such a map is refused', () => {
+  assert.throws(() => withGrid(source, { ...wishes, stride: 0.5 }), { code: 'HeadMismatch' });
+});

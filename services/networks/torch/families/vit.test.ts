@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Tensor } from '@thaw/common/model/graph.ts';
+import { timmNetwork } from '../../../../test/support/made-timm.ts';
+import type { StoredWeight } from '../torch-network.ts';
+
+const width = 384;
+/** A table each of whose rows has one number throughout. */
+const rows = (...values: readonly number[]): Tensor => ({
+  shape: [values.length, width],
+  data: Float32Array.from({ length: values.length * width }, (_, i) => values[Math.floor(i / width)] as number),
+});
+
+// Each network sees one patch here.
+for (const [name, file, expected] of [
+  ['vit_small_patch16_224', { pos_embed: rows(1, 2), cls_token: rows(10) }, rows(11, 2)],
+  ['deit3_small_patch16_224', { pos_embed: rows(1), cls_token: rows(10) }, rows(10, 1)],
+  [
+    'vit_small_patch14_reg4_dinov2',
+    { pos_embed: rows(1), cls_token: rows(10), reg_token: rows(20, 30, 40, 50) },
+    rows(10, 20, 30, 40, 50, 1),
+  ],
+] as const) {
+  test(`the tokens of ${name} are the first rows of its places, also when they have been written back`, () => {
+    const { stored } = timmNetwork(name)({ height: 16, width: 16 });
+    const { tensors, read, write } = stored.get('backbone/places/embeddings') as StoredWeight;
+    assert.deepEqual(
+      tensors.map((tensor) => tensor.name),
+      Object.keys(file),
+    );
+    assert.deepEqual(read(...Object.values(file)), expected);
+    assert.deepEqual(read(...write(expected)), expected);
+  });
+}

@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type HeadOptions, replaceHead } from '@thaw/common/model/head.ts';
+import { exportedConfig } from './exported-config.ts';
+import { transformerFacts } from './families.ts';
+import type { PictureFacts, TextFacts } from './family.ts';
+import { pictureGraph } from './picture-graph.ts';
+import { textGraph } from './text-graph.ts';
+
+const sizes = { hidden_size: 8, intermediate_size: 12, num_hidden_layers: 1, num_attention_heads: 2 };
+const bert = { model_type: 'bert', vocab_size: 10, ...sizes };
+const vit = { model_type: 'vit', patch_size: 4, image_size: 8, ...sizes };
+const labels = ['no', 'yes'];
+const named = { id2label: { 0: 'no', 1: 'yes' }, label2id: { no: 0, yes: 1 } };
+const inFloats = { dtype: 'float32', torch_dtype: 'float32' };
+const dense = (activation: 'softmax' | 'linear' | 'sigmoid') =>
+  ({ kind: 'dense', units: 2, activation, useBias: true }) as const;
+
+const texts = textGraph(transformerFacts(bert, 'a test') as TextFacts, { places: 6, isPooled: true });
+const ofTexts = (cut: string, head: HeadOptions['head'], classes: readonly string[]) =>
+  exportedConfig(replaceHead(texts, { cut, head, inputShape: [6] }), bert, classes)?.config;
+
+test('a network for texts is of the class of transformers that answers as it does', () => {
+  assert.deepEqual(ofTexts('pooler', [dense('softmax')], labels), {
+    ...{ ...bert, ...inFloats, ...named },
+    architectures: ['BertForSequenceClassification'],
+    problem_type: 'single_label_classification',
+  });
+  assert.deepEqual(ofTexts('block_0_norm2', [dense('softmax')], labels), {
+    ...{ ...bert, ...inFloats, ...named },
+    architectures: ['BertForTokenClassification'],
+  });
+  const { architectures, id2label } = ofTexts('block_0_norm2', [dense('linear')], []) ?? {};
+  assert.deepEqual([architectures, id2label], [['BertForQuestionAnswering'], { 0: 'LABEL_0', 1: 'LABEL_1' }]);
+  assert.deepEqual(exportedConfig(texts, bert, [])?.config, { ...bert, ...inFloats, architectures: ['BertModel'] });
+});
+
+test('dropout makes no other network, but another layer or activation does', () => {
+  assert.ok(ofTexts('pooler', [{ kind: 'dropout', rate: 0.1 }, dense('softmax')], labels));
+  assert.equal(ofTexts('pooler', [dense('linear'), dense('softmax')], labels), undefined);
+  assert.equal(ofTexts('pooler', [dense('sigmoid')], labels), undefined);
+  assert.equal(exportedConfig(texts, { model_type: 'unknown' }, []), null);
+});
+
+test('a ViT says the size that it was trained at, which has to be a square of at least one patch', () => {
+  const facts = { ...(transformerFacts(vit, 'a test') as PictureFacts), labels };
+  const configAt = (height: number, width: number) =>
+    exportedConfig(pictureGraph(facts, { height, width }), vit, labels)?.config;
+  assert.deepEqual(configAt(4, 4), {
+    ...{ ...vit, ...inFloats, ...named },
+    architectures: ['ViTForImageClassification'],
+    image_size: 4,
+    problem_type: 'single_label_classification',
+  });
+  assert.equal(configAt(8, 12), undefined);
+  assert.throws(() => configAt(8, 3), { code: 'JobInvalid', message: /expected 4 pixels or more$/ });
+});

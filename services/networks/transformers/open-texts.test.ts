@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import type { Tensor } from '@thaw/common/model/graph.ts';
+import { inputShapeOf } from '@thaw/common/model/grid.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { pairTokenizer, writeModel } from '../../../test/support/fixtures/tiny-texts.ts';
+import { caseValues } from '../../../test/support/layer-gradients.ts';
+import type { OpenOptions } from '../sources/model-source.ts';
+import { openModelSource } from '../sources/open-model-source.ts';
+import { transformerFacts } from './families.ts';
+import type { TextFacts } from './family.ts';
+import { textGraph } from './text-graph.ts';
+import { originTensors } from './write-weights.ts';
+
+const bert = {
+  ...{ model_type: 'bert', hidden_size: 2, intermediate_size: 4, num_hidden_layers: 1, num_attention_heads: 1 },
+  ...{ max_position_embeddings: 200, vocab_size: 257 },
+};
+const tensor = (shape: number[], ...values: number[]): Tensor => ({ shape, data: Float32Array.from(values) });
+
+interface Changes extends Partial<OpenOptions> {
+  readonly config?: object;
+  readonly tensors?: Readonly<Record<string, Tensor>>;
+}
+
+/** Opens a BERT without a pooler. */
+async function opened(context: TestContext, { config, tensors = {}, ...options }: Changes) {
+  const folder = await temporaryFolder(context);
+  const facts = transformerFacts(bert, 'a test') as TextFacts;
+  const graph = textGraph(facts, { places: 8, isPooled: false });
+  const drawn = originTensors(graph, caseValues({ name: 'BERT', kinds: [], graph }).weights, facts);
+  await writeModel(folder, { ...bert, ...config }, new Map([...drawn, ...Object.entries(tensors)]), pairTokenizer());
+  return openModelSource('file:.', { baseDirectory: folder, ...options });
+}
+
+test('a BERT reads 128 tokens unless the job says otherwise, and a new head gets the pooler that it lacks', async (context) => {
+  const { graph, preprocessing, usualHead, ownHead } = await opened(context, {});
+  assert.deepEqual([inputShapeOf(graph), preprocessing, ownHead], [[128], { tokens: 128 }, undefined]);
+  assert.deepEqual(usualHead, [{ dense: { units: 2, activation: 'tanh', useBias: true } }]);
+  const tensors = {
+    'bert.pooler.dense.weight': tensor([2, 2], 1, 2, 3, 4),
+    'bert.pooler.dense.bias': tensor([2], 0, 0),
+  };
+  const pooled = await opened(context, { tensors, inputShape: [12] });
+  assert.deepEqual([pooled.preprocessing, pooled.usualHead, pooled.defaultCut], [{ tokens: 12 }, undefined, 'pooler']);
+});
+
+test('a layer that answers for each token is kept for a job that learns the same', async (context) => {
+  const id2label = { 0: 'O', 1: 'B-PER', 2: 'I-PER' };
+  const config = { architectures: ['BertForTokenClassification'], id2label };
+  const bias = tensor([3], 7, 8, 9);
+  const tensors = { 'classifier.weight': tensor([3, 2], 1, 2, 3, 4, 5, 6), 'classifier.bias': bias };
+  const { ownHead } = await opened(context, { config, tensors });
+  const kernel = tensor([2, 3], 1, 3, 5, 2, 4, 6);
+  assert.deepEqual(ownHead, { kind: 'entities', labels: Object.values(id2label), kernel, bias });
+  assert.equal((await opened(context, { config })).ownHead, undefined);
+});
+
+test('the types of texts are a layer for pairs, and else the first one is a part of the places', async (context) => {
+  const tensors = {
+    'bert.embeddings.token_type_embeddings.weight': tensor([2, 2], 1, 2, 3, 4),
+    'bert.embeddings.position_embeddings.weight': { shape: [200, 2], data: new Float32Array(400).fill(10) },
+  };
+  const read = async (arePairs: boolean) => {
+    const { graph, weights } = await opened(context, { tensors, arePairs });
+    const places = weights.get('backbone/places/embeddings')?.data.subarray(0, 4) ?? [];
+    return [graph.layers.find(({ kind }) => kind === 'TokenTypes')?.config.separator, [...places]];
+  };
+  assert.deepEqual(await read(true), [256, [10, 10, 10, 10]]);
+  assert.deepEqual(await read(false), [undefined, [11, 12, 11, 12]]);
+});
+
+test('a tensor that is missing or has another shape is refused by its name in the file', async (context) => {
+  await assert.rejects(opened(context, { config: { num_hidden_layers: 2 } }), {
+    code: 'ModelInvalid',
+    message: /: bert\.encoder\.layer\.1\.[\w.]+: found nothing; expected \[/,
+  });
+  await assert.rejects(opened(context, { tensors: { 'bert.embeddings.LayerNorm.bias': tensor([1], 0) } }), {
+    message: /: bert\.embeddings\.LayerNorm\.bias: found the shape \[1\]; expected \[2\]$/,
+  });
+});
