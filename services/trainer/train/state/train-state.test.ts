@@ -4,7 +4,15 @@ import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
 import type { WeightSpec, Weights } from '@thaw/common/model/graph.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import fc from 'fast-check';
-import { decodeState, encodeState, enterStage, stateDigest, type TensorState, type TrainState } from './train-state.ts';
+import {
+  decodeState,
+  encodeState,
+  enterStage,
+  isEntered,
+  stateDigest,
+  type TensorState,
+  type TrainState,
+} from './train-state.ts';
 
 const kernel: WeightSpec = { name: 'head/a/kernel', shape: [2], role: 'kernel' };
 const bias: WeightSpec = { name: 'head/a/bias', shape: [1], role: 'bias' };
@@ -126,4 +134,33 @@ test('another version, or another kind of file, is refused by name', () => {
       message: /^out\/best: found (thaw-state version 2|weights version 1|no kind version none); this Thaw reads/,
     });
   }
+});
+
+test('a stage is entered where the state has just its tensors, its slots, and no average of another stage', () => {
+  const state = trainedKernel(adam);
+  const isEnteredWith = (specs: WeightSpec[], optimizer: Optimizer, stage = 1) => isEntered(state, specs, { optimizer, stage }); // biome-ignore format: one line
+  assert.deepEqual(
+    [adam, adamw, momentum, sgd].map((optimizer) => isEnteredWith([kernel], optimizer)),
+    [true, true, false, false],
+  );
+  assert.deepEqual(
+    [[], [bias], [kernel, bias]].map((specs) => isEnteredWith(specs, adam)),
+    [false, false, false],
+  );
+  (state.get(kernel.name) as TensorState).average = { stage: 1, values: new Float32Array(2) };
+  assert.deepEqual(
+    [1, 2].map((stage) => isEnteredWith([kernel], adam, stage)),
+    [true, false],
+  );
+});
+
+test('moving averages are stored with their stage, and the digest sees both', () => {
+  const averaged = (stage: number, ...values: number[]): TrainState => {
+    const state = trainedKernel(adam);
+    (state.get(kernel.name) as TensorState).average = { stage, values: Float32Array.from(values) };
+    return state;
+  };
+  assert.deepEqual(decodeState(encodeState(averaged(2, 3, 4)), 'a state'), averaged(2, 3, 4));
+  const states = [trainedKernel(adam), averaged(2, 3, 4), averaged(1, 3, 4), averaged(2, 3, 5)];
+  assert.equal(new Set(states.map(stateDigest)).size, states.length);
 });

@@ -1,0 +1,150 @@
+// A real trainer in the process of a test, which gives it its directives in the place of a coordinator. There is no
+// comms thread: blobs are read from the store itself, and the collectives are served in this thread.
+
+import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
+import path from 'node:path';
+import type { TestContext } from 'node:test';
+import { MessageChannel, type MessagePort } from 'node:worker_threads';
+import { fileNameOf } from '@thaw/common/data/digest.ts';
+import type { Logger } from '@thaw/common/system/logger.ts';
+import { digestInSlices } from '@thaw/common/wire/client/blob-client.ts';
+import { diskBlobStore } from '@thaw/coordinator/adapters/blob-store.ts';
+import { storeArtifacts } from '@thaw/coordinator/store-artifacts.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
+import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
+import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
+import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
+import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { serveAlone } from '../collective/alone.ts';
+import { startCollectiveHost } from '../collective/host.ts';
+import type { ToHost } from '../collective/messages.ts';
+import type { CommsLink } from '../comms/comms-link.ts';
+import { createInbox, type Inbox, Superseded } from '../comms/inbox.ts';
+import type { Observation } from '../comms/messages.ts';
+import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
+import { runTrainer, type TrainerOptions } from '../train/trainer.ts';
+
+export interface ServedJob {
+  readonly welcome: Welcome__Output;
+  readonly blobs: Pick<CommsLink, 'fetch' | 'fetchFile' | 'store' | 'keep' | 'digest'>;
+}
+
+/** Stores what trainers fetch of a job in the folder. */
+export async function servedJob(prepared: PreparedJob, folder: string): Promise<ServedJob> {
+  const store = diskBlobStore(folder);
+  const { artifacts } = await storeArtifacts(prepared, { blobs: store });
+  const { job, graph, manifest, weights, oldGraph = '', dataRoot } = artifacts;
+  return {
+    welcome: {
+      ...{ uid: '01TEST', name: 'tiny', term: 1, runToken: 'ab'.repeat(8), natsUrl: '', dataRoot, sharedFolder: '' },
+      ...{ jobDigest: job, graphDigest: graph, manifestDigest: manifest, oldGraphDigest: oldGraph },
+      weightsDigests: [...weights],
+    },
+    blobs: {
+      fetch: (digest) => store.read(digest),
+      fetchFile: async (digest) => path.join(folder, fileNameOf(digest)),
+      store: async (bytes) => ({ digest: await store.put(bytes), bytes: bytes.length }),
+      keep: store.keep,
+      digest: digestInSlices,
+    },
+  };
+}
+
+/** The member with this index in the generations of tests. */
+export function memberAt(index: number) {
+  return { incarnation: String(index + 1).padStart(16, '0'), name: `trainer-${index}` };
+}
+
+interface Directing extends Partial<TrainerOptions> {
+  /** The index of the member that it is; by default the first. */
+  readonly member?: number;
+}
+
+/** Starts a trainer, which is finished with the test. It trains alone unless the welcome names a broker. */
+export async function directedTrainer(context: TestContext, served: ServedJob, options: Directing = {}) {
+  const self = memberAt(options.member ?? 0);
+  const inbox = createInbox();
+  const [sent, observed, reports] = [[] as TrainerMessage[], [] as Observation[], new EventEmitter()];
+  let [revision, isEnded] = [0, false];
+  let generation = { number: 1, members: [self], shardOwners: [0, 0], firstStep: 1 };
+  const direct = (work: Partial<Directive__Output>): void => {
+    // No generation takes a step twice.
+    const { restoreDigest, firstStep = 1 } = work.train ?? {};
+    if (restoreDigest) generation = { ...generation, number: generation.number + 1, firstStep };
+    const directive = { term: 1, revision: ++revision, generation, rankedBlocks: [], ...work } as Directive__Output;
+    inbox.receive({ kind: 'directive', directive });
+  };
+  context.after(async () => {
+    if (!isEnded) direct({ finish: { outcome: 'Cancelled', reason: '' } });
+    await ended.catch(() => undefined);
+  });
+  const link = linkTo(served, inbox, await collectivePorts(context, served.welcome, self), {
+    check(ofWork) {
+      if (revision > ofWork) throw new Superseded();
+    },
+    send(message) {
+      sent.push(message);
+      if (message.report && !message.report.handedOver) reports.emit(`${message.report.revision}`, message.report);
+    },
+    observe: (observation) => void observed.push(observation),
+  });
+  const log = { debug() {}, info() {}, warn() {} } as unknown as Logger;
+  const cacheDirectory = options.cacheDirectory ?? (await temporaryFolder(context));
+  const usual = { featureBytes: 1e8, diskBytes: 1e8, cacheDirectory, dataFolder: null, flipBitAfter: null, log };
+  const ended = runTrainer(link, { ...usual, ...self, ...options }).finally(() => {
+    isEnded = true;
+  });
+  return {
+    ...{ sent, observed, ended, direct, board: link.board },
+    /** Gives a directive, and resolves with its report. */
+    async ask(work: Partial<Directive__Output>): Promise<Report__Output> {
+      direct(work);
+      const reported = once(reports, `${revision}`);
+      return (await Promise.race([reported, ended.then(() => reported)]))[0];
+    },
+    /** Plans a halt after the first step of the next directive. */
+    planHalt(nextShards: number[], partBytes = 1e9): void {
+      const halt = { revision: revision + 1, nextShards, partBytes };
+      inbox.receive({ kind: 'plan', plan: { term: 1, number: revision + 1, halt } as Plan__Output });
+    },
+  };
+}
+
+type Heard = Pick<CommsLink, 'check' | 'send' | 'observe'>;
+
+function linkTo({ welcome, blobs }: ServedJob, inbox: Inbox, ports: readonly MessagePort[], heard: Heard): CommsLink {
+  const unasked = (): never => assert.fail('a trainer with the data asks for nothing else');
+  const { nextDirective, plan, fail, interruptible } = inbox;
+  return {
+    ...{ ...blobs, ...heard, nextDirective, plan, fail, interruptible },
+    board: progressBoard(newBoardBuffer()),
+    metrics: { metricsPort: 9400, metricsAddress: '' },
+    welcome: async () => welcome,
+    startCollectives: () => ports,
+    ...{ askToLeave: unasked, fetchSamples: unasked, close: unasked },
+    features: { list: unasked, read: unasked, write: unasked },
+  };
+}
+
+/** The trainer's ends of its two collectives. */
+async function collectivePorts(context: TestContext, welcome: Welcome__Output, self: ReturnType<typeof memberAt>) {
+  const channels = [new MessageChannel(), new MessageChannel()];
+  const served = channels.map(({ port2 }) => port2);
+  if (welcome.natsUrl === '') {
+    for (const port of served) serveAlone(port);
+    // What a failed trainer has left open would keep the process for ever.
+    context.after(() => {
+      for (const { port1 } of channels) {
+        port1.postMessage({ kind: 'close' } satisfies ToHost);
+        port1.close();
+      }
+    });
+  } else {
+    const host = await startCollectiveHost(served, { ...welcome, ...self, onWaiting() {}, onRefused() {} });
+    context.after(() => host.close());
+  }
+  return channels.map(({ port1 }) => port1);
+}

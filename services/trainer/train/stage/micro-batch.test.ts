@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { JobContext } from './job-context.ts';
+import { microBatchOf, weightsOf } from './micro-batch.ts';
+
+const context = {
+  job: { task: 'imageClassification', train: { classWeights: [0.5, 2, 3] } },
+  manifest: { classes: ['a', 'b', 'c'], sets: { train: { ids: ['x', 'y', 'z'], labels: [0, 1, 2] } } },
+} as unknown as JobContext;
+
+test('samples weigh as their classes do; padding and what cannot be read weigh nothing', () => {
+  const refs = [2, 1, 0].map((index) => ({ set: 'train', index, view: 0 }) as const);
+  const rows = { refs, present: [true, false, true], features: new Float32Array(4), microBatch: 4, epoch: 5 };
+  const { labels, weights, sampleIds, epoch } = microBatchOf(context, rows, weightsOf(context));
+  assert.deepEqual([labels, [...weights], sampleIds, epoch], [[2, 1, 0, 2], [3, 0, 0.5, 0], ['z', 'y', 'x'], 5]); // biome-ignore format: a table
+  assert.deepEqual([...microBatchOf(context, rows).weights], [1, 0, 1, 0]);
+});

@@ -1,0 +1,209 @@
+// A whole trainer on the tiny job, directive by directive. Whatever way leads to the end of an epoch has to give the
+// bits of the straight one.
+
+import assert from 'node:assert/strict';
+import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { after, before, type TestContext, test } from 'node:test';
+import { sourceState } from '@thaw/common/wire/source-state.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
+import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
+import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { writeImages } from '../../../test/support/fixtures/tiny-images.ts';
+import { natsServerFile, startNatsServer } from '../../../test/support/nats-server.ts';
+import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
+import { directedTrainer, memberAt, type ServedJob, servedJob } from '../testing/directed-trainer.ts';
+import { preparedTinyJob } from '../testing/prepared-tiny-job.ts';
+
+const skip = await skipWithoutTensorflow();
+const broker = natsServerFile();
+let folder = '';
+let prepared: PreparedJob;
+let served: ServedJob;
+
+before(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'thaw-trainer-'));
+  await writeImages(path.join(folder, 'old'), { classes: ['0', '4'], perClass: 2, seed: 2 });
+  prepared = await preparedTinyJob(folder, { retention: { source: 'file:old' } });
+  served = await servedJob(prepared, path.join(folder, 'blobs'));
+});
+after(() => rm(folder, { recursive: true, force: true }));
+
+/** A trainer with the cache of all these tests, so that the network is proved once. */
+function aTrainer(context: TestContext, options: Parameters<typeof directedTrainer>[2] = {}, job = served) {
+  return directedTrainer(context, job, { cacheDirectory: path.join(folder, 'cache'), diskBytes: 0, ...options });
+}
+
+/** An epoch of the head, which has three steps. */
+function epoch(number: number, changes: Partial<Train__Output> = {}): { train: Train__Output } {
+  const firstStep = 3 * number + 1;
+  const steps = { firstStep, epochFirstStep: firstStep, lastStep: firstStep + 2, stageFirstStep: 1 };
+  const state = { restoreDigest: '', restoring: [], resetOptimizer: false, soFar: null, handOver: null };
+  return { train: { stage: 0, epoch: number, snapshotMember: 0, ...steps, ...state, ...changes } };
+}
+
+function evaluation(split: string, changes: Partial<Evaluate__Output> = {}): { evaluate: Evaluate__Output } {
+  const usual = { stage: 0, epoch: 0, partOwners: [0], restoreDigest: '', temperatures: [], prompts: [] };
+  return { evaluate: { ...usual, split, isForThresholds: false, ...changes } };
+}
+
+const resultOf = ({ trained }: Report__Output) => [trained?.appliedStep, trained?.stateDigest, trained?.sums];
+const halt = { halt: { reason: '' } };
+const store = { store: { member: 0 } };
+const pair = { number: 9, members: [0, 1].map(memberAt), shardOwners: [0, 1], firstStep: 2 };
+
+test('a trainer says that it is ready, trains an epoch, stores it, and finishes', { skip }, async (context) => {
+  const { ask, sent, ended, board } = await aTrainer(context);
+  const { term, revision, trained } = await ask(epoch(0));
+  const { engineClass, stageProbeDigests, metricsPort } = sent[0]?.ready ?? {};
+  assert.deepEqual([engineClass?.engine, stageProbeDigests?.length, metricsPort], ['tensorflow', 2, 9400]);
+  assert.deepEqual([term, revision, trained?.appliedStep, trained?.frozenIntact], [1, 1, 3, true]);
+  assert.deepEqual([trained?.sums?.count, trained?.sums?.stepsSkipped, board.phase()], [24, 0, 'idle']);
+  const { stored } = await ask(store);
+  const snapshot = sent.find(({ snapshotTaken }) => snapshotTaken)?.snapshotTaken;
+  assert.deepEqual([snapshot?.step, snapshot?.digest, snapshot?.bytes], [3, stored?.digest, stored?.bytes]);
+  assert.deepEqual((await ask(halt)).halted, { appliedStep: 3, sums: trained?.sums, stateBytes: stored?.bytes });
+  assert.deepEqual((await ask({ store: { member: 1 }, generation: pair })).stored, { digest: '', bytes: 0 });
+  assert.deepEqual((await ask({ finish: { outcome: 'Succeeded', reason: '' } })).finished, {});
+  assert.equal(await ended, 'Succeeded');
+});
+
+test('each report says what the cache did for its own directive', { skip }, async (context) => {
+  const { ask, observed } = await directedTrainer(context, served);
+  const [{ features: first }, { features: second }] = [await ask(epoch(0)), await ask(epoch(1))];
+  assert.ok(first && second);
+  assert.deepEqual([first.computed, first.memoryHits, first.diskHits, first.misses], [30, 24, 0, 0]);
+  assert.deepEqual([second.computed, second.memoryHits, second.read, second.writtenBytes], [0, 24, 2 * 24 - 30, 0]);
+  assert.ok(first.writtenBytes > 0 && first.memoryBytes > 0);
+  const last = observed.findLast((one) => one.kind === 'features');
+  assert.deepEqual(last?.hits, { memory: 24, disk: 0, pixels: 0 });
+  assert.deepEqual(last?.bytes, { memory: second.memoryBytes, written: first.writtenBytes });
+});
+
+test('training gives the same bits after a halt, a restore, or a directive that was overtaken', {
+  skip,
+}, async (context) => {
+  const { ask, direct, planHalt, sent } = await aTrainer(context);
+  const first = resultOf(await ask(epoch(0)));
+  const { stored } = await ask(store);
+  const second = resultOf(await ask(epoch(1)));
+  assert.notEqual(second[1], first[1]);
+  assert.deepEqual(resultOf(await ask(epoch(1, { restoreDigest: stored?.digest ?? '' }))), second);
+
+  planHalt([2]);
+  const { halted, trained } = await ask(epoch(0, { restoreDigest: sourceState }));
+  assert.deepEqual([halted?.appliedStep, halted?.sums?.count, trained], [1, 8, undefined]);
+  const forOthers = { restoreDigest: sourceState, restoring: [1] };
+  assert.deepEqual(resultOf(await ask(epoch(0, { firstStep: 2, soFar: halted?.sums ?? null, ...forOthers }))), first);
+
+  const reports = sent.filter(({ report }) => report).length;
+  direct(epoch(1));
+  assert.deepEqual(resultOf(await ask(epoch(0, { restoreDigest: sourceState }))), first);
+  assert.equal(sent.filter(({ report }) => report).length, reports + 1, 'what was overtaken is never reported');
+});
+
+test('a flipped bit shows in the digest of the state', { skip }, async (context) => {
+  const [sound, flipped] = [await aTrainer(context), await aTrainer(context, { flipBitAfter: 3 })];
+  const [{ trained: expected }, { trained: found }] = [await sound.ask(epoch(0)), await flipped.ask(epoch(0))];
+  assert.deepEqual(found?.sums, expected?.sums);
+  assert.notEqual(found?.stateDigest, expected?.stateDigest);
+});
+
+test('a member evaluates its own parts with the state that is named, on the old task too', {
+  skip,
+}, async (context) => {
+  const { ask } = await aTrainer(context);
+  const partsOf = async (work: Parameters<typeof ask>[0]) => (await ask(work)).evaluated?.parts;
+  const [untrained, old] = [await partsOf(evaluation('validation')), await partsOf(evaluation('retention'))];
+  assert.deepEqual([untrained?.map(({ count }) => count), old?.map(({ count }) => count)], [[3], [4]]);
+  assert.deepEqual(await partsOf({ ...evaluation('test', { partOwners: [1] }), generation: pair }), []);
+  await ask(epoch(0));
+  assert.notDeepEqual(await partsOf(evaluation('validation')), untrained);
+  assert.deepEqual(await partsOf(evaluation('retention')), old, 'a head costs nothing of the old task');
+  await ask(epoch(1, { stage: 1, stageFirstStep: 4 }));
+  assert.notDeepEqual(await partsOf(evaluation('retention', { stage: 1 })), old);
+  assert.deepEqual(await partsOf(evaluation('validation', { restoreDigest: sourceState })), untrained);
+  const { halted } = await ask(halt);
+  assert.deepEqual([halted?.appliedStep, halted?.sums], [0, null], 'a restored state stands at no step');
+});
+
+test('blocks are measured over all shards, and nothing is trained by it', { skip }, async (context) => {
+  const { ask } = await aTrainer(context);
+  const straight = resultOf(await ask(epoch(0)));
+  const { ranked } = await ask({ rank: { restoreDigest: sourceState } });
+  assert.deepEqual([ranked?.count, ranked?.blocks.map(({ block }) => block)], [24, ['block3', 'block2', 'block1']]);
+  assert.deepEqual(resultOf(await ask(epoch(0))), straight);
+});
+
+test('the members of a first pass compute each sample once between them', { skip }, async (context) => {
+  const sharing = { ...served, welcome: { ...served.welcome, sharedFolder: await temporaryFolder(context) } };
+  const trainers = [await aTrainer(context, {}, sharing), await aTrainer(context, { member: 1 }, sharing)];
+  const computed: number[] = [];
+  for (const { ask } of trainers) {
+    const { prepared, features } = await ask({ prepare: { ...epoch(0), isDealt: true }, generation: pair });
+    assert.deepEqual(prepared, {});
+    computed.push(features?.computed ?? 0);
+  }
+  const [one = 0, other = 0] = computed;
+  assert.ok(one > 0 && other > 0 && one + other === 24 + 3, `${computed}`);
+});
+
+test('a sample that cannot be decoded is reported and left out', { skip }, async (context) => {
+  const dataFolder = await temporaryFolder(context);
+  await cp(prepared.dataRoot, dataFolder, { recursive: true });
+  const { ids, paths, labels } = prepared.manifest.sets.validation;
+  await writeFile(path.join(dataFolder, paths.at(1) as string), 'no picture');
+  const sets = { ...prepared.manifest.sets, validation: { ids, paths, labels, byteLengths: [] } };
+  const unread = await servedJob({ ...prepared, manifest: { ...prepared.manifest, sets } }, path.join(folder, 'blobs'));
+  const { ask, sent, observed } = await aTrainer(context, { dataFolder }, unread);
+  const [part] = (await ask(evaluation('validation'))).evaluated?.parts ?? [];
+  assert.deepEqual([part?.count, part?.badSamples], [2, 1]);
+  const bad = sent.flatMap(({ badSamples }) => badSamples?.samples ?? []).map(({ split, id }) => [split, id]);
+  assert.deepEqual(bad, [['validation', ids.at(1)]]);
+  assert.deepEqual(
+    observed.filter(({ kind }) => kind === 'badSample'),
+    [{ kind: 'badSample', set: 'validation' }],
+  );
+});
+
+test('a trainer that joins in the middle of an epoch gets the state, and both end with the bits of one', {
+  skip: skip || (broker === null && 'set-up has not fetched nats-server'),
+}, async (context) => {
+  const server = await startNatsServer(broker as string);
+  const job = { ...served, welcome: { ...served.welcome, natsUrl: server.url } };
+  const [first, joining] = [await aTrainer(context, {}, job), await aTrainer(context, { member: 1 }, job)];
+  context.after(() => server.stop());
+  const straight = resultOf(await first.ask(epoch(0)));
+  const prepare = { ...epoch(0), isDealt: false };
+  assert.deepEqual((await joining.ask({ prepare, generation: pair })).prepared, {});
+  assert.equal(joining.board.get('prepared'), 12, 'it has the features of its shard');
+  const partBytes = 2048;
+  first.planHalt([1], partBytes);
+  const { halted } = await first.ask(epoch(0, { restoreDigest: sourceState }));
+  assert.ok(halted && halted.stateBytes > partBytes);
+  const parts = { bytes: halted.stateBytes, partBytes, partsEachStep: 1, wholeFrom: 3 };
+  const handOver = { member: 0, receiving: [1], shardOwners: [0, 0], ...parts };
+  const rest = { ...epoch(0, { firstStep: 2, soFar: halted.sums, handOver }), generation: pair };
+  const reports = await Promise.all([first.ask(rest), joining.ask(rest)]);
+  assert.deepEqual(reports.map(resultOf), [straight, straight]);
+  assert.equal(reports[1].features?.computed, 12, 'none of them is computed again');
+  const handedOver = [first, joining].map(({ sent }) => sent.filter(({ report }) => report?.handedOver).length);
+  assert.deepEqual(handedOver, [0, 1]);
+  for (const { ask } of [first, joining]) await ask({ finish: { outcome: 'Succeeded', reason: '' } });
+});
+
+test('a job whose graph is of another version, or whose weights do not fit it, is refused', async (context) => {
+  const name = 'head/output/bias';
+  const withBias = (length: number) => new Map([...prepared.weights, [name, { shape: [length], data: new Float32Array(length) }]]); // biome-ignore format: one line of thought
+  const refused = [
+    [{ graph: { ...prepared.graph, version: 99 } }, { code: 'VersionUnknown', message: /^the graph has version 99;/ }],
+    [{ weights: withBias(4) }, { code: 'ModelInvalid', message: `${name}: found shape 4; expected 3` }],
+  ] as const;
+  for (const [changes, error] of refused) {
+    const job = await servedJob({ ...prepared, ...changes } as PreparedJob, path.join(folder, 'blobs'));
+    await assert.rejects((await aTrainer(context, {}, job)).ended, error);
+  }
+});
