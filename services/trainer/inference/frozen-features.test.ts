@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { blockSize } from '@thaw/common/data/block-size.ts';
+import { decodePicture } from '@thaw/common/modalities/pictures/decoding/decode-picture.ts';
+import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
+import { pooled, upToVector, wholePrefix } from '@thaw/common/model/vector-place.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { pictureSettingsOf } from '../../../test/support/fixtures/picture-settings.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
+import type { SampleRef } from '../cache/level.ts';
+import { createEngine } from '../engine/create-engine.ts';
+import { preparedTinyJob, sentJob } from '../testing/prepared-tiny-job.ts';
+import { frozenFeatures } from './frozen-features.ts';
+import type { Notice } from './messages.ts';
+
+const skip = await skipWithoutTensorflow();
+const refsOf = (...indices: number[]): SampleRef[] => indices.map((index) => ({ set: 'train', index, view: 0 }));
+
+/** The mean of each of the 16 channels that a layer makes of a training sample, at its 6 x 6 places. */
+async function meansOf({ graph, weights, job, manifest, dataRoot }: PreparedJob, layer: string, index: number) {
+  const [network, settings] = [upToVector(graph, layer), pictureSettingsOf(job)];
+  const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
+  const model = engine.loadModel(network, weights, pictureInput(settings));
+  const file = await readFile(path.join(dataRoot, manifest.sets.train.paths.at(index) as string));
+  const program = model.prefixProgram({ from: null, targets: [wholePrefix(network)], blockSize: 1 });
+  const [places] = program.run(await decodePicture(file, settings));
+  model.dispose();
+  return pooled(places as Float32Array, 16, 'mean');
+}
+
+test('features are the means of the channels, also where the boundary still has places', { skip }, async (context) => {
+  const cacheDirectory = await temporaryFolder(context);
+  const prepared = await preparedTinyJob(cacheDirectory);
+  const stages = [{ name: 'last', trainable: ['head/**', 'last(1)'], epochs: 1 }];
+  const deeper = await preparedTinyJob(cacheDirectory, { train: { schedule: { stages } } });
+  const refs = refsOf(...Array<number>(blockSize).fill(2), 5);
+  for (const [job, layer] of [
+    [prepared, 'backbone/block3_conv'],
+    [deeper, 'backbone/block2_relu'],
+  ] as const) {
+    const expected = await meansOf(job, layer, 5);
+    const notices: Notice[] = [];
+    const found = await frozenFeatures({ ...sentJob(job), refs, cacheDirectory }, (notice) => notices.push(notice));
+    const last = found.rows.at(-1) ?? [];
+    assert.deepEqual([found.rows.length, last.length], [refs.length, 16]);
+    for (const [i, mean] of expected.entries()) assert.ok(Math.abs(mean - (last[i] as number)) < 1e-5, `channel ${i}`);
+    assert.notDeepEqual(found.rows[0], last);
+    assert.ok(found.sampleSeconds >= 0 && Number.isFinite(found.sampleSeconds));
+    assert.deepEqual(notices.at(-1), { kind: 'progress', phase: 'features', done: refs.length, total: refs.length });
+  }
+});
+
+test('a sample that cannot be decoded is told, and has no features', { skip }, async (context) => {
+  const cacheDirectory = await temporaryFolder(context);
+  const prepared = await preparedTinyJob(cacheDirectory);
+  const { ids, paths, labels } = prepared.manifest.sets.train;
+  await writeFile(path.join(prepared.dataRoot, paths.at(1) as string), 'no picture');
+  const sets = { ...prepared.manifest.sets, train: { ids, paths, labels, byteLengths: [] } };
+  const job = sentJob({ ...prepared, manifest: { ...prepared.manifest, sets } });
+  const bad: string[] = [];
+  const { rows } = await frozenFeatures({ ...job, refs: refsOf(0, 1, 2), cacheDirectory }, (notice) => {
+    if (notice.kind === 'badSample') bad.push(notice.id);
+  });
+  assert.deepEqual([rows.map((row) => row?.length), bad], [[16, undefined, 16], [ids.at(1)]]);
+});

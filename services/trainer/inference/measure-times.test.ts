@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
+import { preparedTinyJob, sentJob } from '../testing/prepared-tiny-job.ts';
+import { measureTimes } from './measure-times.ts';
+
+const skip = await skipWithoutTensorflow();
+
+test('the time of a block is divided among its rows, and that of a shard is not', { skip }, async (context) => {
+  const job = sentJob(await preparedTinyJob(await temporaryFolder(context)));
+  // Whatever is timed takes three seconds by this clock.
+  let milliseconds = 0;
+  context.mock.method(performance, 'now', () => {
+    milliseconds += 3000;
+    return milliseconds;
+  });
+  const before = process.memoryUsage().rss;
+  const { readSeconds, computingShare, peakBytes, stages } = await measureTimes(job);
+  const stage = { frozenSeconds: 3 / 32, shardSeconds: 3 };
+  assert.deepEqual([readSeconds, computingShare, stages], [3 / 24, 1, [stage, stage]]);
+  assert.ok(peakBytes > before / 2 && peakBytes === Math.round(peakBytes), `${peakBytes} bytes, ${before} before`);
+});

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import type { PlacedSample } from './messages.ts';
+import { ofContent } from './read-placed.ts';
+import type { SizedNetworks } from './sized-networks.ts';
+
+const networksThat = (opensFiles: boolean) => ({ usual: { reader: { opensFiles } } }) as SizedNetworks;
+
+test('a reader gets the bytes of a sample, or its place where it opens files itself', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { sample: 'abcdef' });
+  const file = path.join(folder, 'sample');
+  const piece = { file, offset: 2, bytes: 3 };
+  const cases: readonly [sample: PlacedSample, asBytes: unknown, asPlace: unknown][] = [
+    [Buffer.from('xyz'), 'bytes xyz', 'bytes xyz'],
+    [path.relative('.', file), 'bytes abcdef', file],
+    [piece, 'bytes cde', piece],
+    [folder, 'is a folder', 'is a folder'],
+    [path.join(folder, 'gone'), 'does not exist', 'does not exist'],
+  ];
+  const shown = async (content: unknown) => (content instanceof Uint8Array ? `bytes ${Buffer.from(content)}` : content);
+  for (const [sample, asBytes, asPlace] of cases) {
+    assert.deepEqual(await ofContent(networksThat(false), sample, shown), asBytes);
+    assert.deepEqual(await ofContent(networksThat(true), sample, shown), asPlace);
+  }
+  assert.match(`${await ofContent(networksThat(false), path.join(file, 'below'), shown)}`, /^cannot be read: ENOTDIR/);
+});
+
+test('an error that says nothing about the sample is thrown', async () => {
+  for (const error of [new Error('a defect'), Object.assign(new Error('no engine'), { code: 'EngineUnavailable' })]) {
+    const failing = ofContent(networksThat(false), new Uint8Array(), () => Promise.reject(error));
+    await assert.rejects(failing, error);
+  }
+});

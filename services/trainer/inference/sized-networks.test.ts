@@ -1,0 +1,66 @@
+// A finished model on texts of several lengths: rows of 16 tokens as in training, of 32, and of all 48 places.
+
+import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { after, before, test } from 'node:test';
+import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
+import { tinyTextModel } from '../testing/prepared-tiny-job.ts';
+import type { Notice, Prediction } from './messages.ts';
+import { type ModelRunner, openModel } from './model-runner.ts';
+
+const skip = await skipWithoutTensorflow();
+const texts = ['short', 'a text of middle length', 'x'.repeat(60), 'brief', 'x'.repeat(48)];
+const samples = texts.map((text) => Buffer.from(text));
+let folder = '';
+let runner: ModelRunner;
+
+before(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'thaw-sizes-'));
+  if (!skip) runner = await openModel({ ...(await tinyTextModel(folder)), engine: 'tensorflow' });
+});
+after(() => rm(folder, { recursive: true, force: true }));
+
+const outputsOf = (found: Prediction | undefined): number[] => (found?.kind === 'predicted' ? [...found.outputs] : []);
+
+test('each text gets the answer that it gets alone, and a long one that of its beginning', { skip }, async () => {
+  const found = await runner.predict(samples);
+  for (const [i, sample] of samples.entries()) assert.deepEqual([found[i]], await runner.predict([sample]), texts[i]);
+  assert.deepEqual(found[2], { ...found[4], cut: { tokens: 60, read: 48 } });
+  assert.equal(new Set(found.map((one) => outputsOf(one).join())).size, 4);
+});
+
+test('whoever waits for an answer gets the same one but for its last digits', { skip }, async () => {
+  const many = [...samples, ...Array.from({ length: 8 }, (_, i) => Buffer.from(`text ${i}`))];
+  const expected = (await runner.predict(many)).flatMap(outputsOf);
+  assert.ok([32, 8, 1].includes(await runner.prepare()));
+  const found = (await runner.predict(many, true)).flatMap(outputsOf);
+  assert.equal(found.length, 2 * many.length);
+  for (const [i, p] of found.entries()) assert.ok(Math.abs(p - (expected[i] as number)) < 1e-5, `output ${i}`);
+});
+
+test('texts of all lengths are evaluated with their own labels, and those that are cut are told', {
+  skip,
+}, async () => {
+  const file = path.join(folder, 'all texts');
+  await writeFile(file, texts.join(''));
+  const pieces = texts.map(({ length }, i) => ({ offset: texts.slice(0, i).join('').length, bytes: length }));
+  const labels = [0, 1, 1, 1, 0];
+  const notices: Notice[] = [];
+  const labelled = { ids: texts, files: texts.map(() => file), labels, pieces };
+  const { parts } = await runner.evaluate(labelled, (notice) => notices.push(notice));
+  assert.deepEqual(
+    parts.map(({ count }) => count),
+    [2, 1, 2],
+  );
+  const losses = (await runner.predict(samples)).map((one, i) => -Math.log(outputsOf(one)[labels[i] ?? 0] as number));
+  const expected = losses.reduce((sum, loss) => sum + loss);
+  const found = parts.reduce((sum, { sums }) => sum + (sums.loss ?? 0), 0) / fixedPointScale;
+  assert.ok(Math.abs(found - expected) < 1e-4, `${found}; expected ${expected}`);
+  assert.deepEqual(
+    notices.filter(({ kind }) => kind !== 'progress'),
+    [{ kind: 'textsCut', texts: 1, of: 5, read: 48 }],
+  );
+});

@@ -1,0 +1,131 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { after, before, test } from 'node:test';
+import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
+import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { lastTokenStates, upToVector, type VectorPlace, wholePrefix } from '@thaw/common/model/vector-place.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import sharp from 'sharp';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { createEngine } from '../engine/create-engine.ts';
+import { tinyTextModel } from '../testing/prepared-tiny-job.ts';
+import { drawnPixels, drawnWeights, smallGraph, smallPreprocessing, smallSide } from '../testing/small-network.ts';
+import type { Embedded, VectorModel } from './messages.ts';
+import { openVectors } from './vector-runner.ts';
+
+const layer = 'backbone/block1_relu';
+const ofPictures: VectorModel = {
+  ...{ graph: upToVector(smallGraph(), layer), weights: drawnWeights(smallGraph()), preprocessing: smallPreprocessing },
+  ...{ task: 'imageClassification', loss: plainCrossEntropy, engine: 'cpu', cacheDirectory: null },
+  place: { layer, pooling: 'mean', isNormalised: false },
+};
+let folder = '';
+let ofTexts: VectorModel;
+
+before(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'thaw-vectors-'));
+  const model = await tinyTextModel(folder);
+  const place: VectorPlace = { layer: lastTokenStates(model.graph), pooling: 'mean', isNormalised: false };
+  ofTexts = { ...model, graph: upToVector(model.graph, place.layer), place, cacheDirectory: null };
+});
+after(() => rm(folder, { recursive: true, force: true }));
+
+const picture = (id: string): Promise<Uint8Array> =>
+  sharp(drawnPixels(id), { raw: { width: smallSide, height: smallSide, channels: 3 } })
+    .png()
+    .toBuffer();
+const placed = (model: VectorModel, place: Partial<VectorPlace>) => ({ ...model, place: { ...model.place, ...place } });
+const vectorOf = (found: Embedded | undefined): number[] => (found?.kind === 'embedded' ? [...found.vector] : []);
+const areKept = (found: readonly Embedded[]) => found.map((one) => one.kind === 'embedded' && one.isKept);
+
+/** Each channel's values at the first places of the network's output for a row. */
+async function channelsOf({ graph, weights, task }: VectorModel, row: Uint8Array, places: number): Promise<number[][]> {
+  const toInput = task === 'imageClassification' ? pictureInput(smallPreprocessing) : texts.toInput({ tokens: 16 });
+  const model = (await createEngine({ kind: 'cpu', threads: 1, gpus: 0 })).loadModel(graph, weights, toInput);
+  const [output = []] = model.prefixProgram({ from: null, targets: [wholePrefix(graph)], blockSize: 1 }).run(row);
+  model.dispose();
+  const width = graph.layers.at(-1)?.outputShape.at(-1) as number;
+  return Array.from({ length: width }, (_, channel) => [...output].filter((_, i) => i % width === channel).slice(0, places)); // biome-ignore format: one line of thought
+}
+
+const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value) / values.length;
+
+function assertNear(found: readonly number[], expected: readonly number[]): void {
+  const isNear = found.every((value, i) => Math.abs(value - (expected[i] as number)) < 1e-5);
+  assert.ok(isNear && found.length === expected.length, `${found}; expected ${expected}`);
+}
+
+test('the vector of a picture is pooled over its places, and scaled to a length of 1 where that is asked', async () => {
+  const channels = await channelsOf(ofPictures, drawnPixels('b'), smallSide ** 2);
+  const means = channels.map(mean);
+  const samples = [await picture('a'), Buffer.from('no picture'), await picture('b')];
+  for (const [place, expected] of [
+    [{}, means],
+    [{ pooling: 'max' }, channels.map((values) => Math.max(...values))],
+    [{ isNormalised: true }, means.map((value) => value / Math.hypot(...means))],
+  ] as const) {
+    const [, bad, last] = await (await openVectors(placed(ofPictures, place))).embed(samples);
+    assertNear(vectorOf(last), expected);
+    assert.match(bad?.kind === 'unreadable' ? bad.reason : '', /^cannot be decoded: /);
+  }
+});
+
+test('a vector is found again by the content of its sample, and by another process once it is proved', async (context) => {
+  const cacheDirectory = await temporaryFolder(context);
+  const [a, b] = [await picture('a'), await picture('b')];
+  const file = path.join(cacheDirectory, 'both');
+  await writeFiles(cacheDirectory, { both: Buffer.concat([a, b]) });
+  const model = { ...ofPictures, cacheDirectory };
+  const first = await openVectors(model);
+  const computed = await first.embed([a, b]);
+  const again = await first.embed([{ file, offset: a.length, bytes: b.length }, a]);
+  assert.deepEqual([areKept(computed), areKept(again)], [[false, false], [true, true]]); // biome-ignore format: a table
+  assert.deepEqual(again.map(vectorOf), computed.map(vectorOf).reverse());
+  assertNear(vectorOf(computed[1]), (await channelsOf(ofPictures, drawnPixels('b'), smallSide ** 2)).map(mean));
+
+  const name = 'backbone/block1_bn/beta';
+  const otherWeights = new Map([...model.weights, [name, { shape: [6], data: new Float32Array(6) }]]);
+  for (const [other, isKept] of [
+    [placed(model, { pooling: 'max' }), false],
+    [{ ...model, weights: otherWeights }, false],
+    [placed(model, { isNormalised: true }), true],
+  ] as const) {
+    const { embed } = await openVectors(other);
+    assert.deepEqual(areKept((await Promise.all([embed([a]), embed([b])])).flat()), [false, isKept]);
+  }
+});
+
+test('a vector that is no number is not given out', async () => {
+  const nothing = { shape: [6], data: new Float32Array(6).fill(Number.NaN) };
+  const weights = new Map([...ofPictures.weights, ['backbone/block1_bn/beta', nothing]]);
+  const graph = upToVector(smallGraph(), 'backbone/block1_bn');
+  const { embed } = await openVectors({ ...placed(ofPictures, { layer: graph.output }), graph, weights });
+  const reason = 'has a vector with NaN or infinity';
+  assert.deepEqual(await embed([await picture('a')]), [{ kind: 'unreadable', reason }]);
+});
+
+test('of a text only the places with tokens count, and one that is too long is said to be cut', async () => {
+  const row = new Int32Array(16).fill(-1);
+  row.set(Buffer.from('abc'));
+  const channels = await channelsOf(ofTexts, new Uint8Array(row.buffer), 3);
+  const samples = ['x'.repeat(60), 'abc', 'x'.repeat(48)].map((text) => Buffer.from(text));
+  const [long, short, whole] = await (await openVectors(ofTexts)).embed(samples);
+  assertNear(vectorOf(short), channels.map(mean));
+  assert.deepEqual(long, { ...whole, cut: { tokens: 60, read: 48 } });
+  assert.deepEqual([vectorOf(whole).length, whole && 'cut' in whole], [8, false]);
+});
+
+for (const [change, same] of [
+  [undefined, ' Abc '],
+  ['trimmed', 'Abc'],
+  ['lowered', 'abc'],
+] as const) {
+  test(`a text that is ${change ?? 'left as it is'} has the vector of "${same}"`, async () => {
+    const [expected] = await (await openVectors(ofTexts)).embed([Buffer.from(same)]);
+    const { embed } = await openVectors(placed(ofTexts, { texts: change }));
+    assert.deepEqual(await embed([Buffer.from(' Abc ')]), [expected]);
+    assert.equal(vectorOf(expected).length, 8);
+  });
+}
