@@ -89,3 +89,33 @@ test('a directive interrupts no more once it is taken', async () => {
   assert.equal(await inbox.nextDirective(), directive);
   assert.equal(await inbox.interruptible(Promise.resolve('done')), 'done');
 });
+
+test('answers find their requests in any order, and a refusal has its code', async () => {
+  const inbox = createInbox();
+  const ids: number[] = [];
+  const [first, second] = [inbox.request((id) => ids.push(id)), inbox.request((id) => ids.push(id))];
+  const [one = 0, other = 0] = ids;
+  inbox.receive({ kind: 'answered', id: other, value: 'second' });
+  inbox.receive({ kind: 'refused', id: one, code: 'BlobNotFound', message: 'gone' });
+  await assert.rejects(first, { code: 'BlobNotFound', message: 'gone' });
+  assert.equal(await second, 'second');
+  assert.throws(() => inbox.receive({ kind: 'answered', id: other, value: 'again' }), /which nobody made/);
+});
+
+test('of the directives that nobody took only the newest is given', async () => {
+  const inbox = createInbox();
+  for (const revision of [2, 3]) inbox.receive({ kind: 'directive', directive: { ...directive, revision } });
+  assert.equal((await inbox.nextDirective()).revision, 3);
+  const next = inbox.nextDirective();
+  inbox.receive({ kind: 'directive', directive: { ...directive, revision: 4 } });
+  assert.equal((await next).revision, 4);
+});
+
+test('after the first fatal error nothing is requested, and no directive is given out', async () => {
+  const inbox = createInbox();
+  inbox.receive({ kind: 'directive', directive });
+  inbox.fail(gone);
+  inbox.fail(new ThawError('BrokerLost', 'later'));
+  await assert.rejects(inbox.request(() => assert.fail('it is not posted')), gone); // biome-ignore format: one line
+  await assert.rejects(inbox.nextDirective(), gone);
+});

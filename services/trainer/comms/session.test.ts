@@ -119,3 +119,39 @@ for (const { code, error } of refusals) {
     assert.match(fatal[0] ?? '', error);
   });
 }
+
+const welcome = (term: number, runToken: string) =>
+  ({ body: 'welcome', welcome: { term, runToken } }) as CoordinatorMessage__Output;
+
+test('a coordinator that was started again is welcome for the same run, and fatal for another', () => {
+  const { session, open, sent, fatal } = aSession();
+  assert.equal(session.isWelcome(), false);
+  for (const term of [3, 2]) session.received(welcome(term, 'aa'));
+  open();
+  assert.deepEqual([session.isWelcome(), sent[0]?.hello?.highestTerm, fatal], [true, 3, []]);
+  session.received(welcome(4, 'bb'));
+  assert.match(fatal.join(), /^TermSuperseded: found run token bb in the welcome; this trainer's frames carry aa:/);
+});
+
+test('a trainer takes part while it is ready and connected, and says again that it is ready and leaving', () => {
+  const { session, open, sent } = aSession();
+  const standing = (): boolean[] => [session.connected(), session.takesPart()];
+  open();
+  assert.deepEqual(standing(), [true, false]);
+  session.send({ ready: {} });
+  assert.deepEqual(standing(), [true, true]);
+  session.lost();
+  assert.deepEqual(standing(), [false, false]);
+  session.send({ leaving: { reason: 'SIGTERM' } });
+  session.send({ heartbeat: {} });
+  open();
+  assert.deepEqual(sent.flatMap(Object.keys), ['hello', 'ready', 'hello', 'ready', 'leaving']);
+});
+
+test('of the messages about bad samples the newest thousand are kept', () => {
+  const { session, open, sent } = aSession();
+  for (let i = 0; i <= 1000; i++) session.send({ badSamples: { samples: [{ id: `${i}` }] } });
+  open();
+  const ids = sent.flatMap(({ badSamples }) => badSamples?.samples?.map(({ id }) => id) ?? []);
+  assert.deepEqual([ids.length, ids[0], ids.at(-1)], [1000, '1', '1000']);
+});

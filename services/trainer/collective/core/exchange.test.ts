@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Announcement } from '@thaw/common/wire/frames/announcement.ts';
+import { type Announcement, encodeAnnouncement } from '@thaw/common/wire/frames/announcement.ts';
 import { type Frame, phases } from '@thaw/common/wire/frames/frame.ts';
+import { encodeNack, type Missing } from '@thaw/common/wire/frames/nack.ts';
 import { type Borrowed, createExchange, type Effect } from './exchange.ts';
 import { geometryOf } from './geometry.ts';
 
@@ -48,4 +49,51 @@ test('who adds up memory that its owner has used again ends no step, and waits f
   assert.deepEqual(exchange.waitingFor(), []);
   assert.equal(exchange.isNextDue(), false);
   assert.deepEqual(exchange.tick(1000), []);
+});
+
+const announcing = (changes: Partial<Announcement>) => ({
+  phase: phases.announce,
+  payload: encodeAnnouncement({ ...announcement, ...changes }),
+});
+const asking = (missing: Missing) => ({ phase: phases.nack, payload: encodeNack([missing]) });
+
+const violations: readonly [frame: Partial<Frame>, message: string][] = [
+  [announcing({ count: 2n }), 'member 1 announced step 1 twice, and differently'],
+  [{ offset: 1 }, 'member 1 sent offset 1 of slice 0, which is no chunk'],
+  [{ slice: 7 }, 'member 1 sent offset 0 of slice 7, which is no chunk'],
+  [{ count: 3 }, 'member 1 sent 3 elements for chunks of 4'],
+  [{ payload: new Uint8Array(8) }, 'member 1 sent 4 elements for chunks of 4'],
+  [asking({ phase: phases.part, slice: 0, chunk: 1 }), 'a NACK asks for chunk 1 of slice 0, which has 1'],
+  [{ ...asking({ phase: phases.part, slice: 0, chunk: 0 }), source: 0 }, 'member 0 asks itself for what it misses'],
+];
+
+for (const [frame, message] of violations) {
+  test(`the protocol is violated where ${message}`, () => {
+    const { exchange, lent } = beforeTheSum();
+    const sent = { ...lent, isLent: false, payload: new Uint8Array(16), ...frame };
+    assert.throws(() => exchange.receive(sent), { code: 'ProtocolViolation', message });
+  });
+}
+
+test('frames of other steps are refused, but for an announcement of the next one', () => {
+  const { exchange, lent } = beforeTheSum();
+  const refusedAt = (step: number, frame = {}) =>
+    refusals(exchange.receive({ ...lent, isLent: false, ...frame, step }));
+  assert.deepEqual([refusedAt(0), refusedAt(2)], [['staleStep'], ['aheadStep']]);
+  assert.deepEqual(
+    [0, 1, 2, 3].map((step) => refusedAt(step, announcing({}))),
+    [['staleStep'], [], [], ['aheadStep']],
+  );
+});
+
+test('a member that trains other tensors is named', () => {
+  const { lent } = beforeTheSum();
+  for (const other of [{ tensorSet: 'cd'.repeat(32) }, { maxima: Uint32Array.of(1, 2) }]) {
+    const exchange = createExchange({ geometry: geometryOf(4, 2), tensors: 1, tensorSet, shards: 2, self: 0 });
+    exchange.begin(1, announcement, buffers());
+    assert.throws(() => exchange.receive({ ...lent, isLent: false, ...announcing(other) }), {
+      code: 'ProtocolViolation',
+      message: /^member 1 announced step 1 for tensor set .*; this member trains abababababab with 1$/,
+    });
+  }
 });

@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict';
+import type { RequestListener, ServerResponse } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { type TestContext, test } from 'node:test';
+import { connectFeatures } from '@thaw/common/wire/client/connect.ts';
+import type { FeaturesHandlers } from '@thaw/proto/gen/thaw/v1/Features.ts';
+import { coordinatorWith, webServer } from '../testing/loopback-servers.ts';
+import { featureBucket } from './feature-bucket.ts';
+
+const content = '0123456789';
+
+/** A bucket that answers as the listener does, and the addresses that the coordinator has signed for it. */
+async function aBucket(context: TestContext, listener: RequestListener) {
+  const host = await webServer(context, listener);
+  const signed: string[] = [];
+  const features: FeaturesHandlers = {
+    List(call) {
+      for (const name of ['a', 'b']) call.write({ files: [{ name: `${call.request.key}-${name}`, bytes: 10 }] });
+      call.end();
+    },
+    Locate({ request: { level, name, isWritten } }, reply) {
+      signed.push(`${isWritten ? 'write' : 'read'} ${name}`);
+      reply(null, { url: `http://${host}/${level}/${name}` });
+    },
+  };
+  const client = connectFeatures(await coordinatorWith(context, { Features: features }));
+  context.after(() => client.close());
+  const bucket = featureBucket(client, () => ({}));
+  const read = async (name: string, ...ranges: (readonly [from: number, to: number])[]): Promise<string[]> => {
+    const parts = await bucket.read('level', name, ranges.map(([from, to]) => ({ from, to }))); // biome-ignore format: one line
+    return parts.map((part) => Buffer.from(part).toString());
+  };
+  return { bucket, read, signed, host };
+}
+
+const inRanges: RequestListener = ({ headers }, response) => {
+  const [from = 0, last = 0] = (headers.range?.match(/\d+/g) ?? []).map(Number);
+  response.writeHead(206).end(content.slice(from, last + 1));
+};
+
+for (const [what, listener] of [
+  ['that sends ranges', inRanges],
+  ['that sends the whole file', (_, response) => response.end(content)],
+] as const satisfies readonly (readonly [string, RequestListener])[]) {
+  test(`ranges are read from a server ${what}, at an address that serves for 50 minutes`, async (context) => {
+    const { read, signed } = await aBucket(context, listener);
+    assert.deepEqual(await read('a', [7, 10], [2, 4]), ['789', '23']);
+    const now = performance.now.bind(performance);
+    let minutes = 0;
+    context.mock.method(performance, 'now', () => now() + minutes * 60_000);
+    for (const [later, addresses] of [
+      [45, 1],
+      [50, 2],
+    ] as const) {
+      minutes = later;
+      assert.deepEqual([await read('a', [0, 1]), signed.length], [['0'], addresses]);
+    }
+  });
+}
+
+test('files are listed by the coordinator, and written at an address for that', async (context) => {
+  const requests: string[] = [];
+  const { bucket, signed } = await aBucket(context, async (request, response) => {
+    requests.push(`${request.method} ${request.url} ${await text(request)}`);
+    response.end();
+  });
+  await bucket.write('level', 'c', new TextEncoder().encode('rows'));
+  assert.deepEqual([requests, signed], [['PUT /level/c rows'], ['write c']]);
+  assert.deepEqual(await bucket.list('level'), [
+    { name: 'level-a', bytes: 10 },
+    { name: 'level-b', bytes: 10 },
+  ]);
+});
+
+test('sixteen ranges are read at once, and the others after them', async (context) => {
+  const held: ServerResponse[] = [];
+  let [answered, most] = [0, 0];
+  const { read } = await aBucket(context, (_, response) => {
+    most = Math.max(most, held.push(response));
+    if (held.length < 16 && answered + held.length < 20) return;
+    setImmediate(() => {
+      for (const one of held.splice(0)) one.end(content);
+    });
+    answered = 16;
+  });
+  const ranges = Array.from({ length: 20 }, (_, i) => [i % 10, (i % 10) + 1] as const);
+  assert.deepEqual([(await read('a', ...ranges)).join(''), most], [content + content, 16]);
+});
+
+test('a read is tried three times, each at a new address, and then says what the server did', async (context) => {
+  let expired = 2;
+  const { read, signed, host } = await aBucket(context, (request, response) => {
+    if (request.url === '/level/short') response.writeHead(206).end('0');
+    else if (request.url === '/level/cut') request.socket.destroy();
+    else if (request.url === '/level/moved') response.writeHead(302, { location: '/level/short' }).end();
+    else if (request.url === '/level/expired' && expired-- === 0) inRanges(request, response);
+    else response.writeHead(403).end('<Error><Code>AccessDenied</Code></Error>');
+  });
+  const names = ['expired', 'denied', 'moved', 'short', 'cut'];
+  const found = await Promise.all(names.map((name) => read(name, [1, 3]).catch(({ message }: Error) => message)));
+  const refused = [`${host} answers 403 AccessDenied`, `${host} answers 302 Found`, 'found 1 bytes; expected 2'];
+  assert.deepEqual(found.slice(0, -1), [['12'], ...refused]);
+  assert.match(`${found.at(-1)}`, /other side closed|ECONNRESET/);
+  assert.deepEqual(signed.sort(), names.flatMap((name) => Array(3).fill(`read ${name}`)).sort());
+});

@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { connectSamples } from '@thaw/common/wire/client/connect.ts';
+import type { SampleAddress } from '@thaw/common/wire/client/sample-client.ts';
+import type { SamplesHandlers } from '@thaw/proto/gen/thaw/v1/Samples.ts';
+import { coordinatorWith, webServer } from '../testing/loopback-servers.ts';
+import { sampleFetcher } from './sample-fetcher.ts';
+
+const look = 'a'.repeat(32);
+
+/** Samples at these places of a server, whose file has six letters. The coordinator sends its own name for each. */
+async function samplesAt(context: TestContext, places: readonly Partial<SampleAddress>[]) {
+  const host = await webServer(context, ({ url, headers: { range }, socket }, response) => {
+    const [from = 0, last = 0] = (range?.match(/\d+/g) ?? []).map(Number);
+    response.setHeader('etag', `"${look}"`);
+    if (url === '/cut') socket.destroy();
+    else if (url === '/gone') response.writeHead(404).end();
+    else if (range && url === '/file') response.writeHead(206).end('abcdef'.slice(from, last + 1));
+    else response.end('abcdef');
+  });
+  const samples: SamplesHandlers = {
+    Fetch(call) {
+      for (const row of call.request.rows) {
+        const address = { look, ...places[row], url: `http://${host}${places[row]?.url ?? '/file'}` };
+        const data = Buffer.from(`coordinator ${row}`);
+        call.write({ parts: [call.request.wantsBytes ? { row, data, totalBytes: data.length } : { row, address }] });
+      }
+      call.end();
+    },
+  };
+  const client = connectSamples(await coordinatorWith(context, { Samples: samples }));
+  context.after(() => client.close());
+  const unreachable: string[] = [];
+  const fetch = sampleFetcher(client, { unreachable: (name) => unreachable.push(name) });
+  const read = async (...rows: number[]): Promise<string[]> =>
+    (await fetch({ dataDigest: 'data', set: 'train', rows })).map((one) => `${Buffer.from(one as Uint8Array)}`);
+  return { read, unreachable, host };
+}
+
+test('a sample is read at its address, unless the server gives something else than was asked for', async (context) => {
+  const cases: readonly [place: Partial<SampleAddress>, found: string][] = [
+    [{}, 'abcdef'],
+    [{ look: 'b'.repeat(32) }, 'coordinator 1'],
+    [{ look: '' }, 'abcdef'],
+    [{ offset: 2, bytes: 3 }, 'cde'],
+    [{ url: '/without-ranges', offset: 2, bytes: 3 }, 'coordinator 4'],
+    [{ offset: 2, bytes: 0 }, ''],
+    [{ url: '/gone' }, 'coordinator 6'],
+  ];
+  const { read, unreachable } = await samplesAt(
+    context,
+    cases.map(([place]) => place),
+  );
+  assert.deepEqual(await read(...[...cases.keys()].reverse()), cases.map(([, found]) => found).reverse());
+  assert.deepEqual(unreachable, []);
+});
+
+test('a server that breaks off is said once, and asked again after a minute', async (context) => {
+  const { read, unreachable, host } = await samplesAt(context, [{ url: '/cut' }, { url: '/cut' }, {}]);
+  let now = Math.ceil(performance.now());
+  context.mock.method(performance, 'now', () => now);
+  assert.deepEqual([await read(0, 1), unreachable], [['coordinator 0', 'coordinator 1'], [host]]);
+  now += 59_999;
+  assert.deepEqual(await read(2), ['coordinator 2']);
+  now += 1;
+  assert.deepEqual(await read(2), ['abcdef']);
+});

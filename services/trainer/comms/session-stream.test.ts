@@ -1,0 +1,95 @@
+import assert from 'node:assert/strict';
+import { EventEmitter } from 'node:events';
+import { type TestContext, test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { status } from '@grpc/grpc-js';
+import type { SessionClient } from '@thaw/proto/gen/thaw/v1/Session.ts';
+import { createSession } from './session.ts';
+import { keepSessionOpen } from './session-stream.ts';
+
+/** A stream with five seconds of patience, by a clock that the test moves. */
+function aStream(context: TestContext, isReachable: boolean) {
+  const world = { now: 0, isReachable, openedAt: [] as number[], said: [] as string[], call: new EventEmitter() };
+  context.mock.timers.enable({ apis: ['setTimeout'] });
+  context.mock.method(performance, 'now', () => world.now);
+  const say = (what: string): void => void world.said.push(what);
+  const client = {
+    open() {
+      world.openedAt.push(world.now);
+      const write = (message: object): void => say(Object.keys(message).join());
+      world.call = Object.assign(new EventEmitter(), { write, end: () => say('end') });
+      return world.call;
+    },
+    waitForReady: (_: number, ready: (error?: Error) => void) =>
+      ready(world.isReachable ? undefined : new Error('away')),
+    close: () => say('close'),
+  };
+  const handlers = { welcome: () => say('welcome'), directive() {}, plan() {}, fatal() {} };
+  const session = createSession({ incarnation: '00000000000000aa', name: 'trainer-0', pid: 1 }, handlers);
+  const stream = keepSessionOpen(client as unknown as SessionClient, session, {
+    patienceSeconds: () => 5,
+    lost: (reason) => say(`lost: ${reason}`),
+    givenUp: (seconds, reason) => say(`given up after ${seconds} s: ${reason}`),
+    denied: (reason) => say(`denied: ${reason}`),
+  });
+  const pass = (milliseconds: number): void => {
+    for (const until = world.now + milliseconds; world.now < until; context.mock.timers.tick(100)) world.now += 100;
+  };
+  return { world, stream, pass };
+}
+
+test('a coordinator that is away is tried at pauses that double up to a second, until patience ends', (context) => {
+  const { world, pass } = aStream(context, false);
+  pass(10_000);
+  assert.deepEqual(world.openedAt, [0, 100, 300, 700, 1500, 2500, 3500, 4500, 5500]);
+  assert.deepEqual(world.said, ['given up after 6 s: away']);
+});
+
+test('a stream that breaks is said once and opened again soon, with all the patience', (context) => {
+  const { world, pass } = aStream(context, false);
+  pass(1000);
+  world.isReachable = true;
+  pass(9000);
+  const broken = world.call;
+  broken.emit('metadata');
+  broken.emit('data', { welcome: { term: 1, runToken: 'a' } });
+  broken.emit('error', { code: status.UNAVAILABLE, message: 'cut' });
+  pass(100);
+  broken.emit('end');
+  broken.emit('error', { code: status.PERMISSION_DENIED, details: 'late' });
+  world.call.emit('end');
+  assert.deepEqual(world.openedAt.slice(-2), [1500, 10_100]);
+  assert.deepEqual(world.said, ['hello', 'welcome', 'lost: cut', 'hello', 'lost: the coordinator ended the stream']);
+});
+
+for (const code of [status.UNAUTHENTICATED, status.PERMISSION_DENIED]) {
+  test(`a trainer that is refused as ${status[code]} does not try again`, (context) => {
+    const { world, pass } = aStream(context, true);
+    world.call.emit('error', { code, details: 'wrong token' });
+    world.call.emit('end');
+    pass(2000);
+    assert.deepEqual([world.openedAt, world.said], [[0], ['hello', 'denied: wrong token']]);
+  });
+}
+
+for (const ending of ['end', 'error', 'a second']) {
+  test(`closing waits for the other side until ${ending}, and nothing is lost or opened after it`, async (context) => {
+    const { world, stream, pass } = aStream(context, true);
+    const closing = stream.close();
+    pass(900);
+    await turn();
+    assert.deepEqual(world.said, ['hello', 'end']);
+    if (ending === 'a second') pass(100);
+    else world.call.emit(ending, { code: status.CANCELLED });
+    await closing;
+    pass(2000);
+    assert.deepEqual([world.openedAt, world.said], [[0], ['hello', 'end', 'close']]);
+  });
+}
+
+test('closing between two attempts makes no further one', async (context) => {
+  const { world, stream, pass } = aStream(context, false);
+  await stream.close();
+  pass(2000);
+  assert.deepEqual([world.openedAt, world.said], [[0], ['close']]);
+});

@@ -1,0 +1,35 @@
+// Servers on loopback that answer as a test says, and end with it.
+
+import { once } from 'node:events';
+import { createServer, type RequestListener } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import type { TestContext } from 'node:test';
+import type { UntypedServiceImplementation } from '@grpc/grpc-js';
+import { startServer } from '@thaw/common/wire/server/start-server.ts';
+import { callers } from '@thaw/coordinator/adapters/callers.ts';
+import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
+import { loadThawProto } from '@thaw/proto/load.ts';
+
+type Service = 'Session' | 'Blobs' | 'Samples' | 'Features';
+
+/** Serves some of a coordinator's services. Returns host:port. */
+export async function coordinatorWith(
+  context: TestContext,
+  services: Partial<Record<Service, UntypedServiceImplementation>>,
+): Promise<string> {
+  const proto = loadThawProto();
+  const server = await startServer('127.0.0.1:0', { ...openAccess, rules: callers }, (started) => {
+    for (const [name, handlers] of Object.entries(services))
+      started.addService(proto[name as Service].service, handlers);
+  });
+  context.after(() => server.close(0));
+  return `127.0.0.1:${server.port}`;
+}
+
+/** Serves HTTP. Returns host:port. */
+export async function webServer(context: TestContext, listener: RequestListener): Promise<string> {
+  const server = createServer(listener).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  context.after(() => server.close().closeAllConnections());
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
