@@ -55,3 +55,15 @@ test('each window is computed once, and a sample has those that it lacks as zero
   assert.equal(features.length, 3 * 4 * 2);
   assert.deepEqual(present, [true, true]);
 });
+
+test('the windows of samples are shared and prepared, with those of the samples to come', async () => {
+  const asked: string[] = [];
+  const note = async (...lists: (readonly SampleRef[] | undefined)[]): Promise<void> => {
+    asked.push(lists.map((refs) => refs?.map(({ window }) => window?.number).join('')).join(' then '));
+  };
+  const source = featuresOfWindows({ fill: note, share: note, prepare: note } as FeatureSource, windows);
+  await source.fill([sample(2)], [sample(1)]);
+  await source.share([sample(0), sample(1)]);
+  await source.prepare([sample(1)], [sample(2)]);
+  assert.deepEqual(asked, ['01 then 2345', '012345', '2345 then 01']);
+});

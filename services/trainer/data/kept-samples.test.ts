@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdir, stat, utimes, writeFile } from 'node:fs/promises';
+import { readdir, readFile, stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -90,4 +90,12 @@ test('a folder that takes no writing ends it with one warning', async (context) 
   assert.equal(await kept.read('a'), null);
   assert.equal(kept.warnings.length, 1);
   assert.match(kept.warnings[0] as string, /not kept on disk any more: ENOTDIR.*; the job goes on without/);
+});
+
+test('a sample that is kept under another name than its content is not given out with another bit', async (context) => {
+  const cache = await temporaryFolder(context);
+  await (await opened(cache, 'ab')).write([sampleOf('a'), sampleOf('b')]);
+  const [file = ''] = await filesOf(cache);
+  await writeFile(file, Buffer.concat([(await readFile(file)).subarray(0, -1), Buffer.from('c')]));
+  assert.equal(await heldBy(await opened(cache, 'ab'), 'ab'), 'a');
 });

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { readdir, rename, rm, truncate, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
@@ -11,6 +12,7 @@ import { featureSource } from '../feature-source.ts';
 import { featureStore } from '../feature-store.ts';
 import type { Entry, Level, SampleRef } from '../level.ts';
 import { memoryRows } from '../memory-rows.ts';
+import type { SharedFiles } from './shared-files.ts';
 import { sharedFolder } from './shared-folder.ts';
 import { sharedRows } from './shared-rows.ts';
 
@@ -22,13 +24,14 @@ const entries = (...indices: number[]): Entry[] => refs(...indices).map((ref) =>
 const keyOf = ({ index }: SampleRef): string => String(index).padStart(32, '0');
 
 /** Opens the rows in the way of another machine. */
-function opened(root: string, { waitingBytesMax = 1e6 } = {}) {
+function opened(root: string, { waitingBytesMax = 1e6, instead = {} as Partial<SharedFiles> } = {}) {
   const warnings: string[] = [];
   const log = { warn: (_: object, text: string) => warnings.push(text), info: () => {} } as unknown as Logger;
   const counts = noFeatureCounts();
   const clock = { milliseconds: 5000 };
   const now = (): Date => new Date(clock.milliseconds);
-  const rows = sharedRows({ files: sharedFolder(root, now), keyOf, counts, log, now, waitingBytesMax });
+  const files = { ...sharedFolder(root, now), ...instead };
+  const rows = sharedRows({ files, keyOf, counts, log, now, waitingBytesMax });
   rows.retain([level]);
   rows.allot([{ level, refs: [] }]);
   const unproven = (...indices: number[]): boolean[] => refs(...indices).map((ref) => rows.hasUnproven(level, ref));
@@ -138,6 +141,62 @@ test('a folder that cannot be written in is said once, and what it has is read',
   }
   assert.deepEqual([warnings.length, rows.roomFor(other), unproven(0)], [1, 0, [true]]);
   assert.match(warnings[0] ?? '', /^no more features are shared: .*the job goes on without$/);
+});
+
+test('a row with another bit is lost alone', async (context) => {
+  const { root, file } = await shared(context, 0, 1, 2);
+  const { rows, unproven, warnings, counts } = opened(root);
+  await rows.lookAgain(level);
+  const bytes = await readFile(file);
+  bytes[bytes.indexOf(Buffer.alloc(rowBytes, 2)) + rowBytes / 2] = 0;
+  await writeFile(file, bytes);
+  const read = await rows.read(level, refs(2, 1, 0));
+  assert.deepEqual([read.map((row) => row?.[0]), unproven(0, 1, 2)], [[3, undefined, 1], [true, false, true]]); // biome-ignore format: a table
+  assert.deepEqual([counts.corrupt, /the checksum refuses sample 0+1;/.test(warnings.join())], [1, true]);
+});
+
+test('a place that cannot be listed is said once, and not asked again', async (context) => {
+  const names = () => Promise.reject(new Error('no answer'));
+  const { rows, warnings } = opened(await temporaryFolder(context), { instead: { names } });
+  for (let look = 0; look < 2; look++) await rows.lookAgain(level);
+  assert.deepEqual(warnings, ['features of others are not looked for: no answer; the job goes on without']);
+});
+
+test('a level that is left, or no longer demanded, takes no rows; one that is left gives none', async (context) => {
+  const { root, rows, file } = await shared(context, 0);
+  const [ref] = refs(0) as [SampleRef];
+  assert.deepEqual([rows.roomFor(level), rows.bytesWritten], [Number.POSITIVE_INFINITY, (await readFile(file)).length]);
+  rows.allot([]);
+  rows.append(level, entries(1));
+  assert.deepEqual([rows.roomFor(level), rows.has(level, ref), rows.isLeft(level)], [0, true, false]);
+  rows.allot([{ level, refs: [] }]);
+  rows.leave(level);
+  rows.append(level, entries(2));
+  assert.deepEqual([rows.roomFor(level), rows.has(level, ref), rows.isLeft(level)], [0, false, true]);
+  await rows.publish();
+  assert.deepEqual(await filesIn(root), [file]);
+});
+
+test('rows are read fastest file by file, in the order in which they lie there', async (context) => {
+  const { rows } = await shared(context, 0, 2, 4);
+  rows.append(level, entries(1, 3));
+  await rows.publish();
+  const order = rows.inOrder(level, refs(4, 3, 9, 2, 1, 0)).map(({ index }) => index);
+  assert.ok(['0,2,4,1,3', '1,3,0,2,4'].includes(order.join()), order.join());
+});
+
+test('rows on their way to a slow place can be read, and a third file under way is waited for', async (context) => {
+  const arrivals: (() => void)[] = [];
+  const write = () => new Promise<void>((resolve) => arrivals.push(resolve));
+  const { rows } = opened(await temporaryFolder(context), { waitingBytesMax: rowBytes, instead: { write } });
+  const keepsPace = () => Promise.race([rows.keepPace().then(() => true), turn(false)]);
+  for (const index of [0, 1]) rows.append(level, entries(index));
+  assert.equal(await keepsPace(), true);
+  rows.append(level, entries(2));
+  assert.equal(await keepsPace(), false);
+  assert.deepEqual(await rows.read(level, refs(1, 5, 2)), [...refs(1).map(rowOf), undefined, ...refs(2).map(rowOf)]);
+  arrivals[0]?.();
+  assert.equal(await keepsPace(), true);
 });
 
 /** A trainer on a machine of its own: samples of one byte, of which the frozen part makes 16 numbers. */

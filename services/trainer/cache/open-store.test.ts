@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { statfsSync } from 'node:fs';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { noFeatureCounts } from './feature-counts.ts';
+import type { Level, SampleRef } from './level.ts';
+import { diskDefault, openFeatureStore, type StoreOptions } from './open-store.ts';
+
+const level: Level = { key: 'a'.repeat(64), name: 'level a', rowBytes: 8 };
+const ref: SampleRef = { set: 'train', index: 0, view: 0 };
+const train = { ids: ['a'], paths: ['a'], labels: [0], byteLengths: [1], contents: ['0'.repeat(32)] };
+
+interface Opening extends Partial<Omit<StoreOptions, 'context'>> {
+  readonly cache?: object;
+  readonly sharedFolder?: string;
+}
+
+/** Writes one row to a new store, and says which places have taken it. */
+async function placesOf(test: TestContext, { cache, sharedFolder, ...options }: Opening) {
+  const warnings: string[] = [];
+  const log = { info() {}, warn: (_: object, text: string) => warnings.push(text) } as unknown as StoreOptions['log'];
+  const job = { trainers: { cache }, data: { augment: [] }, train: { seed: 1 } };
+  const context = { job, manifest: { sets: { train } }, sharedFolder } as unknown as StoreOptions['context'];
+  const usual = { memoryBytes: 1e6, diskBytes: 1e6, cacheDirectory: await temporaryFolder(test) };
+  const store = openFeatureStore({ ...usual, ...options, context, log, counts: noFeatureCounts() });
+  store.retain([level]);
+  store.allot([{ level, refs: [ref] }]);
+  store.write(level, [[ref, new Uint8Array(level.rowBytes)]]);
+  await store.shared?.publish();
+  const has = { memory: store.inMemory(level, ref), disk: store.disk?.has(level, ref), shared: store.shared?.has(level, ref) }; // biome-ignore format: one object
+  store.retain([]);
+  return { places: Object.entries(has).flatMap(([place, isThere]) => (isThere ? [place] : [])), warnings };
+}
+
+const budgets: readonly [what: string, opening: Opening, places: string[]][] = [
+  ['room on the machine', {}, ['memory', 'disk']],
+  ['a job that grants no memory', { cache: { memoryBytes: 0 } }, ['disk']],
+  ['a job that grants no disk', { cache: { diskBytes: 0 } }, ['memory']],
+  ['a disk that samples take', { otherBytes: 1e6 }, ['memory']],
+];
+
+for (const [what, opening, places] of budgets) {
+  test(`with ${what} rows lie in: ${places.join(', ')}`, async (context) => {
+    assert.deepEqual(await placesOf(context, opening), { places, warnings: [] });
+  });
+}
+
+test('rows that are shared on the disk of the cache are not written to it twice', async (context) => {
+  const found = await placesOf(context, { sharedFolder: await temporaryFolder(context) });
+  assert.deepEqual(found, { places: ['memory', 'shared'], warnings: [] });
+});
+
+test('rows that are shared in a bucket lie on the disk too', async (context) => {
+  const written: string[] = [];
+  const bucket = { list: async () => [], read: async () => [], write: async (key: string) => void written.push(key) };
+  const { places } = await placesOf(context, { sharedFolder: 's3://bucket/features', bucket });
+  assert.deepEqual([places, written], [['memory', 'disk', 'shared'], [level.key]]);
+});
+
+test('a shared folder that this machine lacks is said, and the job goes on', async (context) => {
+  const sharedFolder = path.join(await temporaryFolder(context), 'gone');
+  const warning = `features are not shared: ${sharedFolder} is not on this machine; the job goes on without`;
+  assert.deepEqual(await placesOf(context, { sharedFolder }), { places: ['memory', 'disk'], warnings: [warning] });
+});
+
+test('the cache takes a quarter of what is free, 10 GiB at most, and nothing where it has no folder', async (context) => {
+  const folder = await temporaryFolder(context);
+  const warnings: string[] = [];
+  const log = { warn: (_: object, text: string) => warnings.push(text) } as unknown as StoreOptions['log'];
+  const { bavail, bsize } = statfsSync(folder);
+  const share = diskDefault(path.join(folder, 'new'), log) / Math.min(10 * 2 ** 30, (bavail * bsize) / 4);
+  // Others write to this disk meanwhile.
+  assert.ok(share > 0.7 && share < 1.4, `${share}`);
+  await writeFiles(folder, { file: '' });
+  assert.equal(diskDefault(path.join(folder, 'file', 'below'), log), 0);
+  assert.match(warnings.join(), /^the feature cache keeps nothing on disk: ENOTDIR/);
+});
