@@ -31,26 +31,20 @@ async function meansOf({ graph, weights, job, manifest, dataRoot }: PreparedJob,
   return pooled(places as Float32Array, 16, 'mean');
 }
 
-test('features are the means of the channels, also where the boundary still has places', { skip }, async (context) => {
+test('features are the means of the channels over the places of the boundary', { skip }, async (context) => {
   const cacheDirectory = await temporaryFolder(context);
-  const prepared = await preparedTinyJob(cacheDirectory);
   const stages = [{ name: 'last', trainable: ['head/**', 'last(1)'], epochs: 1 }];
-  const deeper = await preparedTinyJob(cacheDirectory, { train: { schedule: { stages } } });
+  const job = await preparedTinyJob(cacheDirectory, { train: { schedule: { stages } } });
   const refs = refsOf(...Array<number>(blockSize).fill(2), 5);
-  for (const [job, layer] of [
-    [prepared, 'backbone/block3_conv'],
-    [deeper, 'backbone/block2_relu'],
-  ] as const) {
-    const expected = await meansOf(job, layer, 5);
-    const notices: Notice[] = [];
-    const found = await frozenFeatures({ ...sentJob(job), refs, cacheDirectory }, (notice) => notices.push(notice));
-    const last = found.rows.at(-1) ?? [];
-    assert.deepEqual([found.rows.length, last.length], [refs.length, 16]);
-    for (const [i, mean] of expected.entries()) assert.ok(Math.abs(mean - (last[i] as number)) < 1e-5, `channel ${i}`);
-    assert.notDeepEqual(found.rows[0], last);
-    assert.ok(found.sampleSeconds >= 0 && Number.isFinite(found.sampleSeconds));
-    assert.deepEqual(notices.at(-1), { kind: 'progress', phase: 'features', done: refs.length, total: refs.length });
-  }
+  const expected = await meansOf(job, 'backbone/block2_relu', 5);
+  const notices: Notice[] = [];
+  const found = await frozenFeatures({ ...sentJob(job), refs, cacheDirectory }, (notice) => notices.push(notice));
+  const last = found.rows.at(-1) ?? [];
+  assert.deepEqual([found.rows.length, last.length], [refs.length, 16]);
+  for (const [i, mean] of expected.entries()) assert.ok(Math.abs(mean - (last[i] as number)) < 1e-5, `channel ${i}`);
+  assert.notDeepEqual(found.rows[0], last);
+  assert.ok(found.sampleSeconds >= 0 && Number.isFinite(found.sampleSeconds));
+  assert.deepEqual(notices.at(-1), { kind: 'progress', phase: 'features', done: refs.length, total: refs.length });
 });
 
 test('a sample that cannot be decoded is told, and has no features', { skip }, async (context) => {

@@ -8,7 +8,8 @@ import { measureTimes } from './measure-times.ts';
 const skip = await skipWithoutTensorflow();
 
 test('the time of a block is divided among its rows, and that of a shard is not', { skip }, async (context) => {
-  const job = sentJob(await preparedTinyJob(await temporaryFolder(context)));
+  const schedule = { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1 }] };
+  const job = sentJob(await preparedTinyJob(await temporaryFolder(context), { train: { schedule } }));
   // Whatever is timed takes three seconds by this clock.
   let milliseconds = 0;
   context.mock.method(performance, 'now', () => {
@@ -18,6 +19,6 @@ test('the time of a block is divided among its rows, and that of a shard is not'
   const before = process.memoryUsage().rss;
   const { readSeconds, computingShare, peakBytes, stages } = await measureTimes(job);
   const stage = { frozenSeconds: 3 / 32, shardSeconds: 3 };
-  assert.deepEqual([readSeconds, computingShare, stages], [3 / 24, 1, [stage, stage]]);
+  assert.deepEqual([readSeconds, computingShare, stages], [3 / 24, 1, [stage]]);
   assert.ok(peakBytes > before / 2 && peakBytes === Math.round(peakBytes), `${peakBytes} bytes, ${before} before`);
 });

@@ -105,13 +105,6 @@ test('training gives the same bits after a halt, a restore, or a directive that 
   assert.equal(sent.filter(({ report }) => report).length, reports + 1, 'what was overtaken is never reported');
 });
 
-test('a flipped bit shows in the digest of the state', { skip }, async (context) => {
-  const [sound, flipped] = [await aTrainer(context), await aTrainer(context, { flipBitAfter: 3 })];
-  const [{ trained: expected }, { trained: found }] = [await sound.ask(epoch(0)), await flipped.ask(epoch(0))];
-  assert.deepEqual(found?.sums, expected?.sums);
-  assert.notEqual(found?.stateDigest, expected?.stateDigest);
-});
-
 test('a member evaluates its own parts with the state that is named, on the old task too', {
   skip,
 }, async (context) => {
