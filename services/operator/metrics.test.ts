@@ -40,3 +40,15 @@ it('a job that repeats is counted between its runs alone', async () => {
   operatorMetrics(registry, { jobs: () => jobs, sweeps: () => new Map(), requests: () => 0 });
   assert.match(await registry.getSingleMetricAsString('thaw_operator_jobs'), /^thaw_operator_jobs\S+ 1$/m);
 });
+
+it('a complete job tells what it was tested with, and one without a status is pending', async () => {
+  const { status } = reconcile(someFacts({}));
+  const result = { weightsDigest: 'w', uri: 'u', metrics: { testAccuracy: '0.7500' } };
+  const jobs = new Map(Object.entries({ complete: aJob({}, { ...status, result }), new: aJob() }));
+  const registry = new Registry();
+  operatorMetrics(registry, { jobs: () => jobs, sweeps: () => new Map(), requests: () => 7 });
+  const text = await registry.metrics();
+  assert.match(text, /^thaw_operator_job_result\{.*metric="testAccuracy"\} 0\.75$/m);
+  assert.match(text, /^thaw_operator_jobs\{state="Pending"\} 1$/m);
+  assert.match(text, /^thaw_operator_requests_total 7$/m);
+});

@@ -86,4 +86,41 @@ describe('requests to an API server', () => {
       message: 'the API server answered 502: <html>bad gateway</html>',
     });
   });
+
+  it('have the method, the type and the body that the API server expects of each', async () => {
+    answer = { status: 200, body: '{"kind": "Pod"}' };
+    const object = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'one', namespace: 'team' } };
+    const answers = [await api.get('/a'), await api.patchByName('/b', { b: 1 }), await api.replace('/c', { c: 1 })];
+    assert.deepEqual(answers, new Array(3).fill({ kind: 'Pod' }));
+    answer = { status: 200, body: '' };
+    await api.create(object);
+    await api.remove('/d');
+    assert.deepEqual(
+      seen.map(({ line, type, body }) => [line, type, body]),
+      [
+        ['GET /a', undefined, null],
+        ['PATCH /b', 'application/strategic-merge-patch+json', { b: 1 }],
+        ['PUT /c', 'application/json', { c: 1 }],
+        ['POST /api/v1/namespaces/team/services', 'application/json', object],
+        ['DELETE /d', 'application/json', { propagationPolicy: 'Background' }],
+      ],
+    );
+  });
+
+  it('that create or remove pass on every other refusal', async () => {
+    answer = { status: 409, body: '{"reason": "Conflict", "message": "another uid"}' };
+    const object = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'one', namespace: 'team' } };
+    await assert.rejects(api.create(object), { reason: 'Conflict' });
+    await assert.rejects(api.remove('/any', { uid: 'u-1' }), { reason: 'Conflict' });
+  });
+
+  it('that watch have a connection of their own, and say why they are refused', async () => {
+    const { signal } = new AbortController();
+    answer = { status: 200, body: '{}' };
+    await api.get('/any');
+    assert.equal(await text(await api.stream('/any?watch=true', signal)), '{}');
+    assert.notEqual(seen[0]?.socket, seen[1]?.socket);
+    answer = { status: 410, body: '{"reason": "Expired", "message": "too old"}' };
+    await assert.rejects(api.stream('/any?watch=true', signal), { status: 410, message: 'too old' });
+  });
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it, mock } from 'node:test';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
+import { ApiServer } from '../testing/api-server.ts';
 import { ApiRefusal, type KubernetesApi } from './kubernetes-api.ts';
 import { takeLease } from './lease.ts';
 
@@ -60,5 +61,56 @@ describe('the holder of a lease', () => {
   it('gives up at once when another one has it', async () => {
     const taken = () => Promise.reject(new ApiRefusal(409, 'Conflict', 'the object has been modified'));
     assert.equal(await secondsHeld(taken), 5);
+  });
+});
+
+describe('a lease that is taken', () => {
+  beforeEach(() => mock.timers.enable({ apis: ['setTimeout'] }));
+  afterEach(() => mock.timers.reset());
+
+  const acquireTime = '2020-01-01T00:00:00.000000Z';
+  const metadata = { namespace: 'thaw-system', name: 'thaw-operator' };
+  const log = createLogger({ name: 'test', level: 'silent' });
+
+  function aLeaseOf(holderIdentity: string) {
+    const api = new ApiServer();
+    const spec = { holderIdentity, acquireTime, leaseTransitions: 4 };
+    api.put({ apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata, spec });
+    const ending = new AbortController();
+    const take = () => takeLease({ api, ...metadata, identity: 'me', log, signal: ending.signal });
+    return { api, ending, take, held: () => api.all<{ spec: typeof spec }>('Lease')[0]?.spec };
+  }
+
+  it('counts a new holder, and not the same one again, and is free once it is released', async () => {
+    for (const [before, transitions] of [
+      ['', 5],
+      ['me', 4],
+    ] as const) {
+      const { take, held } = aLeaseOf(before);
+      const lease = await take();
+      assert.deepEqual([held()?.holderIdentity, held()?.leaseTransitions], ['me', transitions]);
+      assert.equal(held()?.acquireTime === acquireTime, before === 'me');
+      assert.match(held()?.acquireTime ?? '', /:\d\d\.\d{6}Z$/);
+      await lease.release();
+      assert.deepEqual([held()?.holderIdentity, held()?.leaseTransitions], ['', transitions]);
+    }
+  });
+
+  it('from another one has not changed for 30 s by the clock of this machine', async (context) => {
+    for (const [milliseconds, holder] of [
+      [29_999, 'another'],
+      [30_000, 'me'],
+    ] as const) {
+      // The first reading of the clock is when the lease is first seen.
+      const times = [7000];
+      const now = context.mock.method(performance, 'now', () => times.shift() ?? 7000 + milliseconds);
+      const { take, held, ending } = aLeaseOf('another');
+      const taking = take().catch(() => undefined);
+      await settled();
+      now.mock.restore();
+      ending.abort();
+      await taking;
+      assert.equal(held()?.holderIdentity, holder);
+    }
   });
 });

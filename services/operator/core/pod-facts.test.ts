@@ -151,3 +151,21 @@ it('a quota that wants limits is answered with the fields of the job', () => {
     /; create the job again with limits\.cpu and limits\.memory in spec\.coordinator\.resources/,
   );
 });
+
+it('a pod says since when it is ready, and whether its last container ran for less than ten minutes', () => {
+  const factsAfter = (finishedAt: string) => {
+    const terminated = { exitCode: 0, startedAt: '2026-01-01T00:00:00Z', finishedAt };
+    const containerStatuses = [{ name: 'coordinator', restartCount: 2, lastState: { terminated } }];
+    const conditions = [{ type: 'Ready', status: 'True', lastTransitionTime: '1970-01-01T00:00:07Z' }];
+    const facts = podFacts({ apiVersion: 'v1', kind: 'Pod', metadata, status: { conditions, containerStatuses } });
+    return [facts.readyAt, facts.restarts, facts.hasEndedSoon];
+  };
+  assert.deepEqual(factsAfter('2026-01-01T00:09:59Z'), [7000, 2, true]);
+  assert.deepEqual(factsAfter('2026-01-01T00:10:00Z'), [7000, 2, false]);
+});
+
+it('an error keeps all its lines, and a message is cut at a thousand characters', () => {
+  assert.equal(problem(ended(1, 'error [JobInvalid] one\ntwo\n'))?.message, 'one\ntwo');
+  assert.equal(problem(unscheduled('x'.repeat(1000)))?.message, 'x'.repeat(1000));
+  assert.equal(problem(unscheduled('x'.repeat(1001)))?.message, `${'x'.repeat(999)}…`);
+});

@@ -3,15 +3,20 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { it } from 'node:test';
+import { it, type TestContext } from 'node:test';
 import type { FineTuneSweepStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
+import { annotations } from '@thaw/common/cluster/names.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { parse } from 'yaml';
 import { repositoryRoot } from '../../setup/locations.mjs';
 import { ApiRefusal, type KubernetesApi } from '../adapters/kubernetes-api.ts';
-import { keyOf, type Mirror } from '../adapters/mirror.ts';
+import { keyOf, type Mirror, mirror } from '../adapters/mirror.ts';
+import { pathOf } from '../adapters/resource-paths.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
+import { overlaid } from '../objects/overlay.ts';
+import { ApiServer, settled } from '../testing/api-server.ts';
+import { startedAt } from '../testing/some-facts.ts';
 import { type HeldJob, type HeldSweep, runSweeps } from './sweeps.ts';
 
 const example = parse(await readFile(path.join(repositoryRoot, 'examples', 'digits-sweep.yaml'), 'utf8')) as HeldSweep;
@@ -73,4 +78,61 @@ it('a quota on jobs is the reason that the sweep gives', async () => {
   await server.settled;
   await aMoment();
   assert.equal(server.status()?.reason, 'QuotaExceeded');
+});
+
+/** The loop over one sweep on an API server with watches. Time passes only when a test says so. */
+function aCluster(context: TestContext, changes: object = {}, isOwn = true) {
+  const api = new ApiServer();
+  const sweep = api.put(overlaid({ ...example, metadata }, changes) as HeldSweep);
+  const ending = new AbortController();
+  context.after(() => ending.abort());
+  const log = createLogger({ name: 'test', level: 'silent' });
+  const watch = <T extends KubernetesObject>(kind: string, changed: (object: T) => void) =>
+    mirror({ api, path: pathOf(kind, null), changed, log, signal: ending.signal });
+  const time = { passed: 0 };
+  const jobs = watch<HeldJob>('FineTuneJob', (job) => loop.jobChanged(job));
+  const loop = runSweeps({
+    ...{ api, log, jobs, ready: jobs.filled, isOwn: () => isOwn },
+    clock: { monotonic: () => time.passed, wall: () => startedAt + time.passed },
+    watch: (changed) => watch('FineTuneSweep', changed),
+  });
+  return { api, sweep, time, loop, status: () => api.all<HeldSweep>('FineTuneSweep')[0]?.status };
+}
+
+it("a sweep that is being deleted, or is another operator's, is left alone", async (context) => {
+  const deleted = aCluster(context, { metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } });
+  const foreign = aCluster(context, {}, false);
+  await settled();
+  assert.deepEqual([deleted.api.writes, foreign.api.writes], [[], []]);
+});
+
+it('a refused trial is tried again after two seconds, and then the refusal is no longer told', async (context) => {
+  const { api, time, loop, status } = aCluster(context);
+  api.refuses = (request) => (request === 'create FineTuneJob' ? new ApiRefusal(403, '', 'a webhook says no') : null);
+  await api.until(() => status()?.reason === 'Refused');
+  api.refuses = () => null;
+  for (const passed of [1999, 2000]) {
+    assert.equal(api.all('FineTuneJob').length, 0);
+    time.passed = passed;
+    loop.lookAtAll();
+    await settled();
+  }
+  assert.equal(api.all('FineTuneJob').length, 1);
+  assert.notEqual(status()?.reason, 'Refused');
+});
+
+it('a sweep that is cancelled cancels the job of its trial', async (context) => {
+  const { api, sweep } = aCluster(context);
+  await api.until(() => api.all('FineTuneJob').length > 0);
+  await settled();
+  api.change(sweep, { metadata: { annotations: { [annotations.cancelled]: 'enough' } } });
+  await settled();
+  assert.notEqual(api.all('FineTuneJob')[0]?.metadata.annotations?.[annotations.cancelled], undefined);
+});
+
+it('a sweep whose job is a path says so, and has no trials', async (context) => {
+  const { api, status } = aCluster(context, { spec: { job: 'digits.yaml' } });
+  await api.until(status);
+  assert.deepEqual([status()?.reason, api.all('FineTuneJob')], ['JobInvalid', []]);
+  assert.ok(status()?.conditions.some(({ message }) => message.includes('spec.job: found the path digits.yaml')));
 });

@@ -53,3 +53,14 @@ it('an operator leaves a job to the one that took it, until that one has written
   };
   assert.deepEqual([lostAfter(400), lostAfter(299), lostAfter(1), one.isForeign(later)], [true, true, false, true]);
 });
+
+it('a job that was forgotten is not lost to whoever has its name next', async () => {
+  const { operator } = aCluster();
+  const one = operator('one');
+  await one.begin(job);
+  assert.equal(one.isLost(job), false);
+  await operator('two').begin(job);
+  assert.equal(one.isLost(job), true);
+  one.forget('team/digits');
+  assert.equal(one.isLost(job), false);
+});

@@ -278,3 +278,39 @@ describe('a sweep on a cluster', () => {
     assert.ok(1000 * JSON.stringify(full).length < 1_000_000, `${JSON.stringify(full).length} bytes each`);
   });
 });
+
+describe('a sweep that rests', () => {
+  const two = { parameters: { 'train.seed': { values: [1, 2] } }, atOnce: 2 };
+
+  it('keeps its status once it is complete, also when its jobs are gone', async () => {
+    const cluster = new Cluster(aSweep({ ...two, testAll: true }));
+    const status = await cluster.play();
+    assert.deepEqual([status.winner, status.result?.uri], [2, 'pvc://thaw/rates-2']);
+    assert.deepEqual(await cluster.look(), { status, changes: [] });
+    assert.deepEqual((await cluster.look({ jobs: new Map() })).status, status);
+  });
+
+  it('has failed when the test of its best trial has', async () => {
+    const cluster = new Cluster(aSweep(two));
+    while ((await cluster.look()).status.winner === undefined) cluster.train();
+    cluster.jobs.set('rates-2', ended(cluster.jobs.get('rates-2') as FineTuneJob, 'Failed', 'OutOfMemory'));
+    const { state, reason, conditions } = (await cluster.look()).status;
+    const message = 'rates-2, the best trial: OutOfMemory';
+    assert.deepEqual([state, reason, conditions.at(-1)?.message], ['Failed', 'OutOfMemory', message]);
+  });
+
+  it('is suspended once each of its trials is, or is over', async () => {
+    const cluster = new Cluster(aSweep(two));
+    await cluster.look();
+    cluster.sweep = aSweep({ ...two, suspend: true }, cluster.sweep.status);
+    const states: string[] = [];
+    for (const [name, type] of [
+      ['rates-1', 'Failed'],
+      ['rates-2', 'Suspended'],
+    ] as const) {
+      cluster.jobs.set(name, withStatus(cluster.jobs.get(name) as FineTuneJob, [condition(type, type)]));
+      states.push((await cluster.look()).status.state);
+    }
+    assert.deepEqual(states, ['Suspending', 'Suspended']);
+  });
+});

@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
+import { it, type TestContext } from 'node:test';
+import { createLogger } from '@thaw/common/system/logger.ts';
+import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { operatorAccess } from '../objects/credentials.ts';
+import { scriptedCoordinator, servedIn, someKey } from '../testing/scripted-coordinator.ts';
+import { aJob } from '../testing/some-facts.ts';
+import { coordinatorLinks } from './coordinator-links.ts';
+
+const access = await operatorAccess(aJob(), someKey, new Date());
+const silent = { said: null, isReachable: false };
+
+/** Links, of which one has just been opened to a coordinator that has said nothing yet. */
+async function aLink(context: TestContext) {
+  const job = servedIn(await temporaryFolder(context), aJob());
+  const key = `team/${job.metadata.name}`;
+  const coordinator = await scriptedCoordinator(context, job);
+  const news = new EventEmitter();
+  const links = coordinatorLinks({
+    access: async () => access,
+    log: createLogger({ name: 'test', level: 'silent' }),
+    changed: (changed) => news.emit(changed),
+  });
+  context.after(() => links.close());
+  assert.deepEqual(await links.facts(job, true), silent);
+  const after = async (change: () => void) => {
+    change();
+    await once(news, key);
+    return links.facts(job, true);
+  };
+  return { job, key, coordinator, links, after, heard: (status: JobStatus) => after(() => coordinator.say(status)) };
+}
+
+it('what a coordinator says are the facts, and one of 0.1.0 is asked for as many trainers as it wants', async (context) => {
+  const { heard } = await aLink(context);
+  const progress = { phase: 'features', stageName: 'head', epochInStage: 1, step: 9, ratio: 0.5, remainingSeconds: 7 };
+  const words = {
+    ...{ state: 'Training', reason: 'why', message: 'how', weightsDigest: 'w' },
+    ...{ trainersReady: 1, trainersWanted: 2, trainersAsked: 3, trainersMax: 4 },
+  };
+  const metrics = { loss: 0.125 };
+  assert.deepEqual(await heard({ ...words, progress: { ...progress, metrics, phaseDone: 1, phaseTotal: 4 } }), {
+    isReachable: true,
+    said: {
+      ...{ ...words, advice: null, trainerNeeds: null, standing: null, serving: null },
+      progress: { ...progress, metrics, phaseRatio: 0.25 },
+    },
+  });
+  const { said } = await heard({ state: 'Training', trainersWanted: 2, progress });
+  assert.deepEqual([said?.trainersAsked, said?.trainersMax, said?.progress?.phaseRatio], [2, Infinity, 0]);
+});
+
+it('a coordinator that waits or hangs up is not reachable, keeps its last words, and is called again', async (context) => {
+  const { coordinator, heard, after } = await aLink(context);
+  const waitsFor = { reason: 'NotUploaded', message: 'photos' };
+  assert.deepEqual(await heard({ state: 'Waiting', ...waitsFor }), { ...silent, waitsFor });
+  const { said, ...reached } = await heard({ state: 'Training' });
+  assert.deepEqual(reached, { isReachable: true });
+  context.mock.timers.enable({ apis: ['setTimeout'] });
+  assert.deepEqual(await after(coordinator.hangUp), { said, isReachable: false });
+  const again = await after(() => context.mock.timers.tick(1000));
+  context.mock.timers.reset();
+  assert.deepEqual(again, { said, isReachable: true });
+});
+
+it('a request is sent once for each state of the coordinator, and again after a refusal', async (context) => {
+  const { job, coordinator, links, heard } = await aLink(context);
+  const askedTwice = async (what: Parameters<typeof links.ask>[1]): Promise<string[]> => {
+    await links.ask(job, what);
+    await links.ask(job, what);
+    return coordinator.asked.splice(0);
+  };
+  await heard({ state: 'Training' });
+  assert.deepEqual(await askedTwice({ kind: 'scale', replicas: 3 }), ['Scale {"replicas":3}']);
+  assert.deepEqual(await askedTwice({ kind: 'scale', replicas: 4 }), ['Scale {"replicas":4}']);
+  await heard({ state: 'Evaluating' });
+  assert.deepEqual(await askedTwice({ kind: 'scale', replicas: 4 }), ['Scale {"replicas":4}']);
+  assert.deepEqual(await askedTwice({ kind: 'suspend' }), ['Suspend {"reason":"its FineTuneJob is suspended"}']);
+  assert.deepEqual(await askedTwice({ kind: 'cancel', reason: 'enough' }), ['Cancel {"reason":"enough"}']);
+  coordinator.refusal = 'the job is not suspended';
+  assert.deepEqual(await askedTwice({ kind: 'resume' }), ['Resume {}', 'Resume {}']);
+  links.close();
+  assert.deepEqual(await askedTwice({ kind: 'resume' }), []);
+});
+
+it('silence means nothing for three seconds, and a link ends with its pod or its job', async (context) => {
+  let now = 5000;
+  context.mock.method(performance, 'now', () => now);
+  const { job, key, links, heard } = await aLink(context);
+  const isConnectingAt = (time: number): boolean => {
+    now = time;
+    return links.isConnecting(key);
+  };
+  assert.deepEqual([8000, 7999].map(isConnectingAt), [false, true]);
+  await heard({ state: 'Training' });
+  assert.equal(links.isConnecting(key), false);
+  const namesake = { ...job, metadata: { ...job.metadata, uid: 'another' } };
+  assert.deepEqual([await links.facts(namesake, true), links.isConnecting(key)], [silent, true]);
+  assert.deepEqual([await links.facts(namesake, false), links.isConnecting(key)], [silent, false]);
+});

@@ -1,0 +1,236 @@
+// The operator's whole loop, between an API server in memory and a coordinator that says what it is told.
+
+import assert from 'node:assert/strict';
+import { it, type TestContext } from 'node:test';
+import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import { annotations, kueueLabels, labels, managerName, type PodRole } from '@thaw/common/cluster/names.ts';
+import { nameLabel } from '@thaw/common/cluster/operator-reach.ts';
+import type { JobSpec } from '@thaw/common/job/schema/job.ts';
+import { createLogger } from '@thaw/common/system/logger.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { ApiRefusal } from '../adapters/kubernetes-api.ts';
+import type { Deployment, Pod } from '../objects/kubernetes.ts';
+import { operatorKey } from '../objects/operator-key.ts';
+import { metaOf } from '../objects/owned.ts';
+import { settingsOf } from '../objects/settings.ts';
+import type { Workload } from '../objects/workload.ts';
+import { ApiServer, settled } from '../testing/api-server.ts';
+import { scriptedCoordinator, servedIn, someKey } from '../testing/scripted-coordinator.ts';
+import { aJob } from '../testing/some-facts.ts';
+import { makeObjects } from './job-objects.ts';
+import { type OperatorOptions, runOperator } from './operator.ts';
+import type { HeldJob } from './sweeps.ts';
+
+const settings = settingsOf({ image: 'thaw', trainerImage: 'thaw-trainer' }, 'thaw-system');
+const training = { state: 'Training', trainersReady: 2, trainersWanted: 2 };
+const inQueue = { labels: { [kueueLabels.queue]: 'night' } };
+
+/** A cluster with one job, and an operator that is yet to be started. Time passes only when a test says so. */
+async function aCluster(context: TestContext, spec: Partial<JobSpec> = {}) {
+  const api = new ApiServer();
+  const ending = new AbortController();
+  // An operator lets go of a coordinator when its job is gone.
+  context.after(async () => {
+    for (const one of api.all('FineTuneJob')) api.delete(one);
+    await settled();
+    ending.abort();
+  });
+  const job = api.put(servedIn(await temporaryFolder(context), aJob(spec)) as HeldJob);
+  context.mock.timers.enable({ apis: ['setInterval'] });
+  const began = Date.now();
+  let passed = 0;
+  const deployment = (role: PodRole) =>
+    api.all<Deployment>('Deployment').find(({ metadata }) => metadata.labels?.[labels.role] === role);
+  const replicas = () => (['broker', 'coordinator', 'trainer'] as const).map((role) => deployment(role)?.spec.replicas);
+  return {
+    ...{ api, job, deployment, replicas },
+    current: () => api.all<FineTuneJob>('FineTuneJob')[0],
+    /** Resolves when so many brokers, coordinators and trainers are wanted. */
+    untilReplicas: (...counts: number[]) => api.until(() => replicas().join() === counts.join()),
+    async start(changes: Partial<OperatorOptions> = {}) {
+      const operator = runOperator({
+        ...{ api, settings: async () => settings, key: someKey, onlyNamespace: null, ownNamespace: 'thaw-system' },
+        clock: { monotonic: () => passed, wall: () => began + passed },
+        ...{ log: createLogger({ name: 'test', level: 'silent' }), signal: ending.signal, ...changes },
+      });
+      await operator.ready;
+      await settled();
+      return operator;
+    },
+    /** Lets time pass, after which the operator has its regular look. */
+    async pass(milliseconds: number) {
+      passed += milliseconds;
+      context.mock.timers.tick(2000);
+      await settled();
+    },
+  };
+}
+
+function aPod(job: FineTuneJob, role: PodRole, more: Partial<Pod> = {}): Pod {
+  const status = { phase: 'Running', containerStatuses: [{ name: role, restartCount: 0, state: { running: {} } }] };
+  return { apiVersion: 'v1', kind: 'Pod', metadata: metaOf(job, role, `${role}-pod`), status, ...more };
+}
+
+it('a job gets its Secret, its objects, a workspace when that is awaited, and trainers of the said size', async (context) => {
+  const { api, job, start, untilReplicas, deployment, current } = await aCluster(context);
+  const coordinator = await scriptedCoordinator(context, job);
+  await start();
+  await api.until(() => current()?.status);
+  assert.deepEqual(
+    api.writes.filter((write) => /Secret|Deployment/.test(write)),
+    [
+      'create Secret',
+      ...['broker', 'coordinator', 'trainer'].map((role) => `create Deployment ${role}`),
+      ...['broker', 'coordinator', 'trainer'].map((role) => `patch Deployment ${role}`),
+    ],
+  );
+  await untilReplicas(1, 1, 0);
+  const hasWorkspace = () => api.all('PersistentVolumeClaim').some(({ metadata }) => metadata.name === 'thaw');
+  assert.equal(hasWorkspace(), false);
+  api.put(aPod(job, 'broker'));
+  api.put(aPod(job, 'coordinator', { spec: { volumes: [{ persistentVolumeClaim: { claimName: 'thaw' } }] } }));
+  await api.until(hasWorkspace);
+  const trainerNeeds = { processors: 3, memoryBytes: 5 * 2 ** 20, scratchBytes: 2 ** 20, featureBytes: 0 };
+  coordinator.say({ state: 'Gathering', trainersWanted: 2, trainerNeeds });
+  await api.until(() => current()?.status?.state === 'Gathering');
+  const { replicas, template } = deployment('trainer')?.spec ?? {};
+  const requests = template?.spec.containers[0]?.resources?.requests;
+  assert.deepEqual([replicas, requests], [2, { cpu: 3, memory: '5Mi', 'ephemeral-storage': '1Mi' }]);
+  assert.deepEqual([api.writes.filter((write) => /Secret/.test(write)).length, coordinator.asked], [1, []]);
+});
+
+it('a job that scales itself takes the advised number, and its coordinator is asked for it', async (context) => {
+  const trainers = { ...aJob().spec.trainers, autoscale: {} };
+  const { api, job, start, untilReplicas, current } = await aCluster(context, { trainers });
+  await makeObjects(api, job, { settings, key: someKey });
+  for (const one of api.all('Deployment')) api.change(one, { spec: { replicas: 1 } });
+  const coordinator = await scriptedCoordinator(context, job);
+  coordinator.say({ ...training, advice: { trainers: 5 } });
+  await start();
+  await untilReplicas(1, 1, 5);
+  assert.deepEqual([current()?.spec.trainers.replicas, coordinator.asked], [5, ['Scale {"replicas":5}']]);
+});
+
+it('after the end the coordinator lingers, then the objects go, and the job when its time is up', async (context) => {
+  const cluster = await aCluster(context, { ttlSecondsAfterFinished: 60 });
+  const { api, job, current, pass, replicas } = cluster;
+  const coordinator = await scriptedCoordinator(context, job);
+  coordinator.say(training);
+  await cluster.start();
+  await cluster.untilReplicas(1, 1, 2);
+  coordinator.say({ state: 'Succeeded', weightsDigest: 'sha256:w' });
+  await api.until(() => current()?.status?.state === 'Complete');
+  await pass(19_999);
+  assert.deepEqual([replicas(), current()?.status?.result?.weightsDigest], [[1, 1, 0], 'sha256:w']);
+  await pass(1);
+  const removed = api.writes.filter((write) => write.startsWith('remove')).map((write) => write.split(' ').at(-1));
+  assert.deepEqual(removed, ['PersistentVolumeClaim', 'Secret', 'trainer', 'coordinator', 'broker']);
+  await pass(39_999);
+  assert.ok(current());
+  await pass(1);
+  assert.equal(current(), undefined);
+});
+
+it('a job waits for the pods of a deleted one of its name, and for no others', async (context) => {
+  const { api, job, start, current } = await aCluster(context);
+  const like = (changes: object): FineTuneJob => ({ ...job, metadata: { ...job.metadata, uid: 'old', ...changes } });
+  api.put(aPod(like({}), 'trainer'));
+  api.put(aPod(like({ name: 'other' }), 'broker'));
+  api.put(aPod(like({ namespace: 'elsewhere' }), 'coordinator'));
+  await start();
+  assert.deepEqual(api.writes, ['replace FineTuneJob/status']);
+  assert.match(conditionOf(current() ?? job, 'Running')?.message ?? '', /still ending: trainer-pod$/);
+});
+
+it('a job in a queue has no objects until Kueue lets it in, and then pods where there is room', async (context) => {
+  const { api, job, start, current, untilReplicas, deployment } = await aCluster(context);
+  api.change(job, { metadata: inQueue });
+  const flavor = { apiVersion: 'any', kind: 'ResourceFlavor', metadata: { name: 'spot', namespace: '' } };
+  api.put({ ...flavor, spec: { nodeLabels: { pool: 'spot' } } });
+  await start();
+  assert.deepEqual([current()?.status?.state, api.all('Deployment')], ['Queued', []]);
+  const conditions = ['QuotaReserved', 'Admitted'].map((type) => ({ type, status: 'True' }));
+  const admission = { podSetAssignments: [{ name: 'coordinator', flavors: { cpu: 'spot' } }] };
+  api.change(api.all('Workload')[0] as Workload, { status: { conditions, admission } });
+  await untilReplicas(1, 1, 0);
+  const pool = (role: PodRole) => deployment(role)?.spec.template?.spec.nodeSelector?.pool;
+  assert.deepEqual([pool('coordinator'), pool('broker')], ['spot', undefined]);
+});
+
+it('the pods of a job with the credentials of another key are ended, and begin again with new ones', async (context) => {
+  const { api, job, start, untilReplicas, deployment, replicas } = await aCluster(context);
+  await makeObjects(api, job, { settings, key: operatorKey(Buffer.alloc(32, 2)) });
+  for (const one of api.all('Deployment')) api.change(one, { spec: { replicas: 1 } });
+  const trainer = api.put(aPod(job, 'trainer'));
+  await start();
+  const marks = (role: PodRole) => deployment(role)?.metadata.annotations ?? {};
+  assert.deepEqual([replicas(), api.all('Secret')], [[1, 1, 0], []]);
+  assert.equal(marks('coordinator')[annotations.takenBy], someKey.fingerprint);
+  api.delete(trainer);
+  await api.until(() => api.all('Secret').length === 1);
+  await untilReplicas(1, 1, 0);
+  for (const role of ['broker', 'coordinator', 'trainer'] as const) {
+    assert.equal(marks(role)[annotations.key], someKey.fingerprint, role);
+  }
+});
+
+it('a refusal is told in the status, and tried again after two seconds, then after four', async (context) => {
+  const { api, job, start, current, pass } = await aCluster(context);
+  api.change(job, { metadata: inQueue });
+  api.refuses = (request) => (request === 'create Workload' ? new ApiRefusal(403, 'Forbidden', 'not allowed') : null);
+  await start();
+  const { reason, message } = conditionOf(current() ?? job, 'Running') ?? {};
+  assert.deepEqual([reason, message], ['Forbidden', 'not allowed']);
+  const tries: number[] = [];
+  for (const milliseconds of [1999, 1, 3999, 1]) {
+    await pass(milliseconds);
+    tries.push(api.writes.filter((write) => write === 'create Workload').length);
+  }
+  assert.deepEqual(tries, [1, 2, 2, 3]);
+});
+
+for (const [what, fail, reason] of [
+  ['settings that cannot be used are told', () => settingsOf({}, 'thaw-system'), 'SetupMissing'],
+  ['a broken connection is not told', () => Promise.reject(new Error('socket hang up')), undefined],
+  ['an object that is gone is not told', () => Promise.reject(new ApiRefusal(404, 'NotFound', 'gone')), undefined],
+  ['a conflict is not told', () => Promise.reject(new ApiRefusal(409, 'Conflict', 'modified')), undefined],
+] as const) {
+  it(`${what} in the status`, async (context) => {
+    const { api, job, start, current } = await aCluster(context);
+    api.change(job, { metadata: inQueue });
+    await start({ settings: async () => fail() });
+    assert.equal(current()?.status?.reason, reason);
+    const isReadAgain = api.reads.some((path) => path.includes('/finetunejobs/'));
+    assert.equal(isReadAgain, what.includes('conflict'));
+  });
+}
+
+it("jobs that are being deleted, of other namespaces, or of a team's own operator are left alone", async (context) => {
+  const { api, job, start, pass } = await aCluster(context, { suspend: true });
+  api.put({
+    ...job,
+    metadata: { ...job.metadata, name: `${job.metadata.name}-going`, deletionTimestamp: '2026-01-01T00:00:00Z' },
+  });
+  api.put({ ...job, metadata: { ...job.metadata, namespace: 'elsewhere' } });
+  const metadata = { name: managerName, namespace: 'team', labels: { [nameLabel]: managerName } };
+  const other = api.put({ apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas: 1 } });
+  const operator = await start({ onlyNamespace: 'team' });
+  assert.deepEqual([operator.jobs().size, operator.sweeps().size, api.writes], [0, 0, []]);
+  api.delete(other);
+  await settled();
+  await pass(0);
+  const states = api.all<FineTuneJob>('FineTuneJob').map(({ status }) => status?.state);
+  assert.deepEqual([operator.jobs().size, states], [2, ['Suspended', undefined, undefined]]);
+});
+
+it('a job that repeats has a run in place of pods, and shows at once how that stands', async (context) => {
+  const repeat = { schedule: '0 2 * * *', timeZone: 'UTC', serve: 'ifBetter', keep: 2 } as const;
+  const { api, job, start, current } = await aCluster(context, { repeat });
+  api.delete(job);
+  api.put({ ...job, metadata: { ...job.metadata, ...inQueue, name: 'nightly' } });
+  await start();
+  const [, run, ...others] = api.all<FineTuneJob>('FineTuneJob');
+  assert.match(run?.metadata.name ?? '', /^nightly-\d{6}-\d{6}$/);
+  assert.deepEqual([others, api.all('Deployment'), api.all('Workload').length], [[], [], 1]);
+  assert.deepEqual([current()?.status?.state, current()?.status?.repeat?.lastRun], ['Queued', run?.metadata.name]);
+});

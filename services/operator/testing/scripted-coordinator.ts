@@ -1,0 +1,90 @@
+// A coordinator for tests of the operator, which says what a test tells it to. It speaks real gRPC with the job's real
+// certificates, on a socket in a temporary folder, so that no name of a cluster is looked up.
+
+import { EventEmitter, once } from 'node:events';
+import type { TestContext } from 'node:test';
+import {
+  Server,
+  ServerCredentials,
+  type ServerUnaryCall,
+  type ServerWritableStream,
+  type sendUnaryData,
+} from '@grpc/grpc-js';
+import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import { tokenKey } from '@thaw/common/wire/client/connect.ts';
+import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import type { JobUpdate } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
+import { loadThawProto } from '@thaw/proto/load.ts';
+import { coordinatorAddress } from '../objects/coordinator.ts';
+import { certificateKeys, credentialKeys, makeCredentials } from '../objects/credentials.ts';
+import { operatorKey } from '../objects/operator-key.ts';
+import { aJob } from './some-facts.ts';
+
+export const someKey = operatorKey(Buffer.alloc(32, 1));
+
+/** Certificates take long to make, and depend only on the uid, which all jobs of tests have in common. */
+const { stringData: secret = {} } = await makeCredentials(aJob(), someKey, new Date());
+const { Jobs } = loadThawProto();
+
+/** The job under a name with which the address of its coordinator is a socket in the folder. */
+export function servedIn(folder: string, job: FineTuneJob): FineTuneJob {
+  return { ...job, metadata: { ...job.metadata, name: `unix:${folder}/j` } };
+}
+
+export interface ScriptedCoordinator {
+  /** The requests so far, as in `Scale {"replicas":3}`. */
+  readonly asked: string[];
+  /** Why requests are refused; null accepts them. */
+  refusal: string | null;
+  /** Tells a status to all who watch, now or later. */
+  say(status: JobStatus): void;
+  /** Ends every watch. */
+  hangUp(): void;
+  /** Resolves when so many requests have come. */
+  untilAsked(count: number): Promise<void>;
+}
+
+/** Starts the coordinator of a job that `servedIn` has named. It tells nothing to those without the job's token. */
+export async function scriptedCoordinator(context: TestContext, job: FineTuneJob): Promise<ScriptedCoordinator> {
+  const [ca, cert, key] = certificateKeys('coordinator').map((name) => Buffer.from(secret[name] ?? ''));
+  const watchers = new Set<ServerWritableStream<unknown, JobUpdate>>();
+  const news = new EventEmitter();
+  let said: JobStatus | null = null;
+  const coordinator: ScriptedCoordinator = {
+    asked: [],
+    refusal: null,
+    say(status) {
+      said = status;
+      for (const watcher of watchers) watcher.write({ status });
+    },
+    hangUp() {
+      for (const watcher of watchers) watcher.end();
+      watchers.clear();
+    },
+    async untilAsked(count) {
+      while (coordinator.asked.length < count) await once(news, 'asked');
+    },
+  };
+  const answering = (name: string) => (call: ServerUnaryCall<object, object>, reply: sendUnaryData<object>) => {
+    coordinator.asked.push(`${name} ${JSON.stringify(call.request)}`);
+    reply(coordinator.refusal === null ? null : { details: coordinator.refusal }, {});
+    news.emit('asked');
+  };
+  const server = new Server();
+  server.addService(Jobs.service, {
+    ...Object.fromEntries(['Scale', 'Suspend', 'Resume', 'Cancel'].map((name) => [name, answering(name)])),
+    Watch(watcher: ServerWritableStream<unknown, JobUpdate>) {
+      if (watcher.metadata.get(tokenKey)[0] !== secret[credentialKeys.token]) return void watcher.end();
+      watchers.add(watcher.once('cancelled', () => watchers.delete(watcher)));
+      watcher.write(said ? { status: said } : {});
+    },
+  });
+  context.after(() => server.forceShutdown());
+  const pair = { cert_chain: cert as Buffer, private_key: key as Buffer };
+  await new Promise((resolve, reject) =>
+    server.bindAsync(coordinatorAddress(job), ServerCredentials.createSsl(ca as Buffer, [pair], true), (error) =>
+      error ? reject(error) : resolve(null),
+    ),
+  );
+  return coordinator;
+}
