@@ -5,7 +5,7 @@ import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import { freePorts } from '../../test/support/free-ports.ts';
-import { untilUploaded, type Wait, waitingAt } from './waiting.ts';
+import { brokerWait, untilUploaded, type Wait, waitingAt } from './waiting.ts';
 
 it('tells a watcher each thing that it waits for, and frees its address afterwards', async (context) => {
   const port = await freePorts();
@@ -44,4 +44,10 @@ it('tries again while files are missing, and for no other error', async () => {
   ];
   await assert.rejects(untilUploaded(waiting, 0, () => Promise.reject(errors.shift())), { code: 'JobInvalid' }); // biome-ignore format: one line
   assert.deepEqual(told.map(({ message }) => message), ['a', 'b']); // biome-ignore format: one line
+});
+
+it('tells of a broker that does not answer what went wrong, and what may help', () => {
+  const { reason, message } = brokerWait(new Error('timeout'));
+  assert.equal(reason, 'BrokerUnreachable');
+  assert.match(message, /^timeout; .*-n NAMESPACE -f deploy\/k8s\/egress\.yaml/);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
 import { aPlan, aStage, Play } from '../testing/builders.ts';
-import { buildReport } from './build-report.ts';
+import { buildReport, testedFold } from './build-report.ts';
 
 const facts = {
   weightsDigest: 'w',
@@ -63,4 +63,27 @@ test('what is left of the old task is told of the epoch whose weights are the re
   const { state, now } = new Play(plan).gather(2).playOn([6, 8, 5]);
   const { test: tested, oldTask } = buildReport(state, { ...facts, endedAt: now });
   assert.deepEqual([tested.epoch, oldTask?.after?.accuracy], [1, 0.8]);
+});
+
+test('a calibrated run has the cross-entropy of the test before and after, and a resumed one what that cost', () => {
+  const { state, now } = new Play(aPlan({ calibrate: 'temperature' })).gather(2).playOn();
+  const resumed = { times: 1, stepsRedone: 3, at: null };
+  const tested = state.test && { ...state.test, crossEntropy: { plain: 0.75, tempered: 0.5 } };
+  const report = buildReport({ ...state, resumed, test: tested }, { ...facts, endedAt: now });
+  const { temperature, crossEntropyBefore, crossEntropyAfter } = report.test.calibrated ?? {};
+  assert.deepEqual([temperature, crossEntropyBefore, crossEntropyAfter], [state.calibration?.temperature, 0.75, 0.5]);
+  assert.deepEqual(report.resumes, { times: 1, stepsRedone: 3 });
+});
+
+test('a model that was tested before training, or against a served one, has both results', () => {
+  const repeat = { serve: 'ifBetter', metric: 'accuracy' } as const;
+  const play = new Play(aPlan({ prompts: [], repeat })).gather(2).answer([2]).playOn([9]);
+  const { baseline, test: tested, serving } = buildReport(play.state, { ...facts, endedAt: play.now });
+  assert.deepEqual([baseline?.accuracy, tested.accuracy, serving?.isServed], [0.2, 0.9, true]);
+});
+
+test('a fold keeps the sums of its test, without the samples that were kept for the page', () => {
+  const { state } = new Play(aPlan()).gather(2).playOn([7]);
+  const { task, names, sums } = testedFold(state, facts.classes);
+  assert.deepEqual([task, names, sums.count, sums.kept], ['imageClassification', ['no', 'yes'], 30, {}]);
 });

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { it } from 'node:test';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aPreparedJob } from '../testing/a-prepared-job.ts';
 import { aStage } from '../testing/builders.ts';
 import { readGivenJob, requireSameJob, writeGivenJob } from './given-job.ts';
@@ -72,4 +74,17 @@ for (const { what, now, message } of [
 
 it('says so where no run was begun', async () => {
   await assert.rejects(readGivenJob('/nowhere'), { code: 'OutputConflict', message: /holds no run .*given-job\.json/ });
+});
+
+it("keeps the model's commit and the fields that were set, and refuses a later version", async (context) => {
+  const out = await temporaryFolder(context);
+  const pinned = { ...prepared, pretrained: { commit: 'abc' } } as PreparedJob;
+  await writeGivenJob(out, { ...text, set: ['train.seed=8'] }, pinned);
+  const given = await readGivenJob(out);
+  assert.deepEqual([given.modelCommit, given.set], ['abc', ['train.seed=8']]);
+  await writeFile(resultFiles(out).givenJob, JSON.stringify({ ...given, version: 2 }));
+  await assert.rejects(readGivenJob(out), {
+    code: 'VersionUnknown',
+    message: /has version 2; this Thaw knows version 1/,
+  });
 });

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { jobFolder } from './job-folder.ts';
+import { jobFolder, orMoved } from './job-folder.ts';
 
 test('the sources of a run are found where its project was moved to', async (context) => {
   const folder = await temporaryFolder(context);
@@ -21,4 +22,11 @@ test('the sources of a run are found where its project was moved to', async (con
   assert.equal(jobFolder(given, path.join(moved, 'out', 'small')), moved);
   // A run elsewhere does not tell where the project is.
   assert.equal(jobFolder(given, path.join(folder, 'out')), old);
+});
+
+test('only a source that is missing brings the advice to name its new place', () => {
+  const { code, message } = orMoved(new ThawError('SourceNotFound', 'no photos'), '/out/a b') as ThawError;
+  assert.equal(code, 'SourceNotFound');
+  assert.match(message, /^no photos; if it was moved, `thaw run JOB --resume '\/out\/a b'`/);
+  for (const other of [new ThawError('JobInvalid', 'no'), new Error('no')]) assert.equal(orMoved(other, '/out'), other);
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { stat } from 'node:fs/promises';
+import { mkdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -15,4 +15,13 @@ it('makes a token once for an output folder, for its owner only', async (context
   assert.equal((await stat(resultFiles(one).token)).mode & 0o777, 0o600);
   assert.deepEqual([await openToken(one), await readToken(one)], [token, token]);
   assert.notEqual(await openToken(other), token);
+});
+
+it('keeps a given token in place of its own, and says so where none can be read', async (context) => {
+  const folder = await temporaryFolder(context);
+  await openToken(folder);
+  assert.deepEqual([await openToken(folder, 'given'), await readToken(folder)], ['given', 'given']);
+  const other = path.join(folder, 'other');
+  await mkdir(resultFiles(other).token, { recursive: true });
+  await assert.rejects(readToken(other), { code: 'StorageFailed' });
 });

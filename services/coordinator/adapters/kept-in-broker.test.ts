@@ -1,0 +1,83 @@
+// The job's key and its event stream in a real broker, after a crash and when the broker is gone.
+
+import assert from 'node:assert/strict';
+import { appendFile, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { jetstreamManager } from '@nats-io/jetstream';
+import type { NatsConnection } from '@nats-io/transport-node';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { natsServerFile, startNatsServer } from '../../../test/support/nats-server.ts';
+import { initialState } from '../core/state/initial-state.ts';
+import { aPlan } from '../testing/builders.ts';
+import { connectBroker } from './broker.ts';
+import { openEventStream } from './event-stream.ts';
+import { openJobKey } from './job-key.ts';
+
+const stateOf = (uid: string, reign: string) =>
+  initialState(aPlan(), { uid, runToken: 'c'.repeat(16), reign, term: 1 });
+const event = (sequence: number, term = 1) =>
+  ({ id: `${term}.${sequence}`, sequence, at: 0, entry: { kind: 'jobCancelled', reason: 'x' } }) as const;
+
+describe('what a coordinator keeps in its broker', () => {
+  const endings: (() => Promise<void>)[] = [];
+  let [folder, url] = ['', ''];
+  let broker: NatsConnection;
+  const connect = () => connectBroker({ url, name: 'test', certificates: null });
+  before(async () => {
+    folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
+    const nats = await startNatsServer(natsServerFile() as string, ['-js', '-sd', folder]);
+    endings.unshift(nats.stop);
+    url = nats.url;
+    broker = await connect();
+    endings.unshift(() => broker.close());
+  });
+  after(async () => {
+    for (const ending of endings) await ending();
+  });
+
+  it('counts a write as done that is there already, and no other write of its own reign', async () => {
+    const options = { uid: 'TWICE', monotonic: () => 0, isAlone: true, isFull: async () => true };
+    const [key, twin] = [await openJobKey(broker, options), await openJobKey(broker, options)];
+    await key.take(stateOf('TWICE', 'a'));
+    // The twin writes what the key would have written without getting an answer.
+    const written = await twin.take(stateOf('TWICE', 'a'));
+    await assert.rejects(key.save({ ...written, write: 2 }), { code: 'BrokerLost' });
+    await key.save(written);
+    await key.save({ ...written, write: 2 });
+  });
+
+  it('is tried again for as long as there is patience, and then the broker counts as lost', async () => {
+    const closing = await connect();
+    const times: number[] = [];
+    const key = await openJobKey(closing, {
+      uid: 'GONE',
+      monotonic: () => times.shift() ?? 0,
+      patienceMilliseconds: 50,
+    });
+    const taken = await key.take(stateOf('GONE', 'a'));
+    await closing.close();
+    times.push(1000, 1049, 1050, 9999);
+    await assert.rejects(key.save(taken), { code: 'BrokerLost', message: /state could not be stored/ });
+    assert.deepEqual(times, [9999]);
+    await assert.rejects(key.take(taken), { code: 'BrokerLost', message: /state could not be read/ });
+    await assert.rejects(openJobKey(closing, { uid: 'GONE', monotonic: () => 0 }), { code: 'BrokerLost' });
+    await assert.rejects(openEventStream(closing, 'GONE', path.join(folder, 'none')), { code: 'BrokerLost' });
+  });
+
+  it('has each event once, in the stream and in the file, after a crash has cut a line off', async () => {
+    const file = path.join(folder, 'events.jsonl');
+    const first = await openEventStream(broker, 'CUT', file);
+    await first.append(event(1));
+    await first.project(event(2));
+    await appendFile(file, '{"sequence":3,"ki');
+    const second = await openEventStream(broker, 'CUT', file);
+    assert.deepEqual([first.written, second.written, second.lines.length], [0, 2, 2]);
+    for (const sequence of [1, 2, 3]) await second.append(event(sequence, 2));
+    const lines = (await readFile(file, 'utf8')).trimEnd().split('\n');
+    const { state } = await (await jetstreamManager(broker)).streams.info('thaw-events-CUT');
+    assert.deepEqual([lines.map((line) => JSON.parse(line).sequence), state.messages], [[1, 2, 3], 3]);
+    const blocked = await openEventStream(broker, 'CUT', path.join(file, 'below-a-file'));
+    await assert.rejects(blocked.project(event(4)), { code: 'StorageFailed', message: /writing the event log/ });
+  });
+});

@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { EventEmitter } from 'node:events';
+import { it } from 'node:test';
+import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
+import { aHello, incarnationOf } from '../testing/builders.ts';
+import { createSessionService } from './session-service.ts';
+
+const hello = (index: number) => ({ body: 'hello', hello: aHello(index) });
+
+function someSessions() {
+  const heard: string[] = [];
+  const sessions = createSessionService({
+    message: (from, { body }) => heard.push(`${body} of ${Number(from)}`),
+    closed: (from) => heard.push(`end of ${Number(from)}`),
+  });
+  /** Opens a stream that begins with these messages, and notes what it is sent. */
+  const open = (...messages: object[]) => {
+    const sent: (CoordinatorMessage | 'end')[] = [];
+    const write = (message: CoordinatorMessage) => sent.push(message);
+    const stream = Object.assign(new EventEmitter(), { sent, write, end: () => sent.push('end') });
+    sessions.service.Open(stream as never);
+    for (const message of messages) stream.emit('data', message);
+    return stream;
+  };
+  return { sessions, heard, open };
+}
+
+it('a stream that begins with no hello of 16 hex digits is refused, and nobody hears of it', () => {
+  const { heard, open } = someSessions();
+  const named = (incarnation: string) => ({ body: 'hello', hello: aHello(0, { incarnation }) });
+  for (const first of [{ body: 'heartbeat' }, {}, ...['a'.repeat(15), 'a'.repeat(17), 'g'.repeat(16)].map(named)]) {
+    const stream = open(first);
+    const sent = stream.sent.map((one) => (one === 'end' ? one : one.refusal?.code));
+    stream.emit('close');
+    assert.deepEqual([sent, heard], [['ProtocolViolation', 'end'], []]);
+  }
+});
+
+it('a newer stream of a trainer replaces its older one, whose end is not the end of the trainer', () => {
+  const { sessions, heard, open } = someSessions();
+  const [older, other, newer] = [open(hello(1)), open(hello(2)), open(hello(1), { body: 'ready' })];
+  older.emit('close');
+  sessions.send(incarnationOf(1), { welcome: {} });
+  assert.deepEqual([older.sent, other.sent, newer.sent], [['end'], [], [{ welcome: {} }]]);
+  assert.deepEqual([heard, sessions.open()], [['hello of 1', 'hello of 2', 'hello of 1', 'ready of 1'], 2]);
+});
+
+it('however a stream ends, that is told once, and nothing is sent to it any more', () => {
+  for (const ending of ['end', 'error', 'close', 'cancelled']) {
+    const { sessions, heard, open } = someSessions();
+    const stream = open(hello(1));
+    stream.emit(ending);
+    assert.deepEqual([heard, sessions.open()], [['hello of 1', 'end of 1'], 0], ending);
+    stream.emit('close');
+    sessions.send(incarnationOf(1), { welcome: {} });
+    sessions.refuse(incarnationOf(1), 'Internal', 'too late');
+    assert.deepEqual([heard.length, stream.sent], [2, ending === 'end' ? ['end'] : []], ending);
+  }
+});
+
+it('a trainer is refused with a reason or disconnected without one, and at last all are', () => {
+  const { sessions, open } = someSessions();
+  const [refused, disconnected, nameless] = [open(hello(1)), open(hello(2)), open()];
+  sessions.refuse(incarnationOf(1), 'JobInvalid', 'another job');
+  sessions.disconnect(incarnationOf(2));
+  assert.deepEqual(refused.sent, [{ refusal: { code: 'JobInvalid', message: 'another job' } }, 'end']);
+  assert.deepEqual([disconnected.sent, nameless.sent], [['end'], []]);
+  sessions.closeAll();
+  assert.deepEqual(nameless.sent, ['end']);
+});

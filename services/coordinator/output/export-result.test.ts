@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { it, type TestContext } from 'node:test';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import type { BlobStore } from '../adapters/blob-store.ts';
+import type { JobState } from '../core/state/state.ts';
+import { aPreparedJob } from '../testing/a-prepared-job.ts';
+import { aPlan, aStage, Play } from '../testing/builders.ts';
+import { resultExporter } from './export-result.ts';
+
+const plain = aPreparedJob({ stages: [aStage()] });
+const trained = writeSafetensors(new Map([['head/output/bias', { shape: [2], data: Float32Array.of(1, 2) }]]), {});
+
+/** Exports a job, and returns what was written of the files that only some jobs have. */
+async function exported(context: TestContext, state: JobState, prepared: PreparedJob) {
+  const out = await temporaryFolder(context);
+  const blobs = { read: async () => trained } as unknown as BlobStore;
+  await resultExporter({ out, prepared, blobs, clock: { wall: () => 2_000_000 } }).export(state);
+  const files = resultFiles(out);
+  const names = (['calibration', 'thresholds', 'trained', 'testedFold'] as const).filter((one) =>
+    existsSync(files[one]),
+  );
+  return { names, read: async (name: keyof typeof files) => JSON.parse(await readFile(files[name], 'utf8')) };
+}
+
+it('a plain job leaves no file and no field of what it has not done', async (context) => {
+  const { names, read } = await exported(context, new Play(aPlan()).gather(2).playOn().state, plain);
+  assert.deepEqual(
+    [names, await read('labels'), (await read('report')).missingSamples],
+    [[], ['no', 'yes'], undefined],
+  );
+});
+
+it('a temperature, thresholds, a model to serve, a fold and missing samples are each written', async (context) => {
+  const plan = aPlan({ calibrate: 'temperature', repeat: { serve: 'ifBetter', metric: 'accuracy' } });
+  const state = { ...new Play(plan).gather(2).playOn().state, thresholds: [0.25, 0.75] };
+  const data = { ...plain.job.data, split: { ...plain.job.data.split, fold: { number: 1, of: 5 } } };
+  const missing = ['gone.png'];
+  const prepared = { ...plain, job: { ...plain.job, data }, missing };
+  const { names, read } = await exported(context, state, prepared);
+  assert.deepEqual(names, ['calibration', 'thresholds', 'trained', 'testedFold']);
+  assert.deepEqual(await read('calibration'), { version: 1, ...state.calibration });
+  assert.deepEqual(await read('thresholds'), { version: 1, thresholds: { no: 0.25, yes: 0.75 } });
+  assert.deepEqual((await read('testedFold')).names, ['no', 'yes']);
+  assert.deepEqual((await read('report')).missingSamples, { count: 1, listed: missing });
+});

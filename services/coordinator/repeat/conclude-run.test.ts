@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { mkdir, readdir, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { it } from 'node:test';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { concludeRun } from './conclude-run.ts';
+import { servedRun, serveRun } from './served-link.ts';
+import { nightly, once, runOf, writeRun } from './testing/some-runs.ts';
+
+const log = { warn: () => assert.fail('nothing is to be warned of') };
+
+it('a run is served if it has succeeded, its report says so, and it was compared with the served one', async (context) => {
+  const folder = await temporaryFolder(context);
+  const link = path.join(folder, 'films');
+  await writeRun(path.join(folder, runOf(1)));
+  const out = await writeRun(path.join(folder, runOf(2)));
+  const servedAfter = async (serving: object, { job = nightly.job, hasSucceeded = true } = {}) => {
+    await writeFile(resultFiles(out).report, JSON.stringify({ serving }));
+    await concludeRun(out, { job, hasSucceeded, log });
+    return servedRun(link);
+  };
+  assert.equal(await servedAfter({ isServed: true }), runOf(2), 'the first one is compared with none');
+  await serveRun(link, runOf(1));
+  const better = { isServed: true, before: { run: runOf(1) } };
+  assert.equal(await servedAfter({ ...better, isServed: false }), runOf(1));
+  assert.equal(await servedAfter({ isServed: true }), runOf(1));
+  assert.equal(await servedAfter({ isServed: true, before: { run: runOf(9) } }), runOf(1));
+  assert.equal(await servedAfter(better, { hasSucceeded: false }), runOf(1));
+  assert.equal(await servedAfter(better, { job: once.job }), runOf(1));
+  assert.equal(await servedAfter(better), runOf(2));
+});
+
+it('old runs are removed, but not the served one, one under way, its own, or what only has such a name', async (context) => {
+  const folder = await temporaryFolder(context);
+  const at = (name: string): string => path.join(folder, name);
+  await Promise.all([
+    ...[1, 2, 4, 6, 7, 8].map((day) => writeRun(at(runOf(day)))),
+    writeRun(at(runOf(3)), nightly, process.pid),
+    writeRun(at(runOf(5)), once),
+    writeRun(at('beasts-300101-020000')),
+    ...[runOf(9), `${runOf(10)}.removed`, 'beasts-300102-020000.removed'].map((name) => mkdir(at(name))),
+  ]);
+  await serveRun(at('films'), runOf(2));
+  await concludeRun(at(runOf(4)), { job: nightly.job, hasSucceeded: false, log });
+  assert.deepEqual((await readdir(folder)).sort(), [
+    ...['beasts-300101-020000', 'beasts-300102-020000.removed', 'films'],
+    ...[2, 3, 4, 5, 7, 8, 9].map(runOf),
+  ]);
+});

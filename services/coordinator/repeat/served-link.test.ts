@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { readdir, rm } from 'node:fs/promises';
+import path from 'node:path';
+import { it } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { requireLinkPlace, servedRun, serveRun } from './served-link.ts';
+import { once, runOf, writeRun } from './testing/some-runs.ts';
+
+it('the link leads to the run that was served last, as long as that is there and of this job', async (context) => {
+  const folder = await temporaryFolder(context);
+  const link = path.join(folder, 'films');
+  assert.equal(await servedRun(link), null);
+  for (const [run, served] of [
+    ['songs-300101-020000', null],
+    [runOf(1), runOf(1)],
+    [runOf(2), runOf(2)],
+  ] as const) {
+    await writeRun(path.join(folder, run));
+    await serveRun(link, run);
+    assert.equal(await servedRun(link), served);
+  }
+  await rm(path.join(folder, runOf(2)), { recursive: true });
+  assert.equal(await servedRun(link), null);
+  await requireLinkPlace(link);
+  assert.deepEqual((await readdir(folder)).sort(), ['films', runOf(1), 'songs-300101-020000']);
+});
+
+it('the result of a job that did not repeat is set aside when a run is served, and no sooner', async (context) => {
+  const folder = await temporaryFolder(context);
+  const link = await writeRun(path.join(folder, 'films'), once);
+  await requireLinkPlace(link);
+  assert.deepEqual(await readdir(folder), ['films']);
+  await writeRun(path.join(folder, runOf(1)));
+  await serveRun(link, runOf(1));
+  assert.deepEqual((await readdir(folder)).sort(), ['films', runOf(1), 'films.1']);
+  assert.equal(await servedRun(link), runOf(1));
+});
+
+it("a place for the link that is somebody's folder, or cannot be written, is refused", async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { 'films/holiday.mp4': '', file: '' });
+  await assert.rejects(requireLinkPlace(path.join(folder, 'films')), { code: 'OutputConflict' });
+  await assert.rejects(requireLinkPlace(path.join(folder, 'file', 'films')), { code: 'StorageFailed' });
+});

@@ -1,0 +1,114 @@
+import assert from 'node:assert/strict';
+import { rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { it, type TestContext } from 'node:test';
+import { digestOf } from '@thaw/common/data/digest.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { serveRun } from './served-link.ts';
+import { keepTrained, withServed } from './served-model.ts';
+import { nightly, once, runOf, writeRun } from './testing/some-runs.ts';
+
+const [kernel, bias] = ['head/output/kernel', 'head/output/bias'];
+const rules = { serve: 'ifBetter', metric: 'accuracy' };
+
+/** A state whose tensors are each filled with one value. */
+function aState(values: Readonly<Record<string, number>>): Uint8Array {
+  const tensors = Object.entries(values).map(([name, value]) => {
+    const [shape, length] = name.endsWith('kernel') ? [[4, 2], 8] : [[2], 2];
+    return [name, { shape, data: new Float32Array(length).fill(value) }] as const;
+  });
+  return writeSafetensors(new Map(tensors), {});
+}
+
+function valuesIn(state: Uint8Array = new Uint8Array()) {
+  const { tensors } = readSafetensors(state, 'the state');
+  return Object.fromEntries([...tensors].map(([name, { data }]) => [name, data.at(-1)]));
+}
+
+/** Serves a first run, and returns a function that prepares a second one beside it. */
+async function afterFirstRun(context: TestContext, first = nightly) {
+  const folder = await temporaryFolder(context);
+  const out = await writeRun(path.join(folder, runOf(1)), first);
+  await keepTrained(out, aState({ [kernel]: 6, [bias]: 7, [`average/${bias}`]: 2, [`slot/m/${bias}`]: 9 }));
+  await serveRun(path.join(folder, 'films'), runOf(1));
+  return { out, second: (prepared: PreparedJob) => withServed(prepared, path.join(folder, runOf(2))) };
+}
+
+const withClasses = (...classes: string[]): PreparedJob => ({ ...nightly, manifest: { ...nightly.manifest, classes } });
+
+function withModel(changes: Partial<PreparedJob['job']['model']>): PreparedJob {
+  return { ...nightly, job: { ...nightly.job, model: { ...nightly.job.model, ...changes } } };
+}
+
+/** A network whose answers are multiplied by `scale`, and then moved by `offset`. */
+function scaledBy(scale: number, offset: number): PreparedJob {
+  const last = { path: 'head/scale', kind: 'Rescaling', config: { scale, offset }, inputs: ['head/output'] };
+  const layers = [...nightly.graph.layers, { ...last, weights: [], outputShape: [2] }];
+  const graph = { ...nightly.graph, layers, output: last.path };
+  return { ...withModel({ head: [{ kind: 'rescaling', scale, offset }] }), graph };
+}
+
+it('a first run has only the rules, and needs room for the link; other jobs stay as they are', async (context) => {
+  const folder = await temporaryFolder(context);
+  const out = path.join(folder, runOf(1));
+  assert.equal(await withServed(once, out), once);
+  assert.equal(await withServed(nightly, path.join(folder, 'films')), nightly);
+  assert.deepEqual((await withServed(nightly, out)).plan.repeat, rules);
+  await writeFiles(folder, { 'films/holiday.mp4': '' });
+  await assert.rejects(withServed(nightly, out), { code: 'OutputConflict' });
+});
+
+it('a later run gets the tensors that the served one answers with, wherever its source lies now', async (context) => {
+  const { second } = await afterFirstRun(context);
+  const { plan, servedState } = await second(withModel({ source: 'file:moved' }));
+  assert.deepEqual(plan.repeat, { ...rules, served: { run: runOf(1) } });
+  assert.deepEqual(valuesIn(servedState), { [kernel]: 6, [bias]: 2 });
+});
+
+it('a served model that cannot be tested says why', async (context) => {
+  const { out, second } = await afterFirstRun(context);
+  const whyNot = async (prepared: PreparedJob): Promise<string> => {
+    const { plan, servedState } = await second(prepared);
+    assert.deepEqual([plan.repeat?.served?.run, servedState], [runOf(1), undefined]);
+    return plan.repeat?.served?.unlike ?? '';
+  };
+  for (const [prepared, why] of [
+    [withClasses('maybe', 'no'), 'it does not know the class "maybe"'],
+    [withClasses('no'), 'the data have lost its class "yes"'],
+    [withClasses('yes', 'no'), 'it has its classes in another order'],
+    [{ ...nightly, modelDigest: digestOf('another') }, 'it began with another pretrained model'],
+    [withModel({ cut: 'input' }), 'its model.cut is "scale", not "input"'],
+  ] as const) {
+    assert.equal(await whyNot(prepared), why);
+  }
+  await keepTrained(out, aState({ 'head/other/bias': 1 }));
+  assert.match(await whyNot(nightly), /found head\/other\/bias \[2\]; expected no such tensor/);
+  await rm(resultFiles(out).trained);
+  assert.match(await whyNot(nightly), /^its trained tensors cannot be read/);
+});
+
+it('a served network for numbers gives the same answers at the scale of the new labels', async (context) => {
+  const { out, second } = await afterFirstRun(context, scaledBy(2, 9));
+  // The served one answers 2 (6 x + 2) + 9, which is 12 x + 13.
+  for (const [scale, offset, values] of [
+    [2, 9, { [kernel]: 6, [bias]: 2 }],
+    [4, 1, { [kernel]: 3, [bias]: 3 }],
+    [2, 5, { [kernel]: 6, [bias]: 4 }],
+    [1, 9, { [kernel]: 12, [bias]: 4 }],
+  ] as const) {
+    assert.deepEqual(valuesIn((await second(scaledBy(scale, offset))).servedState), values);
+  }
+  await keepTrained(out, aState({ [bias]: 2 }));
+  const { plan } = await second(scaledBy(4, 1));
+  assert.equal(plan.repeat?.served?.unlike, `it has other labels, and no stage trains ${kernel}`);
+});
+
+it('a served model is tested with its own thresholds, and with a half where it has none', async (context) => {
+  const { out, second } = await afterFirstRun(context);
+  await writeFile(resultFiles(out).thresholds, JSON.stringify({ version: 1, thresholds: { yes: 0.25 } }));
+  const { plan } = await second({ ...nightly, plan: { ...nightly.plan, calibrate: 'thresholds' } });
+  assert.deepEqual(plan.repeat?.served, { run: runOf(1), thresholds: [0.5, 0.25] });
+});

@@ -1,0 +1,32 @@
+// Folders of runs of a job that repeats, with as much in them as later runs read.
+
+import path from 'node:path';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { makeFolder, writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { writeGivenJob } from '../../output/given-job.ts';
+import { writeMark } from '../../output/output-folder.ts';
+import { aPreparedJob } from '../../testing/a-prepared-job.ts';
+import { aStage } from '../../testing/builders.ts';
+
+export const once = aPreparedJob({ stages: [aStage()] });
+
+export const nightly: PreparedJob = {
+  ...once,
+  job: { ...once.job, repeat: { serve: 'ifBetter', keep: 2 } },
+};
+
+/** The name of the run of the job `films` on a day of January 2030. */
+export function runOf(day: number): string {
+  return `films-3001${String(day).padStart(2, '0')}-020000`;
+}
+
+/** Writes the folder of a run and returns it. `pid`: the process that is still at work there. */
+export async function writeRun(out: string, prepared = nightly, pid: number | null = null): Promise<string> {
+  const files = resultFiles(out);
+  await makeFolder(path.dirname(files.jobMark));
+  await writeGivenJob(out, { jobText: '', fileName: 'job.yaml', baseDir: out }, prepared);
+  await writeMark(out, { uid: 'u', name: 'films', jobDigest: 'd', pid, state: pid === null ? 'Succeeded' : 'Running' });
+  await writeJsonWhole(files.labels, prepared.manifest.classes, 'writing the labels');
+  return out;
+}

@@ -1,0 +1,183 @@
+// A coordinator from its job file to its end, in this process and without trainers: real folders, servers and broker.
+
+import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { readdir, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { promisify } from 'node:util';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { createLogger } from '@thaw/common/system/logger.ts';
+import { connectJobs, connectSession } from '@thaw/common/wire/client/connect.ts';
+import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
+import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
+import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
+import { aTinyJob, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
+import { natsServerFile, startNatsServer } from '../../test/support/nats-server.ts';
+import { diskBlobStore } from './adapters/blob-store.ts';
+import { runningMark, writeMark } from './output/output-folder.ts';
+import type { Announcement, WaysToEnd } from './run-job.ts';
+import { type ServeOptions, serveJob } from './serve-job.ts';
+import { aHello } from './testing/builders.ts';
+
+const access = { certificates: null, token: 'a-token' };
+let [folder, natsUrl] = ['', ''];
+let processes = 0;
+
+/** Starts a coordinator for the run of this name, which is also the name of its folder and its uid. */
+function start(run: string, changes: Partial<ServeOptions> = {}) {
+  const news = new EventEmitter();
+  const endable = once(news, 'endable');
+  const announced = once(news, 'ready');
+  const own = (++processes).toString(16).padStart(16, '0');
+  const ended = serveJob({
+    given: { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: folder },
+    ...{ out: path.join(folder, run), cacheDirectory: path.join(folder, 'cache'), hasTensorflow: true },
+    ...{ listen: '127.0.0.1:0', metricsListen: '127.0.0.1:0', secured: null, token: access.token },
+    ...{ launched: true, overwrite: false, resume: false, takeOver: false, stageBytes: 0, stagesSince: 0 },
+    // A run that is to pause starts no process that looks for samples that are alike.
+    ...{ pause: { stage: 0, epochs: 1 }, runToken: own, reign: own, newUid: () => run },
+    openLog: () => createLogger({ name: 'test', level: 'silent' }),
+    openNats: async () => ({ coordinator: natsUrl, trainer: `${natsUrl}#trainer` }),
+    onEndable: (ways) => news.emit('endable', ways),
+    ready: (announcement) => news.emit('ready', announcement),
+    ...changes,
+  });
+  const ready = Promise.race([announced, ended.then(() => announced)]).then(([one]) => one as Announcement);
+  ready.catch(() => undefined);
+  const cancel = async () => {
+    await ready;
+    ((await endable)[0] as WaysToEnd).cancel('seen enough');
+    return ended;
+  };
+  return { ready, ended, cancel };
+}
+
+async function markOf(run: string) {
+  const { uid, state, pid } = await runningMark(path.join(folder, run));
+  return [uid, state, pid];
+}
+
+async function eventsOf(run: string): Promise<string[]> {
+  const text = await readFile(resultFiles(path.join(folder, run)).events, 'utf8');
+  return text.split('\n').flatMap((line) => (line ? [JSON.parse(line).kind] : []));
+}
+
+/** Watches the job until it has logged an event of this kind. */
+async function logged(jobs: JobsClient, kind: string): Promise<void> {
+  const watch = jobs.watch({}).on('error', () => undefined);
+  for await (const { events } of watch as AsyncIterable<JobUpdate__Output>) {
+    if (events.some((line) => JSON.parse(line).kind === kind)) return watch.cancel();
+  }
+  assert.fail(`the job has ended without ${kind}`);
+}
+
+describe('a coordinator', () => {
+  const endings: (() => Promise<void>)[] = [];
+  before(async () => {
+    folder = await temporaryFolder({ after: (ending) => endings.push(ending) });
+    await writeTinyJob(folder, { images: { classes: ['circle', 'square'], perClass: 10 } });
+    const nats = await startNatsServer(natsServerFile() as string, ['-js', '-sd', path.join(folder, 'broker')]);
+    endings.unshift(nats.stop);
+    natsUrl = nats.url;
+  });
+  after(async () => {
+    for (const ending of endings) await ending();
+  });
+
+  it('that is stopped while it prepares the job leaves no folder', async () => {
+    const { ended } = start('early', { onEndable: ({ stop }) => stop('SIGINT') });
+    await assert.rejects(ended, { code: 'Cancelled', message: 'cancelled before training began: SIGINT' });
+    assert.equal(existsSync(path.join(folder, 'early')), false);
+  });
+
+  it('serves trainers, users, metrics and its page, and says where for as long as it does', async (context) => {
+    const files = resultFiles(path.join(folder, 'served'));
+    const run = start('served', { pageListen: '127.0.0.1:0' });
+    context.after(run.cancel);
+    const { grpcPort, metricsAddress, pageAddress } = await run.ready;
+    const { address, page, pid } = JSON.parse(await readFile(files.coordinator, 'utf8'));
+    assert.deepEqual([address, page, pid], [`127.0.0.1:${grpcPort}`, pageAddress, process.pid]);
+    assert.deepEqual(await markOf('served'), ['served', 'Running', process.pid]);
+    const read = async (url: string) => (await fetch(url, { headers: { connection: 'close' } })).text();
+    assert.match(await read(`http://${pageAddress}/`), /<h1>tiny<\/h1>/);
+    assert.match(await read(`http://${metricsAddress}/metrics`), /finetunejob="tiny"/);
+    const [sessions, jobs] = [connectSession(address, access), connectJobs(address, access)];
+    const session = sessions.open().on('error', () => undefined);
+    session.write({ hello: aHello(0) });
+    assert.equal((await once(session, 'data'))[0].welcome.natsUrl, `${natsUrl}#trainer`);
+    await promisify(jobs.reportExit.bind(jobs))({ name: 'trainer-0', pid: 100, reason: 'killed' });
+    await promisify(jobs.scale.bind(jobs))({ replicas: 3 });
+    await assert.rejects(promisify(jobs.resume.bind(jobs))({}), /found a job that is not suspended/);
+    await promisify(jobs.suspend.bind(jobs))({});
+    session.cancel();
+    for (const client of [sessions, jobs]) client.close();
+    const { wanted, plan } = await run.cancel();
+    assert.deepEqual([wanted, plan.pause], [3, { stage: 0, epochs: 1 }]);
+    const kinds = ['jobStarted', 'trainerJoined', 'trainerLost', 'trainersScaled', 'jobSuspended', 'jobCancelled'];
+    assert.deepEqual(await eventsOf('served'), kinds);
+    assert.deepEqual([await markOf('served'), existsSync(files.coordinator)], [['served', 'Cancelled', null], false]);
+  });
+
+  it('resumes the same job from its folder alone, without stray blobs, if the broker still has its state', async () => {
+    const out = path.join(folder, 'resumed');
+    await start('resumed').cancel();
+    const { blobs } = resultFiles(out);
+    const artifacts = await readdir(blobs);
+    await diskBlobStore(blobs).put('a state that nothing refers to');
+    const given = { jobText: aTinyJob({ spec: { train: { seed: 8 } } }), fileName: 'job.yaml', baseDir: folder };
+    await assert.rejects(start('resumed', { resume: true, given }).ended, /found train\.seed 8; expected 7/);
+    const again = { resume: true, given: null, newUid: () => 'unused' };
+    const { uid, term, plan } = await start('resumed', { ...again, finish: true }).cancel();
+    assert.deepEqual([uid, term, plan.isToFinish, await readdir(blobs)], ['resumed', 2, true, artifacts]);
+    assert.deepEqual(await eventsOf('resumed'), ['jobStarted', 'jobCancelled', 'jobResumed', 'jobCancelled']);
+    await writeMark(out, { ...(await runningMark(out)), uid: 'unknown' });
+    await assert.rejects(start('resumed', again).ended, { code: 'OutputConflict', message: /goes up to event 4, but/ });
+    assert.deepEqual(await markOf('resumed'), ['unknown', 'Failed', null]);
+  });
+
+  it('that another one has taken over from leaves the folder to that one', async () => {
+    const first = start('taken');
+    const jobs = connectJobs(`127.0.0.1:${(await first.ready).grpcPort}`, access);
+    await logged(jobs, 'jobStarted').finally(() => jobs.close());
+    const second = start('taken', { takeOver: true, given: null });
+    await second.ready;
+    await assert.rejects(first.cancel(), { code: 'TermSuperseded' });
+    const held = await markOf('taken');
+    assert.equal((await second.cancel()).term, 2);
+    assert.deepEqual(held, ['taken', 'Running', process.pid]);
+    assert.deepEqual(await markOf('taken'), ['taken', 'Cancelled', null]);
+    assert.deepEqual(await eventsOf('taken'), ['jobStarted', 'coordinatorReplaced', 'jobCancelled']);
+  });
+
+  for (const [code, isReplaced, state] of [
+    ['BrokerLost', false, 'Failed'],
+    ['BrokerLost', true, 'Running'],
+    ['Cancelled', true, 'Cancelled'],
+  ] as const) {
+    it(`that ends with ${code}, ${isReplaced ? 'with' : 'without'} one to follow, leaves the run as ${state}`, async () => {
+      const openNats = () => Promise.reject(new ThawError(code, 'before the broker was there'));
+      const { ended } = start(state, { openNats, ...(isReplaced && { dismissed: Promise.resolve() }) });
+      await assert.rejects(ended, { code });
+      assert.deepEqual(await markOf(state), [state, state, state === 'Running' ? process.pid : null]);
+    });
+  }
+
+  it('on a cluster tells how the job has ended until it is dismissed', async () => {
+    const news = new EventEmitter();
+    const run = start('pod', { dismissed: once(news, 'dismissed').then(() => undefined) });
+    const jobs = connectJobs(`127.0.0.1:${(await run.ready).grpcPort}`, access);
+    const ended = run.cancel();
+    try {
+      await once(jobs.watch({}).resume(), 'end');
+      const { status } = (await once(jobs.watch({}), 'data'))[0] as JobUpdate__Output;
+      assert.equal(status?.state, 'Cancelled');
+    } finally {
+      jobs.close();
+      news.emit('dismissed');
+      await ended;
+    }
+  });
+});

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { Layer } from '@thaw/common/model/graph.ts';
+import { aPreparedJob } from './testing/a-prepared-job.ts';
+import { weightBlobs } from './weight-blobs.ts';
+
+const { graph, weights } = aPreparedJob({ stages: [] });
+const [source, drawn] = [['backbone/scale/gamma'], ['head/output/kernel', 'head/output/bias']];
+const namesIn = (...given: Parameters<typeof weightBlobs>) => weightBlobs(...given).map((blob) => [...blob.keys()]);
+/** Only shapes decide, so that no tensor needs its values. */
+const hollow = (size: number) => ({ shape: [size], data: new Float32Array() });
+
+it("the source's weights, the drawn ones and the old classifier each have a blob", () => {
+  assert.deepEqual(namesIn(graph, weights), [source, drawn]);
+  const withOld = new Map([...weights, ['backbone/logits/kernel', hollow(4)]]);
+  assert.deepEqual(namesIn(graph, withOld), [source, drawn, ['backbone/logits/kernel']]);
+});
+
+it('large weights of texts come first, and a blob takes no more of them from 2^27 numbers on', () => {
+  const half = 2 ** 26;
+  const sizes = Object.entries({ a: half, b: half, c: half, d: half - 1, e: 3 * half, f: half, 'head/g': half });
+  const specs = sizes.map(([name, size]) => ({ name, shape: [size], role: 'kernel' as const }));
+  const layer: Layer = { path: 'text', kind: 'Dense', config: {}, inputs: [], weights: specs, outputShape: [8, 4] };
+  const all = new Map([...weights, ...sizes.toReversed().map(([name, size]) => [name, hollow(size)] as const)]);
+  assert.deepEqual(namesIn({ ...graph, layers: [...graph.layers, layer] }, all), [
+    ...[['a', 'b'], ['c', 'd', 'e'], ['f']],
+    ...[source, [...drawn, 'head/g']],
+  ]);
+});
