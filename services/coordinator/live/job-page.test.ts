@@ -88,3 +88,12 @@ it('says whom the others wait for once it has seen it for a while', async () => 
   }
   assert.match(textOf(await page.make()), /The others wait for trainer-1 50 % of the time/);
 });
+
+it('is made at most once a second for those who only load it', async () => {
+  const { page, play } = showRun(path.join(folder, 'loaded.jsonl'));
+  const first = await page.recent();
+  play.now += 999;
+  assert.equal(await page.recent(), first);
+  play.now += 1;
+  assert.notEqual(await page.recent(), first);
+});

@@ -5,6 +5,7 @@ import type { Markup } from '@thaw/pages/markup.ts';
 import { aPlan, aStage, Play } from '../testing/builders.ts';
 import type { LiveData } from './live-data.ts';
 import { createRunLog } from './run-log.ts';
+import { curvesSection } from './section/curves.ts';
 import { delays } from './section/delays.ts';
 import { endingMarkup } from './section/ending.ts';
 import { eventsSection } from './section/events.ts';
@@ -185,4 +186,43 @@ test('trainers are listed with their shards and their work', () => {
     /trainer-0 trains, waits for trainer-1 [\d–, ]+ trainer-1 computes features 1.500 of 1.500 [\d–, ]+$/,
   );
   assert.match(textOf(trainersSection(data({ state, heartbeat: () => null })).body), /trainer-0 has not said yet/);
+});
+
+test('each trainer says what it does: its phase, or that it comes or goes', () => {
+  const { state } = new Play(aPlan({ replicas: 1 })).gather(1);
+  const row = (beat: object, member: object = {}, more: object = {}): string => {
+    const changed = { ...state, members: [{ ...state.members[0], ...member }], ...more };
+    const heartbeat = () => ({ phase: 'compute', done: 0, total: 0, waitingFor: '', ...beat });
+    return textOf(trainersSection(data({ state: changed, heartbeat })).body).replace(/^.* trainer-0 /, '');
+  };
+  assert.equal(row({ phase: 'apply' }), 'trains 0–7');
+  assert.equal(row({ phase: 'evaluate', done: 3, total: 20 }), 'evaluates 3 of 20 0–7');
+  assert.equal(row({ phase: 'features' }), 'computes features 0–7');
+  assert.equal(row({ phase: 'idle' }, { isGuest: true }), '(guest) waits for work 0–7');
+  assert.equal(row({}, { leaving: 'SIGTERM' }), 'trains until the others go on without it: SIGTERM 0–7');
+  assert.equal(row({}, { ready: false }, { generation: null }), 'proves that it computes what the others compute none');
+  const joining = { preparation: { joining: ['new'] } };
+  assert.equal(
+    row({ phase: 'loading' }, { incarnation: 'new' }, joining),
+    'gets ready to join: loads model and data none',
+  );
+  assert.equal(textOf(trainersSection(data({})).body), 'None is there.');
+  assert.equal(textOf(trainersSection(data({ state, isOver: true })).body), 'They have left: the run is over.');
+});
+
+test('the loss by step is drawn from two points on, also before the first epoch has ended', () => {
+  const losses = [
+    { x: 3, y: 2.5 },
+    { x: 9, y: 0.25 },
+  ];
+  const shown = (count: number) =>
+    textOf(curvesSection(data({ epochCharts: null, losses: losses.slice(0, count) })).body);
+  assert.equal(shown(1), "Curves of losses and accuracies begin at the first epoch's end.");
+  assert.match(shown(2), /Training loss, step by step.*From 2\.5 at step 3 to 0\.25 at step 9\./);
+});
+
+test('a model that was tested before training ends with both results', () => {
+  const { state } = new Play(aPlan({ prompts: [] })).gather(2).answer([2]).playOn([9]);
+  const shown = textOf(endingMarkup(data({ state }, { state: 'Succeeded' })));
+  assert.match(shown, /before training .*0\.8000.* test .*0\.1000.*, 30 /);
 });

@@ -432,3 +432,39 @@ describe('trainers that come and go', () => {
     );
   });
 });
+
+describe('a job that waits', () => {
+  it('is suspended and resumed once, and says why not where it cannot be', async () => {
+    const { coordinator, journal } = aWorld(freshState());
+    const run = coordinator.run();
+    assert.match(coordinator.resume() ?? '', /^found a job that is not suspended/);
+    assert.equal(coordinator.suspend('for the night'), null);
+    await settled();
+    assert.deepEqual([coordinator.state.suspended, coordinator.resume()], ['for the night', null]);
+    coordinator.post({ kind: 'cancel', reason: 'seen enough' });
+    await run;
+    assert.equal(coordinator.suspend('again'), 'the job is over: Cancelled');
+    assert.deepEqual(
+      journal.filter((line) => /stream.*uspended/.test(line)),
+      ['stream jobSuspended', 'stream jobUnsuspended'],
+    );
+  });
+
+  it('refuses a trainer of another job, and is left when a trainer has seen a later term', async () => {
+    const { coordinator, journal } = aWorld(freshState());
+    coordinator.post({ kind: 'hello', hello: aHello(0, { jobDigest: 'sha256:other' }) });
+    coordinator.post({ kind: 'hello', hello: aHello(1, { highestTerm: 3 }) });
+    const message = 'a trainer has seen term 3; this coordinator has term 1';
+    await assert.rejects(coordinator.run(), { code: 'TermSuperseded', message });
+    assert.ok(journal.some((line) => line.startsWith('refuse')) && !journal.includes('welcome to 0'));
+  });
+
+  it('for a snapshot that cannot be read fails with the reason', async () => {
+    const takeUp = () => Promise.reject(new ThawError('StorageFailed', 'no permission'));
+    const { state } = new Play(aPlan({ replicas: 1 })).gather(1);
+    const { coordinator } = aWorld({ ...state, outbox: [] }, { takeUp });
+    coordinator.post({ kind: 'exited', name: 'trainer-0', pid: 100, reason: 'killed' });
+    const { failure } = await coordinator.run();
+    assert.deepEqual([failure?.code, failure?.message], ['StorageFailed', 'no permission']);
+  });
+});

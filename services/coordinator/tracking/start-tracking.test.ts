@@ -1,7 +1,18 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mkdir, readdir, readFile } from 'node:fs/promises';
+import { userInfo } from 'node:os';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { openStore } from './start-tracking.ts';
+import { createLogger } from '@thaw/common/system/logger.ts';
+import { parse } from 'yaml';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { showRun } from '../live/testing/shown-run.ts';
+import { aPreparedJob } from '../testing/a-prepared-job.ts';
+import { aStage } from '../testing/builders.ts';
+import { openStore, startTracking } from './start-tracking.ts';
 
 for (const trackingUri of ['databricks', 'databricks://team', 'sqlite:///runs.db'])
   test(`${trackingUri} is no folder for runs of MLflow`, () =>
@@ -9,3 +20,39 @@ for (const trackingUri of ['databricks', 'databricks://team', 'sqlite:///runs.db
       code: 'SetupMissing',
       message: new RegExp(`found ${trackingUri}; expected the address of a server`),
     }));
+
+/** Tracks a whole run in a new folder, with MLflow at the place that `uriIn` names there. */
+async function tracked(context: TestContext, uriIn: (folder: string) => string) {
+  const out = await temporaryFolder(context);
+  const { job, play, write } = showRun(resultFiles(out).events);
+  play.gather(2).playOn().tell({ kind: 'exported', weightsDigest: 'sha256:w' });
+  await write();
+  await mkdir(path.dirname(resultFiles(out).mlflow));
+  const warnings: string[] = [];
+  await startTracking({
+    ...{ job, prepared: aPreparedJob({ stages: [aStage()] }), out, uid: '01TEST', clock: systemClock },
+    mlflow: { trackingUri: uriIn(out), experimentName: 'pets', credentialsFile: '' },
+    log: createLogger({ name: 'test', level: 'silent' }),
+    warn: (message) => warnings.push(message),
+  }).close();
+  assert.equal((await readdir(resultFiles(out).tensorboard)).length > 0, true, 'TensorBoard is told in any case');
+  return { out, warnings };
+}
+
+test('a run is shown in a folder of MLflow, under its experiment and its name', async (context) => {
+  for (const uriOf of [(runs: string) => runs, (runs: string) => pathToFileURL(runs).href]) {
+    const { out, warnings } = await tracked(context, (folder) => uriOf(path.join(folder, 'my runs')));
+    const runs = path.join(out, 'my runs');
+    const names = (await readdir(runs, { recursive: true })).filter((name) => name.endsWith('meta.yaml'));
+    const metas = await Promise.all(names.map(async (name) => parse(await readFile(path.join(runs, name), 'utf8'))));
+    const { experiment_id: id } = metas.find(({ name }) => name === 'pets');
+    const { experiment_id: ofRun, user_id: user } = metas.find(({ run_name: name }) => name === 'digits');
+    assert.deepEqual([ofRun, user, warnings], [id, userInfo().username, []]);
+  }
+});
+
+test('a place that is none is a warning, which does not show its password', async (context) => {
+  const { warnings } = await tracked(context, () => 'postgresql://ann:secret@localhost/runs');
+  assert.match(warnings.join(), /MLflow.*expected the address of a server/);
+  assert.doesNotMatch(warnings.join(), /secret/);
+});

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { appendFile, mkdtemp, rm } from 'node:fs/promises';
+import { appendFile, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
@@ -82,4 +82,23 @@ test('a tool that fails is left alone, and the others hear on', async () => {
   await run.close();
   assert.equal(good.heard.length, 3);
   assert.deepEqual(warnings, ['failing is not told any more how the run goes']);
+});
+
+test('a log that cannot be read is one warning', async () => {
+  const { run, warnings } = aRun({ unread: listener() });
+  await mkdir(path.join(folder, 'unread.jsonl'));
+  await run.tell();
+  await run.close();
+  assert.deepEqual(warnings, ['the event log could not be read']);
+});
+
+test('what is left of the old task has a curve of its own', async () => {
+  const tool = listener();
+  const { run, write } = aRun({ retention: tool });
+  await write({ kind: 'epochEvaluated', epoch: 2, validation: { loss: 2 }, retention: { accuracy: 0.5 } });
+  await run.close();
+  assert.deepEqual(tool.heard[0]?.events[0]?.points, [
+    { set: 'validation', epoch: 2, figures: { loss: 2 } },
+    { set: 'retention', epoch: 2, figures: { accuracy: 0.5 } },
+  ]);
 });

@@ -38,6 +38,12 @@ describe('a stopped run that is finished as it stands', () => {
     );
   });
 
+  it('fails where no epoch at all was stored', () => {
+    const { failure } = finishedAfter(0).state;
+    assert.equal(failure?.code, 'NothingLeft');
+    assert.match(failure?.message ?? '', /go on without --finish$/);
+  });
+
   it('has the stage before where the last one has no epoch yet', () => {
     const play = finishedAfter(2);
     assert.deepEqual([play.work('evaluate').stage, play.state.stages.length], [0, 1]);

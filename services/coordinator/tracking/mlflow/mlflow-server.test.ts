@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { mlflowServer } from './mlflow-server.ts';
 import { MlflowRefusal } from './mlflow-store.ts';
@@ -11,8 +12,10 @@ import { MlflowRefusal } from './mlflow-store.ts';
 let folder = '';
 let address = '';
 const asked: { readonly what: string; readonly as: string | undefined }[] = [];
+const bodies: string[] = [];
 const answers: (readonly [status: number, body: object])[] = [];
-const server = createServer((request: IncomingMessage, response) => {
+const server = createServer(async (request: IncomingMessage, response) => {
+  bodies.push(await text(request));
   asked.push({ what: `${request.method} ${request.url}`, as: request.headers.authorization });
   const [status, body] = answers.shift() ?? [200, {}];
   response.writeHead(status).end(JSON.stringify(body));
@@ -64,4 +67,38 @@ test('tells what is refused from what may pass', async () => {
     return thrown instanceof MlflowRefusal && thrown.message === 'HTTP status 400: Invalid value';
   });
   await assert.rejects(store.logBatch('a', {}), (thrown: unknown) => !(thrown instanceof MlflowRefusal));
+});
+
+test('finds an experiment, also one that another run has made a moment ago, unless the server is away', async () => {
+  const store = await mlflowServer({ trackingUri: `http://${address}`, credentialsFile: '' });
+  const found = (id: string) => [200, { experiment: { experiment_id: id } }] as const;
+  answers.push(found('3'), [404, {}], [400, { error_code: 'RESOURCE_ALREADY_EXISTS' }], found('4'), [503, { at: 1 }]);
+  assert.deepEqual([await store.experimentOf('pets'), await store.experimentOf('pets')], ['3', '4']);
+  await assert.rejects(store.experimentOf('pets'), { message: 'HTTP status 503: {"at":1}' });
+});
+
+test("begins, fills and ends a run with the fields of MLflow's API", async () => {
+  const store = await mlflowServer({ trackingUri: `http://${address}`, credentialsFile: '' });
+  answers.push([200, { run: { info: { run_id: 'r' } } }]);
+  assert.equal(await store.createRun({ experimentId: '5', name: 'digits', user: 'ann', startTime: 10 }), 'r');
+  const tags = [{ key: 'a', value: 'b' }];
+  await store.logBatch('r', { tags });
+  await store.updateRun('r', 'RUNNING', null);
+  await store.updateRun('r', 'FINISHED', 20);
+  assert.deepEqual(
+    asked
+      .splice(0)
+      .slice(-4)
+      .map(({ what }) => what),
+    ['create', 'log-batch', 'update', 'update'].map((place) => `POST /api/2.0/mlflow/runs/${place}`),
+  );
+  assert.deepEqual(
+    bodies.slice(-4).map((body) => JSON.parse(body)),
+    [
+      { experiment_id: '5', run_name: 'digits', user_id: 'ann', start_time: 10 },
+      { run_id: 'r', tags },
+      { run_id: 'r', status: 'RUNNING' },
+      { run_id: 'r', status: 'FINISHED', end_time: 20 },
+    ],
+  );
 });

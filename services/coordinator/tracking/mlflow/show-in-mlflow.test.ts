@@ -161,3 +161,15 @@ test('the end of a run does not wait for a server that is away', async () => {
   assert.ok(performance.now() - began < 1000);
   assert.match(opening.warnings.at(-1) ?? '', /was not told how the run ended/);
 });
+
+test('more figures than one request takes all arrive, in their order', async () => {
+  const server = new Server();
+  const tracker = await show(server, 'many');
+  const losses = Array.from({ length: 2400 }, (_, step) => ({ at: step, step, loss: 1 }));
+  for (let from = 0; from < 2400; from += 600) void tracker.add({ events: [], losses: losses.slice(from, from + 600) });
+  await tracker.close();
+  assert.deepEqual(
+    server.metrics().map(([, step]) => step),
+    losses.map(({ step }) => step),
+  );
+});

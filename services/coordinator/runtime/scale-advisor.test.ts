@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
+import { aPlan, aStage, Play } from '../testing/builders.ts';
+import { scaleAdvisor } from './scale-advisor.ts';
+
+const sharing = { artifacts: { ...aPlan().artifacts, sharedFolder: '/features' } };
+
+/** A job of 1000 steps on 8 shards, whose two trainers took 4 s to start. */
+function aJob(plan: Partial<JobPlan> = {}): Play {
+  return new Play(aPlan({ stages: [aStage({ stepsPerEpoch: 500, steps: 1000 })], ...plan })).gather(2);
+}
+
+/** The heartbeats of both at step 100, where a shard takes a second and the exchange nothing. */
+function beats(changes: Partial<Heartbeat__Output> = {}): Heartbeat__Output[] {
+  const usual = { phase: 'compute', generation: 1, step: 100, ownSeconds: 4, exchangeSeconds: 0, gradientBytes: 0 };
+  return new Array(2).fill({ ...usual, total: 0, ...changes });
+}
+
+function adviceOn({ state }: Pick<Play, 'state'>, heard: readonly Heartbeat__Output[], places?: number) {
+  const advisor = scaleAdvisor(places);
+  advisor.observe(state, heard);
+  return advisor.advice;
+}
+
+it('as many trainers are advised as there are shards or places, with the time that they save', () => {
+  assert.deepEqual(adviceOn(aJob(), beats()), { trainers: 8, savedSeconds: 900 * (4 - 1) - 4, limit: 'computing' });
+  assert.deepEqual(adviceOn(aJob(), beats(), 4), { trainers: 4, savedSeconds: 900 * (4 - 2) - 4, limit: 'computing' });
+});
+
+it('nothing is advised before all who are wanted have timed a step of their generation', () => {
+  const play = aJob();
+  for (const heard of [beats().slice(1), beats({ generation: 0 }), beats({ ownSeconds: 0, exchangeSeconds: 1 })]) {
+    assert.equal(adviceOn(play, heard), null);
+  }
+  assert.equal(adviceOn({ state: { ...play.state, wanted: 3 } }, beats()), null);
+});
+
+it('fewer are advised only where trainers share their features', () => {
+  const slow = beats({ ownSeconds: 0.004, exchangeSeconds: 10 });
+  assert.equal(adviceOn(aJob(), slow), null);
+  assert.equal(adviceOn(aJob(sharing).answer(), slow)?.trainers, 1);
+});
+
+it('a pass is advised on after three seconds, and that advice ends with it', () => {
+  const play = aJob(sharing);
+  const passing = (phaseSeconds: number) =>
+    beats({ phase: 'features', done: 30, total: 1030, waitedSeconds: 0, phaseSeconds });
+  const advisor = scaleAdvisor();
+  advisor.observe(play.state, passing(2.9));
+  assert.equal(advisor.advice, null);
+  advisor.observe(play.state, passing(3));
+  // Each has 100 s left, of which eight would need a quarter once they have started.
+  assert.deepEqual(advisor.advice, { trainers: 8, savedSeconds: 0.75 * (100 - 4), limit: 'frozen layers' });
+  advisor.observe(play.answer().state, []);
+  assert.equal(advisor.advice, null);
+});
+
+it('advice holds through an evaluation, and not through a suspension', () => {
+  const play = aJob();
+  const advisor = scaleAdvisor();
+  advisor.observe(play.state, beats());
+  advisor.observe(play.answer().state, beats({ phase: 'evaluate' }));
+  assert.equal(advisor.advice?.trainers, 8);
+  advisor.observe({ ...play.state, suspended: 'asked for' }, beats());
+  assert.equal(advisor.advice, null);
+});
