@@ -41,9 +41,9 @@ export async function loadTensorflow({ threads, gpus, products }: EngineOptions)
   if (gpus === 0) letThreadsSleep(library);
   const isOnGpu = gpus > 0 && hasGpu(library);
   if (gpus > 0 && !isOnGpu) throw await noGpu(gpus);
+  // tfjs-core by itself has operations and no gradients; its layers library brings them.
+  await import('@tensorflow/tfjs-layers');
   if (!tf.findBackend(backendName)) {
-    // tfjs-core by itself has operations and no gradients; its layers library brings them.
-    await import('@tensorflow/tfjs-layers');
     registerKernels(backendName);
     tf.registerBackend(backendName, () => new TensorflowBackend(library));
   }
