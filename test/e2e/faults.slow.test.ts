@@ -1,6 +1,6 @@
 // How a run ends when somebody ends it: with a sentence, and with nothing left behind. How long it takes after a signal
 // is printed. (A killed process ends no run: that is killed-processes.test.ts, and with the bits
-// chaos/chaos.slow.test.ts; resume.test.ts takes runs up again.)
+// chaos/chaos.slow.test.ts; resume.slow.test.ts takes runs up again.)
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';

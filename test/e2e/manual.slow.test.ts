@@ -3,10 +3,10 @@
 // is neither in a scene nor listed as not run.
 
 import { describe, it } from 'node:test';
-import { play } from '../../support/manual/play.ts';
-import { scenes } from '../../support/manual/scenes.ts';
-import { skipWithoutOwnNetwork } from '../../support/manual/terminal.ts';
-import { skipWithoutEngine } from '../../support/needed-parts.ts';
+import { play } from '../support/manual/play.ts';
+import { scenes } from '../support/manual/scenes.ts';
+import { skipWithoutOwnNetwork } from '../support/manual/terminal.ts';
+import { skipWithoutEngine } from '../support/needed-parts.ts';
 
 const withoutNetwork = await skipWithoutOwnNetwork();
 

@@ -9,7 +9,7 @@ import { scriptedCoordinator, servedIn, someKey } from '../testing/scripted-coor
 import { aJob } from '../testing/some-facts.ts';
 import { coordinatorLinks } from './coordinator-links.ts';
 
-const access = await operatorAccess(aJob(), someKey, new Date());
+let access: ReturnType<typeof operatorAccess> | undefined;
 const silent = { said: null, isReachable: false };
 
 /** Links, of which one has just been opened to a coordinator that has said nothing yet. */
@@ -18,8 +18,10 @@ async function aLink(context: TestContext) {
   const key = `team/${job.metadata.name}`;
   const coordinator = await scriptedCoordinator(context, job);
   const news = new EventEmitter();
+  access ??= operatorAccess(aJob(), someKey, new Date());
+  const known = await access;
   const links = coordinatorLinks({
-    access: async () => access,
+    access: async () => known,
     log: createLogger({ name: 'test', level: 'silent' }),
     changed: (changed) => news.emit(changed),
   });
