@@ -44,13 +44,15 @@ unset NODE_EXTRA_CA_CERTS
 
 # Runs the tests of the files that the first argument lists; the others are node's. Three processes at a time, also on two
 # cores: tests wait for what they start. A wait that never comes true ends its process after 20 minutes, in milliseconds, with a name.
+# A young heap of 32 MB from the start saves a tenth of the processor time.
 run() {
   # shellcheck disable=SC2086 # The names of test files have no spaces.
   compiled=$(node scripts/compile-tests.mjs $changed $1) || return
   shift
   [ -n "$compiled" ] || return 0
   # shellcheck disable=SC2086
-  node --enable-source-maps --test --test-concurrency=3 --test-timeout=1200000 --test-reporter=spec "$@" $compiled
+  node --enable-source-maps --min-semi-space-size=32 --test --test-concurrency=3 --test-timeout=1200000 \
+    --test-reporter=spec "$@" $compiled
 }
 
 # shellcheck disable=SC2086
