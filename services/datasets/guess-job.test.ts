@@ -239,5 +239,5 @@ test('pictures with masks are known by their folders', async (context) => {
     .png()
     .toBuffer();
   const found = await guessed(context, { 'images/1.jpg': '', 'masks/1.png': mask });
-  assert.match(found, /^semanticSegmentation: .* with masks$/);
+  assert.equal(found, 'semanticSegmentation: pictures with masks');
 });

@@ -128,7 +128,7 @@ async function ofPictures(place: ListedPlace, files: readonly string[], count: n
       return null;
     });
     if (found && format === masks)
-      return { task: 'semanticSegmentation', model: pictureModel, found: `${samples} with masks` };
+      return { task: 'semanticSegmentation', model: pictureModel, found: 'pictures with masks' };
     if (!found) continue;
     const beside = ((await found.besideBoxes?.()) ?? []).filter((kind) => formats[kind].includes(format));
     const labels = `labels as ${format.title} has them`;
