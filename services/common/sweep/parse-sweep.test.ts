@@ -37,10 +37,8 @@ test('a value that makes no job is refused before anything is trained, at its ow
     () => parsedWith('train.l2: {uniform: {min: 1, max: 1}}'),
     /found min 1 and max 1; expected the smaller/,
   );
-  assert.throws(
-    () => parsedWith('train.l2: {uniform: {min: 0, max: 1}}', '  search: {grid: {}}\n'),
-    /a range of numbers in a grid/,
-  );
+  for (const range of ['{uniform: {min: 0, max: 1}}', '{logUniform: {min: 0.1, max: 1}}'])
+    assert.throws(() => parsedWith(`train.l2: ${range}`, '  search: {grid: {}}\n'), /a range of numbers in a grid/);
 });
 
 test('a file is that of a sweep by its kind alone', () => {

@@ -99,6 +99,15 @@ it('a job gets its Secret, its objects, a workspace when that is awaited, and tr
   assert.deepEqual([api.writes.filter((write) => /Secret/.test(write)).length, coordinator.asked], [1, []]);
 });
 
+it('a job that has only some of its Deployments gets the others', async (context) => {
+  const { api, job, start, deployment } = await aCluster(context);
+  await makeObjects(api, job, { settings, key: someKey });
+  api.delete(deployment('trainer') as Deployment);
+  await start();
+  await api.until(() => deployment('trainer'));
+  assert.equal(api.all('Deployment').length, 3);
+});
+
 it('a job that scales itself takes the advised number, and its coordinator is asked for it', async (context) => {
   const trainers = { ...aJob().spec.trainers, autoscale: {} };
   const { api, job, start, untilReplicas, current } = await aCluster(context, { trainers });

@@ -121,6 +121,18 @@ it('a refused trial is tried again after two seconds, and then the refusal is no
   assert.notEqual(status()?.reason, 'Refused');
 });
 
+it('an event tells that a sweep runs, and none that its trial waits', async (context) => {
+  const { api } = aCluster(context);
+  const told = () => api.all<KubernetesObject & { reason: string }>('Event').map(({ reason }) => reason);
+  await api.until(() => api.all('FineTuneJob').length > 0);
+  await settled();
+  assert.deepEqual(told(), []);
+  const running = { type: 'Running', status: 'True', reason: 'Training', message: '' };
+  api.change(api.all('FineTuneJob')[0] as HeldJob, { status: { state: 'Training', conditions: [running] } });
+  await settled();
+  assert.deepEqual(told(), ['Training']);
+});
+
 it('a sweep that is cancelled cancels the job of its trial', async (context) => {
   const { api, sweep } = aCluster(context);
   await api.until(() => api.all('FineTuneJob').length > 0);

@@ -23,7 +23,7 @@ import { aJob } from './some-facts.ts';
 export const someKey = operatorKey(Buffer.alloc(32, 1));
 
 /** Certificates take long to make, and depend only on the uid, which all jobs of tests have in common. */
-const { stringData: secret = {} } = await makeCredentials(aJob(), someKey, new Date());
+let credentials: ReturnType<typeof makeCredentials> | undefined;
 const { Jobs } = loadThawProto();
 
 /** The job under a name with which the address of its coordinator is a socket in the folder. */
@@ -46,6 +46,8 @@ export interface ScriptedCoordinator {
 
 /** Starts the coordinator of a job that `servedIn` has named. It tells nothing to those without the job's token. */
 export async function scriptedCoordinator(context: TestContext, job: FineTuneJob): Promise<ScriptedCoordinator> {
+  credentials ??= makeCredentials(aJob(), someKey, new Date());
+  const { stringData: secret = {} } = await credentials;
   const [ca, cert, key] = certificateKeys('coordinator').map((name) => Buffer.from(secret[name] ?? ''));
   const watchers = new Set<ServerWritableStream<unknown, JobUpdate>>();
   const news = new EventEmitter();

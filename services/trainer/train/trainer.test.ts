@@ -71,6 +71,14 @@ test('a trainer says that it is ready, trains an epoch, stores it, and finishes'
   assert.equal(await ended, 'Succeeded');
 });
 
+test('rows that only the disk holds are not counted as hits of the memory', { skip }, async (context) => {
+  const cacheDirectory = await temporaryFolder(context);
+  const { ask } = await aTrainer(context, { cacheDirectory, featureBytes: 0, diskBytes: 2 ** 24 });
+  await ask(epoch(0));
+  const { features } = await ask(epoch(1));
+  assert.deepEqual([features?.memoryHits, features?.diskHits, features?.misses], [0, 24, 0]);
+});
+
 test('each report says what the cache did for its own directive', { skip }, async (context) => {
   const { ask, observed } = await directedTrainer(context, served);
   const [{ features: first }, { features: second }] = [await ask(epoch(0)), await ask(epoch(1))];

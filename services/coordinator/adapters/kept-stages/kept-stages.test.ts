@@ -67,6 +67,15 @@ const stateFile = (digest: string): string => path.join(stageFolder(cacheDirecto
 const fileOf = ({ key }: StageResult): string => resultFile(stageFolder(cacheDirectory), key);
 
 describe('kept stages', () => {
+  it("are found again where they were rolled back to the source's weights", async () => {
+    const job = aJob('job');
+    const stage = await withStates(first, job, 'first');
+    const best = { epoch: 0, value: 0.5, stored: null };
+    const undone = { ...stage, record: { ...stage.record, best, rolledBack: { toEpoch: null } } };
+    await job.stages.keep(undone, bad);
+    assert.deepEqual((await search(aJob('other'), [undone])).results, [undone]);
+  });
+
   it('are found by the key of their epochs, for a longer stage', async () => {
     const epochsKey = `sha256:${'e'.repeat(64)}` as const;
     const job = aJob('job');

@@ -8,8 +8,10 @@ import { directiveMessage } from './directive.ts';
 const partBytes = 1000;
 
 /** Member 0 has trained alone up to this step, and those numbered from 5 on join it. */
-function joined(count: number, { stateBytes = 3500, step = 2 } = {}): Play {
-  const play = new Play(aPlan({ replicas: 1 + count, trainersMin: 1, handOverBytes: partBytes })).gather(1 + count);
+function joined(count: number, { stateBytes = 3500, step = 2, handOverParts = 1 } = {}): Play {
+  const play = new Play(aPlan({ replicas: 1 + count, trainersMin: 1, handOverBytes: partBytes, handOverParts })).gather(
+    1 + count,
+  );
   for (let index = 1; index <= count; index++) play.tell({ kind: 'lost', from: incarnationOf(index), reason: 'gone' });
   stand(play, 0, step, stateBytes);
   play.answer().join(count, 5).prepared();
@@ -40,6 +42,11 @@ describe('a state that is handed over while others train', () => {
     assert.deepEqual([member, receiving, train.firstStep, wholeFrom], [0, [1, 2], 3, 6]);
     assert.deepEqual(shardOwners, new Array(8).fill(0));
     assert.deepEqual(new Set(play.state.generation?.shardOwners), new Set([0, 1, 2]), 'once they hold it');
+  });
+
+  it('takes a further step for parts that do not fill one', () => {
+    assert.equal(told(joined(1, { handOverParts: 2 })).wholeFrom, 5);
+    assert.equal(told(joined(1, { handOverParts: 3 })).wholeFrom, 4);
   });
 
   it('is there before the first step where it is small', () => {

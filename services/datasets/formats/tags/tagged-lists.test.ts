@@ -61,11 +61,11 @@ describe('several labels for a sample are read from', () => {
 });
 
 it('rows of one stretch are one sample, and those of other stretches are others', async (context) => {
-  const rows = ['a.mp4,0,2,run', 'a.mp4,0,2,jump', 'a.mp4,2,4,run'];
+  const rows = ['a.mp4,0,2,run', 'a.mp4,0,2,jump', 'a.mp4,2,4,run', 'a.mp4,0,4,sit', 'a.mp4,3,4,sit'];
   const { labels, said } = await read(context, ['path,start,end,label', ...rows].join('\n'), {
     of: clips as unknown as Modality,
   });
-  assert.deepEqual(labels, { 'a.mp4 0-2': 'jump run', 'a.mp4 2-4': 'run' });
+  assert.deepEqual(labels, { 'a.mp4 0-2': 'jump run', 'a.mp4 2-4': 'run', 'a.mp4 0-4': 'sit', 'a.mp4 3-4': 'sit' });
   assert.match(said, /1 row that names a sample again adds its labels to it/);
 });
 

@@ -18,6 +18,8 @@ testCases('reductions go along the named axes, or along all', [
   ['ReduceL1', [x, whole([1])], [[7], [17]]],
   ['ReduceL2', [x, whole([1])], [[5], [13]]],
   ['GlobalAveragePool', [picture], [[[[3]], [[-3]]]]],
+  ['ReduceMean', [picture, whole([1, 2])], [[[[0.25, -0.25]]]]],
+  ['ReduceMax', [picture, whole([1, 3])], [[[[2], [6]]]]],
   ['GlobalMaxPool', [picture], [[[[6]], [[-1]]]]],
 ]);
 
