@@ -47,9 +47,10 @@ export class ApiServer implements KubernetesApi {
     return [...this.#objects.values()].filter((one) => one.kind === kind) as T[];
   }
 
-  /** Resolves as soon as the objects are such that the condition holds. */
+  /** Resolves as soon as the objects are such that the condition holds. Rejects after a minute. */
   async until(holds: () => unknown): Promise<void> {
-    while (!holds()) await once(this.#news, 'change');
+    const signal = AbortSignal.timeout(60_000);
+    while (!holds()) await once(this.#news, 'change', { signal });
   }
 
   async get<T>(path: string): Promise<T> {
