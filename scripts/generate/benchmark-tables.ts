@@ -77,12 +77,14 @@ const tables = {
     ],
   ),
   'time-to-result': each<TimeToResult>(
-    ['from the command to a tested network', 'Thaw', 'PyTorch', 'ratio'],
-    ({ network, size, thawSeconds, peerSeconds, ratio }) => [
+    ['from the command to a tested network', 'Thaw', 'PyTorch', 'ratio', "Thaw's start", 'its stages'],
+    ({ network, size, thawSeconds, peerSeconds, ratio, thawStartSeconds, thawStageSeconds }) => [
       `${network} at ${size}`,
       seconds(thawSeconds),
       seconds(peerSeconds),
       two(ratio),
+      seconds(thawStartSeconds),
+      thawStageSeconds.map(seconds).join(', '),
     ],
   ),
   start: each<Start>(
