@@ -2,7 +2,7 @@
 // pod.
 
 import assert from 'node:assert/strict';
-import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -163,6 +163,24 @@ it('deletes one result, but not while its job or a server of it is there', async
   assert.deepEqual((await readdir(jobs)).sort(), ['digits-2', 'digits.1']);
   await remove('digits.1');
   assert.deepEqual(await readdir(jobs), ['digits-2']);
+});
+
+it('keeps the served run of a job that repeats for as long as its name leads to it', async (context) => {
+  const { world, root } = await aCluster(context, { 'get deployments': { stdout: '' } });
+  const [jobs, run] = [path.join(root, 'jobs', 'team'), 'films-300131-020000'];
+  await writeMark(path.join(jobs, run), {
+    uid: '01TEST',
+    name: run,
+    jobDigest: 'sha256:0',
+    pid: null,
+    state: 'Failed',
+  });
+  await writeFile(path.join(jobs, run, 'events.jsonl'), '');
+  await symlink(run, path.join(jobs, 'films'));
+  const remove = (name: string) => resultsCommand(world).parseAsync([name, '--delete'], { from: 'user' });
+  await assert.rejects(remove(run), { code: 'OutputConflict', message: /is the served run of films;/ });
+  await remove('films');
+  assert.deepEqual([await readdir(jobs), await filesBelow(path.join(jobs, run))], [[run], ['events.jsonl']]);
 });
 
 it('brings the example that a job learns from: pods cannot make it', async (context) => {

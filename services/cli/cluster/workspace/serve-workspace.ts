@@ -1,7 +1,7 @@
 // Answers a command line from a pod with the workspace: it takes files in, gives results out or deletes them, and tells what
 // there is. One session is one channel; whoever can open one may do all of it.
 
-import { readdir, readFile, rm, stat } from 'node:fs/promises';
+import { lstat, readdir, readFile, readlink, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -189,12 +189,24 @@ async function storedResults(folder: string): Promise<StoredResult[]> {
 async function deleteResult(folder: string): Promise<void> {
   const { jobMark, report } = resultFiles(folder);
   if ((await readMark(jobMark)) === null) throw new ThawError('SourceNotFound', `${folder} holds no result`);
+  await requireNotServed(folder);
   try {
+    // The name of a job that repeats is a link to one of its runs, which is a result of its own.
+    if ((await lstat(folder)).isSymbolicLink()) return await rm(folder);
     const names = await filesBelow(folder, { withHidden: true });
     const others = names.map((name) => path.join(folder, name)).filter((file) => file !== jobMark);
     for (const file of [report, ...others]) await rm(file, { force: true });
     await rm(folder, { recursive: true });
   } catch (thrown) {
     throw storageFailed(thrown, folder, 'deleting a result');
+  }
+}
+
+/** Throws OutputConflict where the folder is the run to which the name of a job that repeats leads. */
+async function requireNotServed(folder: string): Promise<void> {
+  const { dir, base } = path.parse(folder);
+  for (const entry of await readdir(dir, { withFileTypes: true })) {
+    if (!entry.isSymbolicLink() || (await readlink(path.join(dir, entry.name))) !== base) continue;
+    throw new ThawError('OutputConflict', `${base} is the served run of ${entry.name}; delete that result first`);
   }
 }
