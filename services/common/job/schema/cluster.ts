@@ -54,7 +54,7 @@ export const podFields = {
     })
     .optional()
     .describe(
-      "As in a pod. A trainer's default is what `thaw plan` estimates; caches fill a part of its memory and " + 'disk.',
+      "As in a pod. A trainer's default is what `thaw plan` estimates; caches fill a part of its memory and disk.",
     ),
   nodeSelector: z.record(z.string(), z.string()).optional().describe('Labels that a node has to have.'),
   tolerations: z.array(toleration).max(64).optional().describe('Taints that its nodes may have.'),

@@ -39,7 +39,7 @@ export const trainersSchema = z
       .max(4096)
       .optional()
       .describe(
-        'Most trainers. Default: data.shards. With cache.shared, more can help in the first pass over the ' + 'data.',
+        'Most trainers. Default: data.shards. With cache.shared, more can help in the first pass over the data.',
       ),
     autoscale: z
       .strictObject({})

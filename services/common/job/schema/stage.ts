@@ -75,7 +75,7 @@ export const stageSchema = z
     onWorse: z
       .enum(['keep', 'rollback'])
       .default('keep')
-      .describe('Whether a stage that ends worse than the one before is kept or undone.'),
+      .describe('Whether a stage whose best epoch is worse than that of the one before is kept or undone.'),
     l2sp: notNegative('α of α/2·‖w−w₀‖², w₀ pretrained.').default(0),
     microBatch: z.int().min(2).max(4096).optional().describe('Own micro-batch of the stage.'),
     ema: z.number().min(0).lt(1).optional().describe('Own decay of the moving average of the weights; 0 = none.'),
