@@ -10,7 +10,7 @@ export const learnedStyle = `
 .talks blockquote{max-height:none;font-family:ui-monospace,monospace;color:var(--muted)}
 mark{color:var(--text);background:color-mix(in srgb,var(--good) 28%,transparent);border-bottom:2px solid var(--good)}`;
 
-export const learnedLegend = markup` The model reads all tokens, and learns only <mark>these</mark>: its answers, each with the sign that ends it.`;
+export const learnedLegend = markup` The model reads all tokens, and learns only <mark>these</mark>: its answers, each with the signs that end it.`;
 
 export interface Spelling {
   /** Turns tokens into text, with their signs. */

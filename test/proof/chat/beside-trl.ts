@@ -85,17 +85,15 @@ const reasons = [
 /** How an answer of Thaw differs from TRL's, in words; those that begin with "WRONG" have no reason. */
 function differences(own: Answer, other: Answer, { end, spell }: Speaker): string[] {
   const shown = (ids: readonly number[]): string => JSON.stringify(spell(ids).slice(-200));
-  if (own.learned.at(-1) !== end) return [`WRONG: the end of ${shown(own.learned)} is not learned`];
-  const ended = other.learned.slice(0, other.learned.indexOf(end as number) + 1);
-  const behind = other.learned.slice(ended.length);
-  const found = behind.length > 0 ? [`TRL also learns ${shown(behind)} behind the end, which is never written`] : [];
+  if (!own.learned.includes(end as number)) return [`WRONG: the end of ${shown(own.learned)} is not learned`];
+  const found: string[] = [];
   const [ownText, otherText] = [spell(own.before), spell(other.before)];
   // The blank that Thaw learns first has to be what TRL has more before the answer.
   const blank = spell([...own.before, ...own.learned.slice(0, 1)]).slice(ownText.length);
-  const isShifted = blank.trim() === '' && isDeepStrictEqual(own.learned.slice(1), ended);
+  const isShifted = blank.trim() === '' && isDeepStrictEqual(own.learned.slice(1), other.learned);
   if (isShifted) found.push(`Thaw also learns a first ${JSON.stringify(blank)}, which the model has to write`);
-  else if (!isDeepStrictEqual(own.learned, ended))
-    found.push(`WRONG: learns ${shown(own.learned)}, TRL ${shown(ended)}`);
+  else if (!isDeepStrictEqual(own.learned, other.learned))
+    found.push(`WRONG: learns ${shown(own.learned)}, TRL ${shown(other.learned)}`);
   const before = isShifted ? ownText + blank : ownText;
   if (isShifted ? before === otherText : isDeepStrictEqual(own.before, other.before)) return found;
   const known = before !== otherText && reasons.find(({ without }) => without(before) === without(otherText));
