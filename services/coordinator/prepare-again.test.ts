@@ -143,3 +143,14 @@ test('a run that was begun without TensorFlow goes on where there is one now', a
   assert.equal(again.job.trainers.engine, 'wasm');
   requireSameJob(given, again);
 });
+
+test('a run goes on with the micro-batch that it got by default', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyJob(folder);
+  const jobText = aTinyJob({ spec: { train: { microBatch: undefined } } });
+  const options = { jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory: path.join(folder, 'cache') };
+  const begun = await prepareJob({ ...options, overrides: { microBatch: 6 } });
+  assert.equal((await prepareJob(options)).job.train.microBatch, 16);
+  const { job } = await goneOnWith(path.join(folder, 'out'), options, begun);
+  assert.deepEqual([job.train.microBatch, job.stages[0]?.microBatch], [6, 6]);
+});

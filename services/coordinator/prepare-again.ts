@@ -14,7 +14,7 @@ export async function prepareAgain(given: PrepareOptions, begun: GivenJob): Prom
   const { resolved, modelCommit: commit, dataDigest } = begun;
   const options: PrepareOptions = {
     ...given,
-    overrides: { ...given.overrides, views: resolved.data.views },
+    overrides: { ...given.overrides, views: resolved.data.views, microBatch: resolved.train.microBatch },
     // Every machine has wasm, also one that has got TensorFlow since.
     ...(resolved.trainers.engine === 'wasm' && { hasTensorflow: false }),
     ...(commit !== undefined && { begunWith: { source: resolved.model.source, commit } }),

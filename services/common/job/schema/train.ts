@@ -98,7 +98,7 @@ export const trainSchema = z
       .max(4096)
       .optional()
       .describe(
-        'Samples that one shard gives to one step; a step uses shards x microBatch. Default: 16; 2 where answers have places, of which a picture or a text has hundreds.',
+        'Samples that one shard gives to one step; a step uses shards x microBatch. Default: 16; 8 for texts of 128 tokens or more, down to 2 for networks made for clips, and 2 or 4 where answers have places.',
       ),
     loss: lossSchema.optional(),
     optimizer: optimizerSchema
