@@ -17,6 +17,8 @@ export interface StoredForm {
   readonly type: FloatType;
   /** The values in that type, where they lie in memory and never change. */
   readonly bytes?: Uint8Array;
+  /** Whether `bytes` hold the transpose of the matrix, as PyTorch stores those of its layers. */
+  readonly isTransposed?: boolean;
   /** Where the values are read from, if that is an open file. */
   readonly place?: FilePlace;
   /** Names the values without reading them: tensors of one origin are equal. Absent where nothing vouches for that. */
@@ -24,7 +26,7 @@ export interface StoredForm {
 }
 
 /** The values of a tensor that lies in memory. */
-export type StoredBytes = Required<Pick<StoredForm, 'type' | 'bytes'>>;
+export type StoredBytes = Required<Pick<StoredForm, 'type' | 'bytes'>> & Pick<StoredForm, 'isTransposed'>;
 
 /** The ways in which the numbers of a tensor are put into another order (layouts.ts). */
 export type Layout = 'transposed' | 'channelsLast';
@@ -84,8 +86,8 @@ const pieceBytes = 2 ** 15;
 
 /** The values one piece after the other. Those that lie in memory are never all converted at once. */
 export function* floatPieces(tensor: Tensor): Iterable<Float32Array> {
-  const { type, bytes } = storedFormOf(tensor) ?? {};
-  if (!type || !bytes) return yield tensor.data;
+  const { type, bytes, isTransposed } = storedFormOf(tensor) ?? {};
+  if (!type || !bytes || isTransposed) return yield tensor.data;
   for (let at = 0; at < bytes.length; at += pieceBytes) yield floatsOfBytes(bytes.subarray(at, at + pieceBytes), type);
 }
 

@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import type { Tensor } from '../model/graph.ts';
 import { type FloatType, largeTensor, smallFloatsMax, storedFormOf } from './large-tensor.ts';
 import { transposed } from './layouts.ts';
-import { floatEntries, piecesAsStored, writeSafetensors } from './safetensors.ts';
+import { floatEntries, piecesAsStored, readSafetensors, writeSafetensors } from './safetensors.ts';
 import { openSafetensors, writeSafetensorsFile } from './safetensors-file.ts';
 
 const shape = [2, smallFloatsMax];
@@ -37,9 +37,22 @@ for (const [type, size] of [
     assert.deepEqual([storedFormOf(large)?.type, large.data, tensors.get('small')], [type, values, small]);
     await writeSafetensorsFile(file, tensors, { a: 'b' });
     const plain = new Map(Object.entries({ large: { shape, data: values }, small }));
-    assert.ok((await readFile(file)).equals(writeSafetensors(plain, { a: 'b' })));
+    assert.deepEqual(readSafetensors(await readFile(file), file), { tensors: plain, metadata: { a: 'b' } });
   });
 }
+
+test('a written file has its tensors at multiples of 64 bytes, and last those that would shift others', async (context) => {
+  const file = path.join(await temporaryFolder(context), 'model.safetensors');
+  const row = { shape: [16], data: values.slice(0, 16) };
+  await writeSafetensorsFile(file, new Map(Object.entries({ a: small, b: row, c: row })), {});
+  const bytes = await readFile(file);
+  const places = floatEntries(bytes, bytes.length, { what: file }).map(({ name, range }) => [name, range[0] % 64]);
+  assert.deepEqual(places, [
+    ['b', 0],
+    ['c', 0],
+    ['a', 0],
+  ]);
+});
 
 test('values that are moved keep their type, and a copy with other values has none', async (context) => {
   const file = await fileOf(context, 'BF16');

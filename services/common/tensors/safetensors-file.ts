@@ -67,15 +67,25 @@ function openFile(file: string, what: string): OpenFile {
   throw new ThawError('SourceNotFound', `${what} is no file (looked at ${file})`);
 }
 
-function read({ descriptor, what, ...opened }: OpenFile, begin: number, end: number): Uint8Array {
+function read(file: OpenFile, begin: number, end: number): Uint8Array {
   const bytes = new Uint8Array(end - begin);
   let done = 0;
   for (let last = -1; done < bytes.length && last !== 0; done += last) {
-    last = readSync(descriptor, bytes, done, Math.min(readBytesMax, bytes.length - done), begin + done);
+    last = readSync(file.descriptor, bytes, done, Math.min(readBytesMax, bytes.length - done), begin + done);
   }
-  const { size, mtimeMs } = fstatSync(descriptor);
-  if (done === bytes.length && size === opened.size && mtimeMs === opened.mtimeMs) return bytes;
-  throw new ThawError('ModelInvalid', `${what} was written to while it was in use; expected it to stay as it was`);
+  if (done < bytes.length) throw writtenTo(file);
+  requireUnchanged(file);
+  return bytes;
+}
+
+/** Throws ModelInvalid where somebody has written into the file since it was opened. */
+export function requireUnchanged(file: OpenFile): void {
+  const { size, mtimeMs } = fstatSync(file.descriptor);
+  if (size !== file.size || mtimeMs !== file.mtimeMs) throw writtenTo(file);
+}
+
+function writtenTo({ what }: OpenFile): ThawError {
+  return new ThawError('ModelInvalid', `${what} was written to while it was in use; expected it to stay as it was`);
 }
 
 /** Writes tensors as float32, completely or not at all. Throws StorageFailed. */

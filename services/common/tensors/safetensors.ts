@@ -23,7 +23,7 @@ export interface SafetensorsFile {
 const headerBytesMax = 64 * 1024 * 1024;
 const alignment = 8;
 /** Bytes at a multiple of which TensorFlow computes with a tensor where it lies. */
-const engineAlignment = 64;
+export const engineAlignment = 64;
 
 const types = { F32: Float32Array, I32: Int32Array, F64: Float64Array, I64: BigInt64Array } as const;
 type TypeName = keyof typeof types | FloatType;
@@ -46,12 +46,15 @@ export function writeSafetensors(tensors: Tensors, metadata: Metadata = {}): Uin
 
 /** A file in pieces that has large tensors in the types that they are stored in, aligned for an engine that maps it. */
 export function piecesAsStored(tensors: Tensors): Iterable<Uint8Array> {
-  return piecesOf(planFile(tensors, {}, true));
+  return piecesOf(planFile(tensors, {}, { isAsStored: true }));
 }
 
-/** The file that writeSafetensors makes, in pieces: each tensor is asked for its values when its turn has come. */
+/**
+ * A file of float32 in pieces, aligned for an engine that maps it. Each tensor is asked for its values when its turn has
+ * come.
+ */
 export function safetensorsPieces(tensors: Tensors, metadata: Metadata): Iterable<Uint8Array> {
-  return piecesOf(planFile(tensors, metadata));
+  return piecesOf(planFile(tensors, metadata, { isReordered: true }));
 }
 
 /** Bytes of the file that writeSafetensors makes of these tensors. */
@@ -67,21 +70,32 @@ interface PlannedFile {
   readonly length: number;
 }
 
-function planFile(named: Tensors, metadata: Metadata, isAsStored = false): PlannedFile {
-  const entries: [string, unknown][] = [['__metadata__', metadata]];
-  let offset = 0;
+interface FileForm {
+  /** Whether large tensors keep the types that they are stored in. */
+  readonly isAsStored?: boolean;
+  /** Whether tensors that would shift the next ones off their alignment come last: the format allows no gaps. */
+  readonly isReordered?: boolean;
+}
+
+function planFile(named: Tensors, metadata: Metadata, { isAsStored, isReordered }: FileForm = {}): PlannedFile {
   const tensors = [...named.keys()].sort(compareNames).map((name) => {
     invariant(name !== '__metadata__', 'a tensor has the name that the format keeps for itself');
     const tensor = named.get(name) as NamedTensor;
     const form = storedFormOf(tensor);
     const type = form ? (isAsStored ? form.type : 'F32') : typeName(tensor.data);
     const bytes = form ? elementsOf(tensor.shape) * (bytesPerElement(type) as number) : tensor.data.byteLength;
+    return { name, tensor, type, bytes };
+  });
+  const shifts = ({ bytes }: { readonly bytes: number }): number => Math.sign(bytes % engineAlignment);
+  if (isReordered) tensors.sort((a, b) => shifts(a) - shifts(b));
+  const entries: [string, unknown][] = [['__metadata__', metadata]];
+  let offset = 0;
+  for (const { name, tensor, type, bytes } of tensors) {
     entries.push([name, { dtype: type, shape: tensor.shape, data_offsets: [offset, offset + bytes] }]);
     offset += bytes;
-    return { tensor, type };
-  });
+  }
   const json = new TextEncoder().encode(JSON.stringify(Object.fromEntries(entries)));
-  const multiple = isAsStored ? engineAlignment : alignment;
+  const multiple = isAsStored || isReordered ? engineAlignment : alignment;
   const head = new Uint8Array(Math.ceil((8 + json.length) / multiple) * multiple).fill(0x20);
   new DataView(head.buffer).setBigUint64(0, BigInt(head.length - 8), true);
   head.set(json, 8);

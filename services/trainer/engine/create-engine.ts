@@ -84,11 +84,11 @@ function uploadToTensorflow({ shape, data }: Tensor): tf.Tensor {
 
 /** Lets TensorFlow compute with a tensor where it lies, if it lies in memory in its stored numbers. */
 function loadIntoTensorflow(tensor: Tensor): tf.Tensor {
-  const { type, bytes } = storedFormOf(tensor) ?? {};
+  const { type, bytes, isTransposed = false } = storedFormOf(tensor) ?? {};
   // A large one is copied once, and not first within JavaScript.
   if (!type || !bytes)
     return elementsOf(tensor.shape) > smallFloatsMax ? uploadToTensorflow(tensor) : uploadCopy(tensor);
-  return tf.engine().makeTensorFromTensorInfo(tensorflowBackend().borrow(tensor, { type, bytes }));
+  return tf.engine().makeTensorFromTensorInfo(tensorflowBackend().borrow(tensor, { type, bytes, isTransposed }));
 }
 
 function loadModel(graph: Graph, weights: Weights, options: ModelOptions): EngineModel {
@@ -110,7 +110,10 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
   write(weights, options.load);
   /** Weights that lie in memory and never change, so that nothing has to be read back. */
   const mapped = new Map([...weights].filter(([, tensor]) => storedFormOf(tensor)?.bytes));
-  const typeOf = (name: string): string | undefined => storedFormOf(mapped.get(name) ?? {})?.type;
+  const formOf = (name: string): string | undefined => {
+    const form = storedFormOf(mapped.get(name) ?? {});
+    return form && `${form.type}${form.isTransposed ? ' transposed' : ''}`;
+  };
   const value = (name: string): tf.Tensor => {
     const tensor = held.get(name);
     invariant(tensor !== undefined, `no value for ${name}`);
@@ -137,7 +140,7 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
         make: () => createPrefixProgram({ ...options, ...how, graph, value }),
       }),
     momentsProgram: (options) => createMomentsProgram({ ...options, ...how, graph, value }),
-    generator: (options) => createGenerator({ ...options, ...how, graph, value, typeOf }),
+    generator: (options) => createGenerator({ ...options, ...how, graph, value, formOf }),
     readWeights: (names) => new Map(names.map((name) => [name, mapped.get(name) ?? readBack(value(name))])),
     writeWeights(values) {
       for (const name of values.keys()) invariant(!mapped.has(name), `no stage trains ${name}`);

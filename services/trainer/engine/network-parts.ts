@@ -13,8 +13,8 @@ export interface NetworkPart {
   readonly likeness: string;
 }
 
-/** The parts in their order. `typeOf`: the numbers that the engine holds a weight in, where it borrows them from a file. */
-export function networkParts(graph: Graph, typeOf: (weight: string) => string | undefined): NetworkPart[] {
+/** The parts in their order. `formOf`: how the engine holds a weight that it borrows from a file. */
+export function networkParts(graph: Graph, formOf: (weight: string) => string | undefined): NetworkPart[] {
   const cuts = new Set(cutPointsOf(graph));
   const segments: Layer[][] = [[]];
   for (const layer of graph.layers.filter(({ path }) => path !== graph.input)) {
@@ -30,7 +30,7 @@ export function networkParts(graph: Graph, typeOf: (weight: string) => string | 
     const input = segments[start - 1]?.at(-1)?.path ?? graph.input;
     const paths = [graph.input, input, ...layers.map(({ path }) => path)];
     const described = layers.map(({ kind, config, inputs, weights, outputShape }) => {
-      const values = weights.map(({ name, shape }) => [shape, typeOf(name)]);
+      const values = weights.map(({ name, shape }) => [shape, formOf(name)]);
       return [kind, config, inputs.map((path) => paths.indexOf(path)), values, outputShape];
     });
     return { input, layers, likeness: JSON.stringify(described) };

@@ -3,9 +3,12 @@
 // stderr as it likes and takes down the process that loads it when it dies.
 
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
+import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import type { OpenFile } from '@thaw/common/tensors/large-tensor.ts';
+import { requireUnchanged } from '@thaw/common/tensors/safetensors-file.ts';
 import { describeEngine } from './describe-engine.ts';
 import { frozenFeatures } from './frozen-features.ts';
+import { mappedWeights } from './mapped-weights.ts';
 import { measureTimes } from './measure-times.ts';
 import type { FromInference, Notice, Reply, Request, ToInference } from './messages.ts';
 import { type ModelRunner, openModel } from './model-runner.ts';
@@ -27,22 +30,33 @@ function withWeights<Given>(given: Given): Given & { readonly weights: Weights }
   return taken;
 }
 
+/** The files in which weights of the open model lie. */
+let mappedFiles: readonly OpenFile[] = [];
+
+/** A model that nothing trains, with its weights. */
+function withMapped<Model extends { readonly graph: Graph }>(model: Model): Model & { readonly weights: Weights } {
+  const mapped = mappedWeights(model.graph, withWeights(model).weights);
+  mappedFiles = mapped.files;
+  return { ...model, weights: mapped.weights };
+}
+
 function opened(): ModelRunner {
   invariant(runner !== null, 'a model is opened first');
   return runner;
 }
 
 async function answer(request: Request, tell: (notice: Notice) => void): Promise<Reply> {
+  mappedFiles.forEach(requireUnchanged);
   switch (request.kind) {
     case 'describe':
       return { kind: 'described', description: await describeEngine(request.engine) };
     case 'open':
-      runner = await openModel(withWeights(request.model));
+      runner = await openModel(withMapped(request.model));
       return { kind: 'opened', engineClass: runner.engineClass };
     case 'predict':
       return { kind: 'predicted', predictions: await opened().predict(request.samples, request.isSoon, tell) };
     case 'openVectors':
-      vectors = await openVectors(withWeights(request.model));
+      vectors = await openVectors(withMapped(request.model));
       return { kind: 'opened', engineClass: vectors.engineClass };
     case 'embed':
       invariant(vectors !== null, 'a model is opened first');

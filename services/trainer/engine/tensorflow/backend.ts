@@ -5,18 +5,18 @@ import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import type { StoredBytes } from '@thaw/common/tensors/large-tensor.ts';
-import { type Attributes, buildGraph, type GraphBuilder, type GraphSession, type Node } from './graph.ts';
+import { type Attributes, buildGraph, type FedForm, type GraphBuilder, type GraphSession, type Node } from './graph.ts';
 import type { Library, Pointer } from './library.ts';
 import { productInPieces } from './product-in-pieces.ts';
 import {
   type Constant,
   copyToMemory,
   dataTypeOf,
-  type HalfType,
   type MemoryTensor,
   type TensorValues,
   tensorOver,
 } from './tensor-memory.ts';
+import { withoutTurning } from './transposed-matrices.ts';
 
 /** An input of an operation: a tensor, a constant, or a list where the operation takes one. */
 export type OperationInput = tf.TensorInfo | Constant | readonly tf.TensorInfo[];
@@ -59,9 +59,8 @@ type Data = { readonly dtype: tf.DataType; readonly shape: readonly number[] } &
 );
 
 /** A tensor in the form in which a graph is fed with it. */
-export interface Fed {
+export interface Fed extends FedForm {
   readonly pointer: Pointer;
-  readonly half?: HalfType | undefined;
 }
 
 export class TensorflowBackend extends tf.KernelBackend {
@@ -94,7 +93,7 @@ export class TensorflowBackend extends tf.KernelBackend {
 
   /** The operation as it was opened for tensors of the same shapes, or as it is opened now. */
   #opened(operation: Operation): OpenOperation {
-    const key = keyOf(operation, (dataId) => this.fedOf(dataId).half);
+    const key = keyOf(operation, (dataId) => this.fedOf(dataId));
     const open = this.#open.get(key) ?? this.#openAlone(operation);
     this.#open.delete(key); // so that the operation used last is the last one in the map
     this.#open.set(key, open);
@@ -111,7 +110,7 @@ export class TensorflowBackend extends tf.KernelBackend {
     const graph = buildGraph(this.library);
     const fed: Node[] = [];
     const outputs = addTo(graph, operation, ({ dtype, shape, dataId }) => {
-      const node = graph.placeholder(dtype, shape, this.fedOf(dataId).half);
+      const node = graph.placeholder(dtype, shape, this.fedOf(dataId));
       fed.push(node);
       return node;
     }).map((node) => (node.half ? (graph.operation('Identity', [node])[0] as Node) : node));
@@ -188,7 +187,9 @@ export class TensorflowBackend extends tf.KernelBackend {
   /** Makes a float32 tensor that stays in its stored bytes, which never change. */
   borrow(tensor: Tensor, form: StoredBytes): tf.TensorInfo {
     const { shape } = tensor;
-    const fed = { pointer: tensorOver(this.library, shape, form), half: form.type === 'F32' ? undefined : form.type };
+    const { type, isTransposed } = form;
+    const pointer = tensorOver(this.library, isTransposed ? shape.toReversed() : shape, form);
+    const fed = { pointer, half: type === 'F32' ? undefined : type, isTransposed };
     const dataId = this.#hold({ kind: 'borrowed', fed, tensor, shape, dtype: 'float32' });
     return { dataId, shape: [...shape], dtype: 'float32' };
   }
@@ -279,14 +280,19 @@ function addTo(
     if ('dataId' in input) return nodeOf(input);
     return 'shape' in input ? graph.constant(input) : input.map(nodeOf);
   });
+  const unturned = withoutTurning(graph, type, nodes, attributes);
+  if (unturned) return [unturned];
   const inPieces = type === 'MatMul' && productInPieces(graph, nodes as [Node, Node], attributes);
   return inPieces ? [inPieces] : graph.operation(type, nodes, attributes, outputs);
 }
 
 /** Operations with equal keys differ in nothing but the values of their tensors. */
-function keyOf({ type, inputs, attributes, outputs }: Operation, halfOf: (dataId: object) => Fed['half']): string {
+function keyOf({ type, inputs, attributes, outputs }: Operation, formOf: (dataId: object) => FedForm): string {
   const part = (input: OperationInput): unknown => {
-    if ('dataId' in input) return [halfOf(input.dataId) ?? input.dtype, input.shape];
+    if ('dataId' in input) {
+      const { half, isTransposed } = formOf(input.dataId);
+      return [half ?? input.dtype, input.shape, isTransposed];
+    }
     if (!('shape' in input)) return input.map(part);
     const { buffer, byteOffset, byteLength } = input.values;
     // As bytes, because JSON has one text for all numbers that are infinite or none.

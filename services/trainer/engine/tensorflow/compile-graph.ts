@@ -65,7 +65,7 @@ function compile<Argument>(
   const feeds: ((argument: Argument) => tf.TensorInfo)[] = [];
   const inputs: Node[] = [];
   const addInput = ({ dtype, shape, dataId }: tf.TensorInfo, make: (argument: Argument) => tf.TensorInfo): Node => {
-    const node = graph.placeholder(dtype, shape, backend.fedOf(dataId).half);
+    const node = graph.placeholder(dtype, shape, backend.fedOf(dataId));
     feeds.push(make);
     inputs.push(node);
     return node;

@@ -16,6 +16,7 @@ import {
   openTensor,
   typeNumber,
 } from './tensor-memory.ts';
+import { transposeOf } from './transposed-matrices.ts';
 
 /** A node of a graph: an operation's output, a placeholder or a constant. */
 export interface Node extends NodeOutput {
@@ -23,6 +24,14 @@ export interface Node extends NodeOutput {
   readonly dtype: tf.DataType;
   /** Set for a float32 that is in 16 bits, such as one that is fed in them. */
   readonly half?: HalfType | undefined;
+  /** Set for a matrix that is fed as its transpose: the placeholder, which products read in its place. */
+  readonly transpose?: Node | undefined;
+}
+
+/** How a tensor that is fed differs from the one that a graph computes with. */
+export interface FedForm {
+  readonly half?: HalfType | undefined;
+  readonly isTransposed?: boolean | undefined;
 }
 
 /** Attributes of an operation. Types and counts that follow from the inputs are left out. */
@@ -37,7 +46,7 @@ interface DType {
 export type NodeInput = Node | readonly Node[];
 
 export interface GraphBuilder {
-  placeholder(dtype: tf.DataType, shape: readonly number[], half?: HalfType): Node;
+  placeholder(dtype: tf.DataType, shape: readonly number[], form?: FedForm): Node;
   constant(constant: Constant): Node;
   operation(type: string, inputs: readonly NodeInput[], attributes?: Attributes, outputs?: number): Node[];
   /** Takes a part of a node, in the numbers that it has, and not before `after` is computed. */
@@ -88,7 +97,8 @@ export function buildGraph(library: Library, products: Products = 'float32'): Gr
     return finish(description, 1, half)[0] as Node;
   };
   const builder: GraphBuilder = {
-    placeholder(dtype, shape, half) {
+    placeholder(dtype, shape, { half, isTransposed } = {}) {
+      if (isTransposed) return transposeOf(builder, builder.placeholder(dtype, shape.toReversed(), { half }));
       const description = begin('Placeholder');
       library.TF_SetAttrType(description, 'dtype', half ? floatTypeNumbers[half] : typeNumber(dtype));
       library.TF_SetAttrShape(description, 'shape', longs(shape), shape.length);
@@ -126,7 +136,8 @@ export function buildGraph(library: Library, products: Products = 'float32'): Gr
       library.TF_AddControlInput(description, after.oper);
       return finish(description, 1, node.half)[0] as Node;
     },
-    open: (inputs, outputs) => openSession(library, graph, { inputs, outputs }),
+    open: (inputs, outputs) =>
+      openSession(library, graph, { inputs: inputs.map((node) => node.transpose ?? node), outputs }),
     dispose: () => library.TF_DeleteGraph(graph),
   };
   return builder;

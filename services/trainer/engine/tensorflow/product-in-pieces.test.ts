@@ -21,7 +21,7 @@ for (const isTransposed of [false, true]) {
     const values = Float32Array.from({ length: rows * depth }, (_, i) => Math.sin(i));
     const [left, right] = [
       graph.constant({ shape: [rows, depth], values }),
-      graph.placeholder('float32', shape, 'BF16'),
+      graph.placeholder('float32', shape, { half: 'BF16' }),
     ];
     const attributes = { transpose_a: false, transpose_b: isTransposed };
     assert.equal(productInPieces(graph, [left, right], attributes), null, 'a small matrix is converted whole');

@@ -2,9 +2,7 @@
 // never copied: they stay in their file, in its numbers, and the file is mapped to memory. All trainers of a machine
 // share its pages, and where memory is short the system drops them and reads them again when their layer comes.
 
-import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { getSystemErrorName } from 'node:util';
+import { closeSync, openSync, readFileSync } from 'node:fs';
 import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
@@ -15,6 +13,7 @@ import { settledLook } from '@thaw/common/system/file-look.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { floatsOfBytes, largeTensor, smallFloatsMax } from '@thaw/common/tensors/large-tensor.ts';
 import { floatEntries } from '@thaw/common/tensors/safetensors.ts';
+import { mappedBytes } from '../../engine/mapped-bytes.ts';
 
 interface SourceOptions {
   readonly job: ResolvedJob;
@@ -68,22 +67,10 @@ function bytesOf(file: string, { log, map = mapFile }: Pick<SourceOptions, 'log'
   }
 }
 
-/** PROT_READ and MAP_SHARED, as <sys/mman.h> of Linux has them. */
-const [forReading, shared] = [1, 1];
-
-/**
- * The bytes of a file for as long as the process lives, to be read only. Throws where koffi is not built
- * for the system, or the system does not map the file.
- */
 function mapFile(file: string): Uint8Array {
   const descriptor = openSync(file, 'r');
   try {
-    const koffi = createRequire(import.meta.url)('koffi') as typeof import('koffi');
-    const mmap = koffi.load(null).func('mmap', 'intptr_t', ['void *', 'size_t', 'int', 'int', 'int', 'int64_t']);
-    const { size } = fstatSync(descriptor);
-    const address = BigInt(mmap(null, size, forReading, shared, descriptor, 0));
-    if (address === -1n) throw new Error(`mmap answers ${getSystemErrorName(-koffi.errno())}`);
-    return new Uint8Array(koffi.view(address, size));
+    return mappedBytes(descriptor);
   } finally {
     closeSync(descriptor);
   }

@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import type { Weights } from '@thaw/common/model/graph.ts';
+import { withTargets } from '@thaw/common/tasks.ts';
+import { floatPieces, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
+import { transposed } from '@thaw/common/tensors/layouts.ts';
+import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { openSafetensors, writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
+import { transformerFacts } from '@thaw/networks/transformers/families.ts';
+import type { TextFacts } from '@thaw/networks/transformers/family.ts';
+import { textGraph } from '@thaw/networks/transformers/text-graph.ts';
+import { madeWeights } from '../../../test/support/fixtures/made-network.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
+import { createEngine } from '../engine/create-engine.ts';
+import { mappedWeights } from './mapped-weights.ts';
+
+const skip = await skipWithoutTensorflow();
+const places = 16;
+const config = {
+  ...{ model_type: 'llama', num_hidden_layers: 1, num_attention_heads: 2, hidden_size: 64, intermediate_size: 4112 },
+  ...{ vocab_size: 4112, max_position_embeddings: places, tie_word_embeddings: true },
+};
+const facts = transformerFacts(config, 'config.json') as TextFacts;
+const graph = withTargets(textGraph(facts, { places, isPooled: false }), 'languageModeling');
+const made = madeWeights(graph, 'F32');
+
+/** Turns kernels into PyTorch's order, or back. */
+function turned(weights: Weights): Weights {
+  return new Map([...weights].map(([name, tensor]) => [name, name.endsWith('/kernel') ? transposed(tensor) : tensor]));
+}
+
+async function ofResult(context: TestContext): Promise<Weights> {
+  const file = path.join(await temporaryFolder(context), 'model.safetensors');
+  await writeSafetensorsFile(file, turned(made), {});
+  return turned(openSafetensors(file, file));
+}
+
+function mappedIn(weights: Weights): string[] {
+  return [...weights].filter(([, tensor]) => storedFormOf(tensor)?.bytes).map(([name]) => name);
+}
+
+async function computedWith(weights: Weights) {
+  const engine = await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
+  const model = engine.loadModel(graph, weights, texts.toInput({ tokens: places }));
+  const trainable = ['backbone/block_0_mlp2/kernel'];
+  const sizes = { seed: 1, blockSize: 8, microBatch: 1 };
+  const program = model.stageProgram({ trainable, ...sizes, task: 'languageModeling', loss: { kind: 'nextToken' } });
+  const tokens = Int32Array.from({ length: 8 * places }, (_, i) => 31 * i);
+  const generator = model.generator({ places });
+  const found = { answers: program.answers(program.features(Buffer.from(tokens.buffer))), logits: generator.read([5]) };
+  for (const one of [generator, program, model]) one.dispose();
+  return found;
+}
+
+test('a result answers from its file, whose matrices are transposed, as from copies', { skip }, async (context) => {
+  const { weights, files } = mappedWeights(graph, await ofResult(context));
+  assert.deepEqual([mappedIn(weights).length, files.length], [4, 1], 'the table and three wide matrices');
+  const [found, expected] = [await computedWith(weights), await computedWith(made)];
+  assert.deepEqual(found.answers, expected.answers);
+  assert.ok(expected.logits.some((logit) => Math.abs(logit) > 0.01));
+  assert.ok(found.logits.every((logit, i) => Math.abs(logit - (expected.logits[i] as number)) < 1e-5));
+});
+
+test('a mapped matrix has its values in its own order', async (context) => {
+  const name = 'backbone/block_0_mlp2/kernel';
+  const tensor = mappedWeights(graph, await ofResult(context)).weights.get(name);
+  assert.ok(tensor);
+  assert.deepEqual([...floatPieces(tensor)], [made.get(name)?.data]);
+});
+
+test('matrices stay as they are where they lie unaligned, or the system maps no files', async (context) => {
+  const refusing = mappedWeights(graph, await ofResult(context), () => assert.fail('mmap answers ENODEV'));
+  assert.deepEqual([mappedIn(refusing.weights), refusing.files], [[], []]);
+  const file = path.join(await temporaryFolder(context), 'earlier.safetensors');
+  await writeFile(file, writeSafetensors(new Map([...made, ['a', { shape: [1], data: Float32Array.of(1) }]])));
+  assert.deepEqual(mappedIn(mappedWeights(graph, openSafetensors(file, file)).weights), []);
+});

@@ -1,0 +1,55 @@
+// Leaves the large matrices of a model that answers in their file, which is mapped to memory. Opening the model then
+// reads nothing, and all processes that serve it share one copy.
+
+import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
+import {
+  type FilePlace,
+  type FloatType,
+  largeTensor,
+  type OpenFile,
+  storedFormOf,
+} from '@thaw/common/tensors/large-tensor.ts';
+import { engineAlignment } from '@thaw/common/tensors/safetensors.ts';
+import { mappedBytes } from '../engine/mapped-bytes.ts';
+
+export interface MappedWeights {
+  readonly weights: Weights;
+  /** The files that are mapped. Whoever writes into one of them changes the model. */
+  readonly files: readonly OpenFile[];
+}
+
+/** What cannot be mapped is left as it is, and the engine copies it. */
+export function mappedWeights(graph: Pick<Graph, 'layers'>, given: Weights, map = mappedBytes): MappedWeights {
+  const weights = new Map(given);
+  const mapped = new Map<number, { readonly file: OpenFile; readonly whole: Uint8Array }>();
+  for (const name of fedWeights(graph)) {
+    const tensor = given.get(name) as Tensor;
+    const { type, place, origin } = storedFormOf(tensor) ?? {};
+    if (!type || !place || !isUsable(place, type)) continue;
+    const { file, range, layouts } = place;
+    const whole = mapped.get(file.descriptor)?.whole ?? unlessRefused(() => map(file.descriptor));
+    if (!whole) continue;
+    mapped.set(file.descriptor, { file, whole });
+    const form = { type, origin, bytes: whole.subarray(...range), isTransposed: layouts.length > 0 };
+    weights.set(
+      name,
+      largeTensor(tensor.shape, form, () => tensor.data),
+    );
+  }
+  return { weights, files: Array.from(mapped.values(), ({ file }) => file) };
+}
+
+/** Whether the engine can compute with the numbers as the file has them. */
+function isUsable({ range: [begin], layouts }: FilePlace, type: FloatType): boolean {
+  return begin % engineAlignment === 0 && (layouts.length === 0 || (layouts.join() === 'transposed' && type === 'F32'));
+}
+
+/** Null on a file system that maps no files. */
+function unlessRefused(map: () => Uint8Array): Uint8Array | null {
+  try {
+    return map();
+  } catch {
+    return null;
+  }
+}
