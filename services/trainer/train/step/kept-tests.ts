@@ -1,0 +1,47 @@
+// Keeps what a trainer has found of the model before training, for the next job on the same model and data: the test of
+// a language model and the texts that it writes take as long as many steps. Whatever goes wrong here costs time only.
+
+import { mkdir, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { deserialize, serialize } from 'node:v8';
+import { digestOf } from '@thaw/common/data/digest.ts';
+import { findingsFolder, type KeptFindings } from '@thaw/common/data/kept-findings.ts';
+import { writeFileWhole } from '@thaw/common/system/write-file.ts';
+import type { Completion } from '@thaw/proto/gen/thaw/v1/Completion.ts';
+import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
+
+export interface Tested {
+  readonly evaluated: Evaluated__Output;
+  readonly completions: Completion[];
+}
+
+/** Gives what was found for these facts before, or else what `test` finds now. `facts`: what the test is asked for. */
+export type KeptTests = (facts: object, test: () => Promise<Tested>) => Promise<Tested>;
+
+interface Keeping {
+  readonly cacheDirectory: string;
+  /** The proofs of this machine; null where it keeps none. */
+  readonly findings: Pick<KeptFindings, 'keyOf' | 'find' | 'keep'> | null;
+  /** All that decides the bits of every test of the job. */
+  readonly ofJob: object;
+}
+
+export function keptTests({ cacheDirectory, findings, ofJob }: Keeping): KeptTests {
+  const folder = path.join(cacheDirectory, findingsFolder);
+  return async (facts, test) => {
+    if (!findings) return test();
+    const key = findings.keyOf({ ofJob, test: facts });
+    const file = path.join(folder, `test-${key}`);
+    const kept = await readFile(file).catch(() => null);
+    if (kept && digestOf(kept) === findings.find(key)) return deserialize(kept) as Tested;
+    const tested = await test();
+    // A sample that cannot be read has to be reported in each run.
+    if (tested.evaluated.parts.some(({ badSamples }) => badSamples > 0)) return tested;
+    const bytes = serialize(tested);
+    await mkdir(folder, { recursive: true })
+      .then(() => writeFileWhole(file, bytes, 'keeping a test'))
+      .then(() => findings.keep(key, digestOf(bytes)))
+      .catch(() => undefined);
+    return tested;
+  };
+}
