@@ -18,7 +18,7 @@ import { createLogger, type LogLevel, logLevelOf } from '@thaw/common/system/log
 import { programFlags } from '@thaw/common/system/program-list.ts';
 import { yieldProcessor } from '@thaw/common/system/yield-processor.ts';
 import { awaitLauncher } from './await-launcher.ts';
-import { type CommsLink, startComms } from './comms/comms-link.ts';
+import { type CommsLink, commsThread } from './comms/comms-link.ts';
 import { flipBitAfter } from './train/state/flipped-bit.ts';
 import { runTrainer } from './train/trainer.ts';
 
@@ -117,6 +117,7 @@ function secondsIn(text: string): number {
 
 async function main(): Promise<void> {
   v8.setFlagsFromString(programFlags.trainer); // set here for a trainer that runs from its source
+  const startComms = commsThread();
   const environment = readEnvironment((await awaitLauncher(process.env)) ?? process.exit(exitStatus.asked));
   const incarnation = randomBytes(8).toString('hex');
   const log = createLogger({ name: environment.name, file: environment.logFile, level: environment.logLevel });

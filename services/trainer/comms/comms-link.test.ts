@@ -3,11 +3,11 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { startComms } from './comms-link.ts';
+import { commsThread } from './comms-link.ts';
 
 test('a comms thread that died ends what waits for it, and closing does not wait', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
-  const link = await startComms({
+  const link = await commsThread()({
     coordinator: '127.0.0.1:1',
     launched: false,
     name: 'trainer-0',

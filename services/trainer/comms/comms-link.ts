@@ -57,11 +57,13 @@ export interface MetricsPlace {
   readonly metricsAddress: string;
 }
 
-export async function startComms(options: Omit<CommsOptions, 'board' | 'fence'>): Promise<CommsLink> {
-  const board = newBoardBuffer();
-  const fence = new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT);
-  const workerData: CommsOptions = { ...options, board, fence };
-  const worker = startThread(programFile('comms'), { workerData });
+/** Gives a comms thread its options, once, and resolves when it serves metrics. */
+export type StartComms = (options: Omit<CommsOptions, 'board' | 'fence'>) => Promise<CommsLink>;
+
+/** Starts the comms thread. It loads its code at once, also where its options are not known yet. */
+export function commsThread(): StartComms {
+  const isTold = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  const worker = startThread(programFile('comms'), { workerData: isTold });
   const inbox = createInbox();
   const started = new Promise<MetricsPlace>((resolve, reject) => {
     worker.on('message', (message: FromComms) => {
@@ -80,8 +82,16 @@ export async function startComms(options: Omit<CommsOptions, 'board' | 'fence'>)
     worker.once('error', (cause) => ended(`failed: ${cause}`, cause));
     worker.once('exit', (code) => ended(`ended with exit code ${code}`));
   });
-  const metrics = await started;
-  return linkOver(worker, inbox, { board: progressBoard(board), fence: new Int32Array(fence), metrics });
+  started.catch(() => undefined); // whoever gives the options hears of it
+  return async (options) => {
+    const board = newBoardBuffer();
+    const fence = new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT);
+    worker.postMessage({ ...options, board, fence } satisfies CommsOptions);
+    Atomics.store(isTold, 0, 1);
+    Atomics.notify(isTold, 0);
+    const metrics = await started;
+    return linkOver(worker, inbox, { board: progressBoard(board), fence: new Int32Array(fence), metrics });
+  };
 }
 
 interface Shared {

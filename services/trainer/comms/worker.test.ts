@@ -16,7 +16,7 @@ import type { SessionHandlers } from '@thaw/proto/gen/thaw/v1/Session.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { coordinatorWith } from '../testing/loopback-servers.ts';
-import { startComms } from './comms-link.ts';
+import { commsThread } from './comms-link.ts';
 import { Superseded } from './inbox.ts';
 
 const bytesOf = (text: string): Uint8Array<ArrayBuffer> => new TextEncoder().encode(text);
@@ -50,7 +50,7 @@ async function welcomed(context: TestContext) {
   };
   const traffic = { served() {}, stored() {}, failed() {} };
   const blobs = createBlobService(store, traffic, { monotonic: () => 0, access: openAccess });
-  const link = await startComms({
+  const link = await commsThread()({
     ...{ ...identity, launched: true, certificates: null, token: null, network: networkEnvironment({}) },
     ...{ logFile: path.join(folder, 'log.jsonl'), logLevel: undefined, cacheDirectory: folder },
     ...{ listen: '127.0.0.1:0', metricsListen: '127.0.0.1:0' },

@@ -1,7 +1,7 @@
 // The comms thread of a trainer: session, heartbeats, blobs, metrics and the collective's NATS side live here, so that
 // they go on while the compute thread computes. Everything is wired in this file and decided elsewhere.
 
-import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
+import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { hostOf } from '@thaw/common/environment/address.ts';
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics-server.ts';
@@ -9,7 +9,13 @@ import { heedNetwork } from '@thaw/common/network/outside-fetch.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
 import { digestInSlices, fetchBlob, keepBlob, type Patience } from '@thaw/common/wire/client/blob-client.ts';
-import { connectBlobs, connectFeatures, connectSamples, connectSession } from '@thaw/common/wire/client/connect.ts';
+import {
+  connectBlobs,
+  connectFeatures,
+  connectSamples,
+  connectSession,
+  thawProto,
+} from '@thaw/common/wire/client/connect.ts';
 import type { FetchedSample, WantedSamples } from '@thaw/common/wire/client/sample-client.ts';
 import { reachedAt } from '@thaw/common/wire/client/server-address.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
@@ -40,10 +46,13 @@ const brokerPatienceMilliseconds = 60_000;
  */
 const launchedBrokerPatienceMilliseconds = 600_000;
 
-const options = workerData as CommsOptions;
-heedNetwork(options.network);
 invariant(parentPort !== null, 'worker.ts runs in a worker thread only');
 const compute: MessagePort = parentPort;
+// The options are the first message. They may come only when the coordinator listens, so all is loaded before.
+thawProto();
+Atomics.wait(workerData as Int32Array, 0, 0);
+const options = receiveMessageOnPort(compute)?.message as CommsOptions;
+heedNetwork(options.network);
 const log = createLogger({ name: `${options.name}/comms`, file: options.logFile, level: options.logLevel });
 const board = progressBoard(options.board);
 const fence = new Int32Array(options.fence);

@@ -52,7 +52,8 @@ const openAccess: ClientAccess = { certificates: null, token: null };
 
 let loaded: ThawProto | undefined;
 
-function thawProto(): ThawProto {
+/** The services, which take a twentieth of a second to load. */
+export function thawProto(): ThawProto {
   loaded ??= loadThawProto();
   return loaded;
 }
