@@ -3,7 +3,8 @@ import { it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
-import { aPlan, aStage, aTrained, incarnationOf, Play } from '../testing/builders.ts';
+import { aPlan, aStage, aTrained, incarnationOf, Play, someEvaluated, sumsAfter } from '../testing/builders.ts';
+import { logged, lose } from '../testing/moves.ts';
 import { directiveMessage } from './membership/directive.ts';
 import type { Work } from './state/state.ts';
 
@@ -31,6 +32,12 @@ for (const [kind, changes, problem] of [
   ['train', nothing, 'answered finished; expected trained'],
   ['train', { trained: aTrained(3) }, 'reports step 3 at the end of an epoch that ends with 4'],
   ['evaluate', nothing, 'answered finished; expected evaluated'],
+  ['evaluate', { evaluated: someEvaluated([0], 0, 5) }, 'reported 1 parts (1 different ones); expected 2'],
+  [
+    'train',
+    { ...nothing, result: 'halted', halted: { appliedStep: 2, sums: sumsAfter(2) } },
+    'answered halted; expected trained',
+  ],
   ['store', nothing, 'answered finished; expected stored'],
   ['store', { stored: { digest: '', bytes: 0 } }, 'stored no state when asked to'],
 ] as const) {
@@ -39,6 +46,40 @@ for (const [kind, changes, problem] of [
     assert.deepEqual([failure?.code, failure?.message], ['ProtocolViolation', `trainer-0 ${problem}`]);
   });
 }
+
+it('a job fails when a trainer that was to halt says something else', () => {
+  const { failure } = answer(lose(at('train'), 0), { ...nothing, halted: null }).state;
+  assert.equal(failure?.message, 'trainer-1 answered finished; expected halted');
+});
+
+it('a job fails with the trainer and the step where frozen tensors have changed', () => {
+  const { failure } = answer(at('train'), {}, { trained: aTrained(4, { frozenIntact: false }) }).state;
+  const message = 'after step 4, frozen tensors differ from the source on trainer-1';
+  assert.deepEqual(failure, { code: 'FrozenChanged', message, trainer: 'trainer-1', step: 4 });
+});
+
+it('what members have done with features adds up over members and directives', () => {
+  const computed = (count: number) => ({ features: { computed: count, choices: [] } as never });
+  const play = answer(answer(at('train'), computed(1), computed(2)), computed(4));
+  assert.equal(play.state.featureGain?.computed, 7);
+});
+
+it('an epoch has an accuracy only in a task whose answers are right or wrong', () => {
+  const accuracies = (['imageClassification', 'regression'] as const).map((task) => {
+    const play = at('train', { task }).answer();
+    return [play.state.stages[0]?.epochs[0], ...logged(play, 'epochTrained')].map((one) => one && 'accuracy' in one);
+  });
+  assert.deepEqual(accuracies, [
+    [true, true],
+    [false, false],
+  ]);
+});
+
+it('members restore nothing for the test where the weights that they hold are the best', () => {
+  const play = at('train', { calibrate: 'temperature' });
+  while (!play.state.calibration) play.answer([5, 8]);
+  assert.equal(play.work('evaluate').restoreDigest, '');
+});
 
 it('a report of a trainer that is no member changes nothing', () => {
   const play = at('train');
@@ -79,6 +120,17 @@ it('thresholds are chosen on the validation set with the best weights, before th
   assert.deepEqual([split, restoreDigest], ['validation', play.state.stages[0]?.best?.stored?.digest]);
   assert.deepEqual([play.answer().work('evaluate').split, isChoosing()], ['test', false]);
   assert.deepEqual([play.state.thresholds, play.state.stages[0]?.epochsDone], [[], 2]);
+});
+
+it('a task with many labels gets a threshold for each, one half where no sample has the label', () => {
+  const play = at('train', { calibrate: 'thresholds' });
+  while (!directiveMessage(play.state)?.evaluate?.isForThresholds) play.answer();
+  play.state = { ...play.state, plan: { ...play.state.plan, task: 'imageTagging', classes: 3 } };
+  const unlabelled = [...play.reports().values()].map(({ evaluated }) => {
+    const parts = (evaluated?.parts ?? []).map((part) => ({ ...part, count: 0, sums: {}, counts: {} }));
+    return { evaluated: { parts, counts: {} } };
+  });
+  assert.deepEqual(answer(play, ...unlabelled).state.thresholds, [0.5, 0.5, 0.5]);
 });
 
 for (const [metric, right, isUndone] of [

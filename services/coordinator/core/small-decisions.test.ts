@@ -65,6 +65,8 @@ test('a stage without a rule trains all of its steps, one with a rule likely end
   // Every epoch is better than the last: as late as it gets. None is: as soon.
   near(likelySteps(after([5, 4, 3, 2], 0)), 30 ** 0.1 * 1000 ** 0.9);
   near(likelySteps(after([1, 2, 2, 2], 2)), 10 ** 0.9 * 1000 ** 0.1);
+  // Only the newest ten epochs count.
+  near(likelySteps(after([9, 8, 7, ...new Array(10).fill(2)], 2)), 10 ** 0.9 * 1000 ** 0.1);
   assert.equal(likelySteps({ ...open, left: 5 }), 5);
 });
 
@@ -110,6 +112,12 @@ test("a trainer's failure has the place that it names, and no other", () => {
   assert.deepEqual(failureOf(member, failure), { ...named, stage: 1, step: 7 });
   assert.deepEqual(failureOf(member, { ...failure, tensor: 'a' }), { ...named, stage: 1, step: 7, tensor: 'a' });
   assert.deepEqual(failureOf(member, { ...failure, stage: 0, step: 0 }), named);
+  assert.deepEqual(failureOf(member, { ...failure, step: 0, tensor: 'a' }), {
+    ...named,
+    stage: 1,
+    step: 0,
+    tensor: 'a',
+  });
 });
 
 test('a trainer that is let in is told where everything is', () => {

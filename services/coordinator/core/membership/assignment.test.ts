@@ -39,3 +39,12 @@ it('changes nothing when nobody came or went', () => {
   const owners = assignShards(null, members, 8);
   assert.deepEqual(assignShards(owners, members, 8), owners);
 });
+
+it('leaves the shard that is one too many with the member that had most', () => {
+  assert.deepEqual(assignShards(['c', 'a', 'b', 'b', 'b'], ['a', 'b'], 5), ['a', 'a', 'b', 'b', 'b']);
+});
+
+it('takes one member at least, and one for each shard at most', () => {
+  assert.throws(() => assignShards(null, [], 2), /0 members for 2 shards/);
+  assert.throws(() => assignShards(null, ['a', 'b', 'c'], 2), /3 members for 2 shards/);
+});

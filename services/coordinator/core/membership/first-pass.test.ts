@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
-import { aHello, aPlan, aReady, incarnationOf, Play } from '../../testing/builders.ts';
+import { aHello, aPlan, aReady, aStage, incarnationOf, Play } from '../../testing/builders.ts';
+import { membersOf } from '../../testing/moves.ts';
 import { jobStatus } from '../stages/progress.ts';
 import { directiveMessage } from './directive.ts';
 
@@ -13,10 +14,6 @@ const sharing: Partial<JobPlan> = {
 
 function gathered(replicas: number, changes: Partial<JobPlan> = {}): Play {
   return new Play(aPlan({ ...sharing, replicas, ...changes })).gather(replicas);
-}
-
-function membersOf({ state }: Play): number[] {
-  return state.generation?.members.map(({ incarnation }) => Number.parseInt(incarnation, 16)) ?? [];
 }
 
 const wantedOf = ({ state }: Play): number => jobStatus(state, [], 0).trainersWanted;
@@ -74,6 +71,13 @@ describe('the first pass', () => {
     assert.equal(passed.work('train').train.firstStep, 1);
     passed.tell({ kind: 'lost', from: incarnationOf(0), reason: 'gone' });
     assert.deepEqual([passed.state.phase, passed.state.isPassOver, wantedOf(passed)], ['Gathering', true, 1]);
+  });
+
+  it('waits until blocks are ranked, which no more trainers do than there are shards', () => {
+    const stages = [aStage(), aStage({ name: 'block', ranked: 1 })];
+    const kept = gathered(1, { stages }).playOn().kept().slice(0, 1);
+    const play = new Play(aPlan({ ...sharing, replicas: 3, stages }), kept).gather(3);
+    assert.deepEqual([play.kind(), membersOf(play)], ['rank', [0]]);
   });
 
   it('is none for a job that shares nothing', () => {

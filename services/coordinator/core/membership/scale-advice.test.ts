@@ -30,8 +30,18 @@ describe('a pass over the samples', () => {
     });
   });
 
+  it('takes its pace from trainers that are seen at it, and only whole trainers', () => {
+    for (const other of [{ phase: 'exchange' }, { phaseSeconds: 0 }]) {
+      const beats = [beat({ total: 1030, waitedSeconds: 50 }), beat({ done: 5, total: 5, ...other })];
+      // 930 s of one trainer are left, which are 23.25 starts.
+      const advice = adviseOnPass(beats, { ...room, startSeconds: 40 });
+      assert.deepEqual(advice, { trainers: 21, savedSeconds: (1 - 2 / 21) * (465 - 40), limit: 'frozen layers' });
+    }
+  });
+
   it('is left alone where it is over before others have started, or nothing was done yet', () => {
     assert.equal(adviseOnPass([beat({ total: 140 })], room), null);
+    assert.equal(adviseOnPass([beat({ total: 160 })], room), null);
     assert.equal(adviseOnPass([beat({ done: 0 })], room), null);
   });
 });
@@ -70,6 +80,30 @@ describe('steps', () => {
 
   it('are left alone where they are over before others have started', () => {
     assert.equal(adviseOnSteps(beats(1), room, { ...steps, left: 3 }), null);
+  });
+
+  it('are reckoned from the slowest computing and the shortest exchange, with the time to start', () => {
+    const uneven = [
+      { ownSeconds: 2, exchangeSeconds: 1, gradientBytes: 0 },
+      { ownSeconds: 3, exchangeSeconds: 7 / 64, gradientBytes: 0 },
+      { ownSeconds: 2.5, exchangeSeconds: 0.5, gradientBytes: 0 },
+    ];
+    // The slowest has three shards. Three trainers send 7 gradients, and eight send 22.
+    const savedSeconds = 1000 * (3 + 7 / 64) - (1000 * (1 + 22 / 64) + 30);
+    assert.deepEqual(adviseOnSteps(uneven, room, steps), { trainers: 8, savedSeconds, limit: 'computing' });
+  });
+
+  it('cost a single trainer no exchange', () => {
+    const advice = adviseOnSteps(beats(2, { ownSeconds: 0.25, exchangeSeconds: 1 }), room, steps);
+    assert.deepEqual(advice, { trainers: 1, savedSeconds: 1250 - 500, limit: 'exchange' });
+  });
+
+  it('get more trainers only for a twentieth of the time, and fewer for nothing', () => {
+    const advised = (...seconds: number[]) => {
+      const tried = new Map(seconds.map((one, i) => [i + 1, one]));
+      return adviseOnSteps(beats(2), { ...room, max: 4, startSeconds: 0 }, { ...steps, tried })?.trainers;
+    };
+    assert.deepEqual([advised(2, 1, 0.96, 0.93), advised(2, 1, 0.94, 0.93), advised(1, 1, 1, 1)], [undefined, 3, 1]);
   });
 
   it('keep to trainers.min', () => {

@@ -2,16 +2,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { HandOver as StateTransfer } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
 import { aPlan, aTaken, incarnationOf, Play, sumsAfter } from '../../testing/builders.ts';
+import { lose, membersOf, training } from '../../testing/moves.ts';
 import { planMessage } from '../snapshots/snapshots.ts';
 import { directiveMessage } from './directive.ts';
 
 const partBytes = 1000;
 
 /** Member 0 has trained alone up to this step, and those numbered from 5 on join it. */
-function joined(count: number, { stateBytes = 3500, step = 2, handOverParts = 1 } = {}): Play {
-  const play = new Play(aPlan({ replicas: 1 + count, trainersMin: 1, handOverBytes: partBytes, handOverParts })).gather(
-    1 + count,
-  );
+function joined(count: number, { stateBytes = 3500, step = 2, handOverParts = 1, shards = 8 } = {}): Play {
+  const play = training(1 + count, { handOverBytes: partBytes, handOverParts, shards });
   for (let index = 1; index <= count; index++) play.tell({ kind: 'lost', from: incarnationOf(index), reason: 'gone' });
   stand(play, 0, step, stateBytes);
   play.answer().join(count, 5).prepared();
@@ -27,11 +26,6 @@ function told({ state }: Play): StateTransfer {
   const { handOver } = directiveMessage(state)?.train ?? {};
   assert.ok(handOver, `found ${state.directive?.work.kind}; expected a state that is handed over`);
   return handOver;
-}
-
-function lose(play: Play, index: number): Play {
-  play.tell({ kind: 'lost', from: incarnationOf(index), reason: 'gone' });
-  return play;
 }
 
 describe('a state that is handed over while others train', () => {
@@ -63,6 +57,23 @@ describe('a state that is handed over while others train', () => {
     stand(play, 6, 4);
     play.answer();
     assert.deepEqual([play.work('train').train.firstStep, told(play).member, told(play).receiving], [5, 0, [1]]);
+  });
+
+  it('is confirmed once, and only by those who receive it', () => {
+    assert.deepEqual(joined(2).handedOver(0, 5, 5).work('train').train.handOver?.done, [incarnationOf(5)]);
+    assert.equal(training(2).handedOver(1).work('train').train.handOver, null);
+  });
+
+  it('keeps of those who leave only the one who holds it', () => {
+    const play = joined(2);
+    for (const index of [0, 5]) play.tell({ kind: 'leaving', from: incarnationOf(index), reason: 'SIGTERM' });
+    assert.deepEqual(membersOf(play), [0, 6]);
+  });
+
+  it('lets nobody in for one who leaves while there is no shard for both', () => {
+    const play = joined(1, { shards: 2 });
+    play.tell({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
+    assert.deepEqual(membersOf(play.join(1, 7).prepared()), [0, 5]);
   });
 
   it('is lost with the only one who holds it', () => {

@@ -3,10 +3,12 @@ import { describe, it } from 'node:test';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { aPlan, aStage, aTaken, incarnationOf, Play } from '../../testing/builders.ts';
+import { lose } from '../../testing/moves.ts';
 import { isLostWithProcess } from '../snapshots/take-over.ts';
 import { learnedFigures } from '../stages/progress.ts';
+import type { JobState, Paused } from '../state/state.ts';
 import { decodeState, encodeState } from '../state/stored-form.ts';
-import { asSeen, standingAtPause, withPause } from './pause-point.ts';
+import { asSeen, pausedAt, standingAtPause, withPause } from './pause-point.ts';
 
 const file = `sha256:${'9'.repeat(64)}` as Digest;
 const facts = (digit: string) => `sha256:${digit.repeat(64)}`;
@@ -213,6 +215,13 @@ describe('a run whose epoch is judged before its snapshot is stored', () => {
     assert.ok(isLostWithProcess(decodeState(encodeState(play.state))));
   });
 
+  it('waits for a snapshot whose file is being written, though a member was lost before the judgement', () => {
+    const play = paused(pause);
+    for (const one of trained(play)) play.tell(one);
+    judge(lose(play, 1));
+    assert.deepEqual([play.state.phase, play.state.reason], ['Storing', 'storing a snapshot']);
+  });
+
   it('waits no longer once a member is lost that has not stored it', () => {
     const play = paused(pause);
     const taken = trained(play);
@@ -231,5 +240,31 @@ describe('a run whose epoch is judged before its snapshot is stored', () => {
       [stored.state.phase, stored.state.restorePoints[0]?.step, judgements(stored)],
       ['Suspended', 4, 1],
     );
+  });
+});
+
+describe('a trial that is compared from its second stage on', () => {
+  const pause = { stage: 1, epochs: 1, comparedBy: 'accuracy' };
+
+  /** The state of such a trial at its pause. Its first stage was better than the second one is. */
+  function atPause(): JobState {
+    const play = new Play(aPlan({ stages })).gather(2);
+    while (play.state.stages[1]?.epochs[0]?.validation == null) play.answer([9, 9, 6]);
+    return { ...withPause(play.state, pause), suspended: 'paused', paused: pausedAt(play.state, pause) as Paused };
+  }
+
+  it('stands by the epochs of that stage, and shows each epoch of all stages once', () => {
+    const state = atPause();
+    assert.deepEqual(standingAtPause(state), { epochs: 1, value: 0.6, loss: 0.4, hasValue: true, isTrained: false });
+    assert.deepEqual(asSeen(state).stages, state.stages);
+  });
+
+  it('has no standing while it trains, or once its pause point is another or none', () => {
+    const state = atPause();
+    const others = [{ ...pause, stage: 0 }, { ...pause, epochs: 2 }, undefined].map((one) => withPause(state, one));
+    for (const other of [{ ...state, suspended: null }, ...others]) {
+      assert.equal(standingAtPause(other), null);
+      assert.equal(asSeen(other), other);
+    }
   });
 });

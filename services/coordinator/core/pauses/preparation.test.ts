@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
-import { aPlan, aStage, incarnationOf, Play } from '../../testing/builders.ts';
-import { directiveFor } from '../membership/directive.ts';
+import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
+import { aHello, aPlan, aStage, incarnationOf, Play } from '../../testing/builders.ts';
+import { directiveFor, revisionsToTell } from '../membership/directive.ts';
 
 /** A job in which one trainer trains, and this many are wanted. */
 function growing(wanted: number, changes: Partial<JobPlan> = {}): Play {
@@ -37,6 +38,22 @@ describe('trainers that join while others train', () => {
     const { train } = play.work('halt');
     assert.deepEqual([told?.prepare?.train?.firstStep, told?.prepare?.train?.lastStep], [1, train.lastStep]);
     assert.ok(Number(told?.revision) < Number(play.state.directive?.revision), 'so that the halt replaces it');
+  });
+
+  it('are told so until they answer, and one that still loads is told nothing', () => {
+    const play = growing(3).join(1, 1);
+    play.tell({ kind: 'hello', hello: aHello(2) });
+    assert.deepEqual(Object.fromEntries(revisionsToTell(play.state)), { [incarnationOf(0)]: 1, [incarnationOf(1)]: 2 });
+    assert.equal(directiveFor(play.state, incarnationOf(2)), null);
+  });
+
+  it('count as prepared once, if they were asked and say just that', () => {
+    const play = growing(3)
+      .join(2, 1)
+      .prepared(...[1, 1, 7].map(incarnationOf));
+    const report = { revision: play.state.preparation?.revision, result: 'finished', finished: {} } as Report__Output;
+    play.tell({ kind: 'report', from: incarnationOf(2), report });
+    assert.deepEqual(play.state.preparation?.prepared, [incarnationOf(1)]);
   });
 
   it('begin anew with one that comes later', () => {

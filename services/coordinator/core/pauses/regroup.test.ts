@@ -1,20 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Digest } from '@thaw/common/data/digest.ts';
-import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { HandOver as StateTransfer } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
-import {
-  aHello,
-  aPlan,
-  aReady,
-  aStage,
-  aTaken,
-  incarnationOf,
-  Play,
-  stateAfter,
-  sumsAfter,
-} from '../../testing/builders.ts';
+import { aHello, aReady, aStage, aTaken, incarnationOf, Play, stateAfter, sumsAfter } from '../../testing/builders.ts';
+import { logged, lose, membersOf, stand, training } from '../../testing/moves.ts';
 import { chosenMembers } from '../membership/choose-members.ts';
 import { directiveMessage } from '../membership/directive.ts';
 import { scaleProblem } from '../membership/members.ts';
@@ -23,36 +13,14 @@ import type { Effect } from '../state/events.ts';
 
 const gone = 'gone';
 
-/** Sets the last step that each member has applied, by its number. Of others nothing is known. */
-function stand(play: Play, steps: Readonly<Record<number, number>>): Play {
-  for (const [index, step] of Object.entries(steps)) {
-    const sums = step > 0 ? sumsAfter(step) : null;
-    play.places.set(incarnationOf(Number(index)), { appliedStep: step, sums, stateBytes: 100 * step });
-  }
-  return play;
-}
-
-function training(trainers: number, changes: Partial<JobPlan> = {}): Play {
-  return new Play(aPlan({ replicas: trainers, ...changes })).gather(trainers);
-}
-
 /** The state transfer as the members are told of it. */
 function stateTransferIn({ state }: Play): StateTransfer | null | undefined {
   return directiveMessage(state)?.train?.handOver;
 }
 
-function lose(play: Play, ...indices: number[]): Play {
-  for (const index of indices) play.tell({ kind: 'lost', from: incarnationOf(index), reason: gone });
-  return play;
-}
-
 /** Why each generation began. */
 function reasonsOf({ state }: Play): string[] {
   return state.outbox.flatMap(({ entry }) => (entry.kind === 'generationStarted' ? [entry.reason] : []));
-}
-
-function membersOf(play: Play): number[] {
-  return play.state.generation?.members.map(({ incarnation }) => Number.parseInt(incarnation, 16)) ?? [];
 }
 
 describe('a trainer that is lost while it trains', () => {
@@ -202,6 +170,14 @@ describe('a trainer that is lost at other times', () => {
     lose(play, 0).answer();
     assert.ok(play.state.held);
     assert.equal(play.kind(), 'train');
+  });
+
+  it('takes the job back to its newest snapshot when nobody is left to evaluate', () => {
+    const play = lose(training(2).answer(), 0, 1);
+    assert.deepEqual(
+      [play.state.phase, play.kind(), play.effects.at(-1)],
+      ['Gathering', undefined, { kind: 'takeUp' }],
+    );
   });
 
   it('is no loss once the job is trained', () => {
@@ -449,7 +425,8 @@ describe('another number of trainers', () => {
   });
 
   it('lets one go that nobody wants', () => {
-    const play = training(2).join(1, 5);
+    const play = training(2, { trainersMax: 2 }).join(1, 5);
+    assert.equal(logged(play, 'trainerLeft')[0]?.reason, 'the job wants 2 trainers');
     assert.ok(play.effects.some((effect) => effect.kind === 'release' && effect.to === incarnationOf(5)));
     assert.equal(play.kind(), 'train');
     assert.deepEqual(membersOf(play), [0, 1]);
@@ -495,5 +472,7 @@ describe('another number of trainers', () => {
     );
     assert.match(scaleProblem(state, 1) ?? '', /^found 1 trainers; expected 2 to 8/);
     assert.equal(scaleProblem(state, 8), null);
+    assert.match(scaleProblem(state, 2.5) ?? '', /^found 2\.5 trainers/);
+    assert.equal(scaleProblem({ ...state, phase: 'Exporting' }, 3), 'the job is over: Exporting');
   });
 });

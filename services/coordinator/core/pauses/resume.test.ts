@@ -6,9 +6,20 @@ import { describe, it } from 'node:test';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import fc from 'fast-check';
-import { aPlan, aStage, aTaken, aTrained, incarnationOf, Play, type Script } from '../../testing/builders.ts';
+import {
+  aPlan,
+  aStage,
+  aTaken,
+  aTrained,
+  incarnationOf,
+  Play,
+  type Script,
+  sumsAfter,
+} from '../../testing/builders.ts';
+import { logged, training } from '../../testing/moves.ts';
 import { jobProgress } from '../stages/progress.ts';
-import { decodeSnapshot, encodeSnapshot } from '../state/snapshot.ts';
+import type { CoreEvent } from '../state/events.ts';
+import { decodeSnapshot, encodeSnapshot, scheduleOf } from '../state/snapshot.ts';
 import type { JobState, Snapshot } from '../state/state.ts';
 import { decodeState, encodeState } from '../state/stored-form.ts';
 
@@ -229,5 +240,66 @@ describe('a job that was stopped', () => {
     resumed.tell({ kind: 'snapshotTaken', from: incarnationOf(0), taken: aTaken(state, { step: 5, member: 0 }) });
     assert.deepEqual({ ...resumed.state, pending: null }, { ...state, pending: null });
     assert.deepEqual(resumed.state.pending.snapshots, []);
+  });
+});
+
+describe('a job that is taken up', () => {
+  function takeUp(play: Play, read: Partial<Extract<CoreEvent, { kind: 'resumed' }>> = {}): Play {
+    const nothing = { snapshot: null, restorePoints: [], badSamples: [], damaged: [] };
+    const { plan: same, runToken } = play.state;
+    play.tell({ kind: 'resumed', plan: same, runToken, isSameReign: false, ...nothing, ...read });
+    return play;
+  }
+
+  it('adds up the steps that are done again, each time from the furthest that a trainer had reached', () => {
+    const play = training(1);
+    for (const step of [3, 1]) play.tell({ kind: 'reached', step });
+    takeUp(play).tell({ kind: 'reached', step: 2 });
+    assert.deepEqual(takeUp(play).state.resumed, { times: 2, stepsRedone: 3 + 2, at: null });
+  });
+
+  it('makes no first pass a second time', () => {
+    const play = training(1, { artifacts: { ...plan.artifacts, sharedFolder: '/features' } }).answer();
+    assert.equal(takeUp(play).join(1, 5).kind(), 'train');
+  });
+
+  it('counts the bad samples of its snapshot by set, and lists the first 200', () => {
+    const badSamples = Array.from({ length: 203 }, (_, i) => ({
+      split: i < 2 ? 'test' : 'train',
+      id: `${i}`,
+      reason: 'torn',
+    }));
+    assert.deepEqual(takeUp(training(1), { badSamples }).state.badSamples, {
+      counts: { train: 201, validation: 0, test: 2 },
+      listed: badSamples.slice(0, 200),
+    });
+  });
+
+  it('logs where it goes on, what its stages have come to, and which snapshots were damaged', () => {
+    const play = new Play(plan).gather(2);
+    while (play.state.cursor.stage === 0) play.answer(script);
+    const state = { digest: 'sha256:state', bytes: 10 } as const;
+    const schedule = scheduleOf(play.state);
+    const snapshot = {
+      jobDigest: plan.jobDigest,
+      state,
+      step: 22,
+      sums: sumsAfter(2),
+      schedule,
+      pauseSeconds: 0,
+      at: 0,
+    };
+    const restorePoints = [{ digest: state.digest, stage: 1, epoch: 4, step: 22, states: [] }];
+    const best = { epoch: 2, validation: play.state.stages[0]?.epochs[2]?.validation };
+    assert.deepEqual(logged(takeUp(play, { snapshot, restorePoints, damaged: ['torn'] }), 'jobResumed'), [
+      {
+        ...{ kind: 'jobResumed', term: 1, trainers: 2, stepsRedone: 0, stagesTotal: 2, damaged: ['torn'] },
+        ...{ stage: 1, epoch: 4, epochInStage: 0, step: 22 },
+        stages: [
+          { stage: 0, name: 'head', firstEpoch: 0, best, metric: 'accuracy' },
+          { stage: 1, name: 'block', firstEpoch: 4, best: null, metric: 'accuracy' },
+        ],
+      },
+    ]);
   });
 });

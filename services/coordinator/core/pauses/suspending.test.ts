@@ -2,14 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { aPlan, aTaken, incarnationOf, Play, stateAfter, sumsAfter } from '../../testing/builders.ts';
+import { assertIgnored, training } from '../../testing/moves.ts';
 import type { JobState } from '../state/state.ts';
 import { resumeProblem, suspendProblem } from './suspending.ts';
 
 const file = `sha256:${'9'.repeat(64)}` as Digest;
-
-function training(trainers: number): Play {
-  return new Play(aPlan({ replicas: trainers })).gather(trainers);
-}
 
 /** Every member says that it stands after `step`; one of them stores it. */
 function storeAt(play: Play, step: number): void {
@@ -108,6 +105,19 @@ describe('a job that is suspended', () => {
     assert.deepEqual([play.state.phase, play.state.restorePoints[0]?.step], ['Suspended', 3]);
   });
 
+  it('reads no snapshot before training, and keeps the reason that was given first', () => {
+    const play = new Play(aPlan()).gather(0);
+    assert.deepEqual(play.tell({ kind: 'suspend', reason: 'for the night' }), []);
+    assertIgnored(play, { kind: 'suspend', reason: 'again' });
+  });
+
+  it('is neither resumed before, nor suspended when it is about to end', () => {
+    const play = training(1);
+    assertIgnored(play, { kind: 'resume' });
+    play.tell({ kind: 'stop', reason: 'SIGINT' });
+    assertIgnored(play, { kind: 'suspend', reason: 'too late' });
+  });
+
   it('can be ended, then from where it stands', () => {
     const play = training(1);
     play.tell({ kind: 'suspend', reason: '' });
@@ -184,6 +194,17 @@ describe('a trainer that asks to leave', () => {
     takeUp(play);
     play.join(1, 1);
     assert.equal(play.work('train').train.firstStep, 3);
+  });
+
+  it('is named in the reason for which training waits, with all that leave too', () => {
+    for (const [trainers, who] of [
+      [1, 'trainer-0 leaves'],
+      [2, 'trainer-0, trainer-1 leave'],
+    ] as const) {
+      const play = training(trainers).answer();
+      for (let index = 0; index < trainers; index++) leave(play, index);
+      assert.equal(play.answer().answer().state.reason, `training halts because ${who}, and nobody else trains`);
+    }
   });
 
   it('hands its state over first where it is the only one that holds it', () => {

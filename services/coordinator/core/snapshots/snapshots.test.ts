@@ -6,7 +6,8 @@ import { describe, it } from 'node:test';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { EpochSums } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { SnapshotTaken__Output } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
-import { aPlan, aStage, aTaken, incarnationOf, Play, stateAfter } from '../../testing/builders.ts';
+import { aPlan, aStage, aTaken, incarnationOf, Play, stateAfter, sumsAfter } from '../../testing/builders.ts';
+import { assertIgnored, training } from '../../testing/moves.ts';
 import type { Effect } from '../state/events.ts';
 import { statesAfter } from '../state/kept-stage.ts';
 import { planMessage, restorePointsMax, schedulesKeptMax } from './snapshots.ts';
@@ -25,6 +26,10 @@ function takeSnapshot(play: Play, step: number, changes: Partial<SnapshotTaken__
 
 function digestsDropped(effects: readonly Effect[]): string[] {
   return effects.flatMap((effect) => (effect.kind === 'discard' ? [effect.digest] : []));
+}
+
+function say(play: Play, taken: SnapshotTaken__Output, member: number): readonly Effect[] {
+  return play.tell({ kind: 'snapshotTaken', from: incarnationOf(member), taken });
 }
 
 function answerAll(play: Play, step: number, changes: Partial<SnapshotTaken__Output> = {}) {
@@ -97,7 +102,7 @@ describe('a snapshot', () => {
     const { snapshot } = answerAll(play, 10);
     assert.ok(snapshot);
     assert.deepEqual(answerAll(play, 10).effects, []);
-    play.tell({ kind: 'snapshotKept', digest: fileOf(10), snapshot });
+    assert.deepEqual(play.tell({ kind: 'snapshotKept', digest: fileOf(10), snapshot }), [], 'its state stays');
     assert.deepEqual(play.state.pending.writing, []);
     assert.deepEqual(play.state.pending.snapshots, []);
   });
@@ -123,6 +128,10 @@ describe('a snapshot', () => {
     play.answer().answer().answer();
     assert.deepEqual(play.tell({ kind: 'snapshotTaken', from: incarnationOf(0), taken: late }), []);
     assert.ok(digestsDropped(takeSnapshot(play, 320)).includes(late.digest), 'with the next restore point');
+  });
+
+  it('is not asked for while members evaluate', () => {
+    assertIgnored(training(2).answer(), { kind: 'snapshotDue' });
   });
 
   it('that a member differs in stops the job by its name, and is not kept', () => {
@@ -157,6 +166,50 @@ describe('a snapshot', () => {
     play.answer([5, 9]).answer([5, 9]).answer([5, 9]);
     assert.notEqual(play.state.held?.digest, best);
     assert.ok(!digestsDropped(play.effects.slice(effects)).includes(best));
+  });
+});
+
+describe('a snapshot that members answer for', () => {
+  it('is made of the answers for its own step, and has paused training as long as the slowest member', () => {
+    const play = new Play(longEpochs).gather(2);
+    say(play, aTaken(play.state, { step: 10, member: 0 }), 0);
+    const stored = aTaken(play.state, { step: 20, member: 0, pauseSeconds: 1 });
+    say(play, stored, 0);
+    const [keep] = say(play, aTaken(play.state, { step: 20, member: 1, pauseSeconds: 3 }), 1);
+    assert.ok(keep?.kind === 'keepSnapshot');
+    const { schedule: _, ...snapshot } = keep.snapshot;
+    assert.deepEqual(snapshot, {
+      ...{ jobDigest: longEpochs.jobDigest, state: { digest: stored.digest, bytes: 10 } },
+      ...{ step: 20, sums: sumsAfter(20), pauseSeconds: 3, at: play.now },
+    });
+  });
+
+  it('closes no plan that is newer than the one that it answers', () => {
+    const play = new Play(longEpochs).gather(2);
+    play.tell({ kind: 'snapshotDue' });
+    takeSnapshot(play, 10, { plan: 0 });
+    assert.equal(planMessage(play.state)?.number, 1);
+  });
+
+  it('that nobody has stored, or that has no sums, is none, and its plan is closed', () => {
+    for (const changes of [{ bytes: 0 }, { sums: null }]) {
+      const play = new Play(longEpochs).gather(2);
+      play.tell({ kind: 'snapshotDue' });
+      assert.deepEqual([takeSnapshot(play, 10, { plan: 1, ...changes }), planMessage(play.state)], [[], null]);
+    }
+  });
+
+  it('counts for nothing once the job is over', () => {
+    const play = new Play(longEpochs).gather(2);
+    const { snapshot } = answerAll(play, 10);
+    assert.ok(snapshot);
+    const late = [0, 1].map((member) => aTaken(play.state, { step: 20, member }));
+    play.tell({ kind: 'cancel', reason: 'enough' });
+    assert.deepEqual(
+      late.flatMap((taken, member) => say(play, taken, member)),
+      [],
+    );
+    assertIgnored(play, { kind: 'snapshotKept', digest: fileOf(10), snapshot });
   });
 });
 
@@ -195,6 +248,31 @@ describe('the states that a snapshot names', () => {
   });
 });
 
+describe('the state of a snapshot that is not complete', () => {
+  for (const [epochs, isAwaited] of [
+    [schedulesKeptMax - 1, true],
+    [schedulesKeptMax, false],
+  ] as const) {
+    it(`is ${isAwaited ? 'still of use' : 'dropped'} when the last answer comes ${epochs} epochs late`, () => {
+      const play = training(2, { stages: [aStage({ steps: 40 })] });
+      const first = aTaken(play.state, { step: 4, member: 0 });
+      say(play, first, 0);
+      while (play.state.cursor.epoch < epochs) play.answer();
+      const kept = say(play, { ...first, bytes: 0 }, 1).some(({ kind }) => kind === 'keepSnapshot');
+      const dropped = digestsDropped(takeSnapshot(play, 4 * epochs + 1)).includes(first.digest);
+      assert.deepEqual([kept, dropped, play.state.pending.snapshots], [isAwaited, !isAwaited, []]);
+    });
+  }
+
+  it('is deleted once, and not before the restore point is beyond its step, which may be trained again', () => {
+    const play = new Play(longEpochs).gather(2);
+    const abandoned = aTaken(play.state, { step: 30, member: 0 });
+    say(play, abandoned, 7);
+    const deleted = [20, 40, 50].map((step) => digestsDropped(takeSnapshot(play, step)).includes(abandoned.digest));
+    assert.deepEqual(deleted, [false, true, false]);
+  });
+});
+
 describe('an ordered end', () => {
   /** Both members have applied this step when they are halted. */
   function haltAfter(play: Play, step: number): void {
@@ -214,6 +292,7 @@ describe('an ordered end', () => {
     assert.ok(keep?.kind === 'keepSnapshot');
     const { step, sums, state } = keep.snapshot;
     assert.deepEqual([step, sums.totals.correct, state.digest], [13, 13, stateAfter(13)]);
+    assert.equal(keep.snapshot.at, play.now);
     assert.deepEqual([play.state.phase, play.kind()], ['Training', 'storeHalted'], 'nobody trains meanwhile');
     play.tell({ kind: 'snapshotKept', digest: fileOf(13), snapshot: keep.snapshot });
     assert.equal(play.state.phase, 'Cancelled');
@@ -246,6 +325,27 @@ describe('an ordered end', () => {
     assert.equal(play.state.phase, 'Cancelled');
   });
 
+  it('is not brought about by an older snapshot than that of the epoch', () => {
+    const play = new Play(longEpochs).gather(2);
+    const { snapshot } = answerAll(play, 10);
+    assert.ok(snapshot);
+    play.answer().tell({ kind: 'stop', reason: 'SIGINT' });
+    play.tell({ kind: 'snapshotKept', digest: fileOf(10), snapshot });
+    assert.equal(play.state.phase, 'Evaluating');
+  });
+
+  for (const [kind, phase] of [
+    ['stop', 'Cancelled'],
+    ['suspend', 'Suspended'],
+  ] as const) {
+    it(`by ${kind} comes at once while members evaluate what the newest snapshot holds`, () => {
+      const play = new Play(longEpochs).gather(2);
+      takeSnapshot(play, 100);
+      play.answer().tell({ kind, reason: 'asked' });
+      assert.equal(play.state.phase, phase);
+    });
+  }
+
   it('comes as soon as training stands where the newest snapshot was taken', () => {
     const play = new Play(longEpochs).gather(2);
     takeSnapshot(play, 10);
@@ -257,10 +357,7 @@ describe('an ordered end', () => {
   it('waits for a snapshot of just that step that is being stored', () => {
     const play = new Play(longEpochs).gather(2);
     const taken = [0, 1].map((member) => aTaken(play.state, { step: 10, member, plan: 1 }));
-    const say = (member: number) =>
-      play.tell({ kind: 'snapshotTaken', from: incarnationOf(member), taken: taken[member] as SnapshotTaken__Output });
-    say(0);
-    const [keep] = say(1);
+    const [keep] = taken.flatMap((one, member) => say(play, one, member));
     assert.ok(keep?.kind === 'keepSnapshot');
     play.tell({ kind: 'stop', reason: 'SIGINT' });
     haltAfter(play, 10);

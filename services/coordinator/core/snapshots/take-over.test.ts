@@ -77,7 +77,7 @@ describe('a coordinator that is replaced', () => {
 
   it('says so, and welcomes those that it finds', () => {
     const play = new Play(plan).gather(members);
-    replaced(play);
+    assert.deepEqual(replaced(play), []);
     const entry = play.state.outbox.at(-1)?.entry;
     assert.deepEqual(entry, { kind: 'coordinatorReplaced', term: 2 });
     const effects = play.tell({ kind: 'hello', hello: aHello(1) });

@@ -48,10 +48,11 @@ test('choices of one boundary are one entry with the mean times, other choices o
       choices: [
         { ...reading, readSeconds: 3, computeSeconds: 30 },
         { ...computing, otherBits: true },
+        { ...computing, level: 'block' },
       ],
     },
   ]);
   const read = { level: 'pool', chosen: 'read', otherBits: false, times: 3, readSeconds: 2, computeSeconds: 20 };
   const computed = { ...read, chosen: 'compute', times: 1, readSeconds: 4, computeSeconds: 10 };
-  assert.deepEqual(choices, [read, computed, { ...computed, otherBits: true }]);
+  assert.deepEqual(choices, [read, computed, { ...computed, otherBits: true }, { ...computed, level: 'block' }]);
 });

@@ -3,6 +3,9 @@ import { describe, it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { Metrics } from '@thaw/common/results/figures.ts';
 import { aPlan, aStage, Play } from '../../testing/builders.ts';
+import { logged } from '../../testing/moves.ts';
+
+import type { StageRecord } from '../state/state.ts';
 
 const facts = (digit: string) => `sha256:${digit.repeat(64)}`;
 
@@ -28,6 +31,38 @@ describe('a stage that was trained for fewer epochs before', () => {
     assert.deepEqual(result(play), result(whole));
     assert.equal(play.state.phase, 'Exporting');
   });
+
+  it('is logged with the job that trained them, and what they came to', () => {
+    const { startedAt, endedAt, epochs } = shorter.state.stages[0] as StageRecord;
+    assert.deepEqual(logged(new Play(planOf(4), shorter.kept()).gather(1), 'stageContinued'), [
+      {
+        ...{ kind: 'stageContinued', stage: 0, job: 'digits', uid: '01TEST', epochs: 2, lastEpoch: 1, steps: 8 },
+        ...{ bestEpoch: 1, validation: epochs[1]?.validation },
+        ...{ trainedAt: new Date(Number(endedAt)).toISOString(), seconds: (Number(endedAt) - startedAt) / 1000 },
+      },
+    ]);
+  });
+
+  it('after another stage gets the key that it has when it is trained whole', () => {
+    const second = (epochs: number) => aPlan({ replicas: 1, stages: [aStage(), ...planOf(epochs).stages] });
+    const play = new Play(second(3), new Play(second(2)).gather(1).playOn().kept()).gather(1);
+    assert.equal(play.work('train').train.firstStep, 17);
+    assert.equal(play.state.stages[1]?.key, new Play(second(3)).gather(1).playOn().state.stages[1]?.key);
+  });
+
+  const unfit: Readonly<Record<string, (record: StageRecord) => Partial<StageRecord>>> = {
+    'it was rolled back': () => ({ rolledBack: { toEpoch: null } }),
+    'its last epoch was short': () => ({ steps: 7 }),
+    'its first epoch is no longer known': ({ epochs }) => ({ epochs: epochs.slice(1) }),
+    'an epoch was not validated': ({ epochs }) => ({ epochs: epochs.map((one) => ({ ...one, validation: null })) }),
+    'it kept the state of another epoch than is best now': ({ best }) => ({ best: best && { ...best, epoch: 0 } }),
+  };
+  for (const [why, changes] of Object.entries(unfit)) {
+    it(`is trained anew where ${why}`, () => {
+      const kept = shorter.kept().map((one) => ({ ...one, record: { ...one.record, ...changes(one.record) } }));
+      assert.equal(new Play(planOf(4), kept).gather(1).work('train').train.firstStep, 1);
+    });
+  }
 
   const again: Readonly<Record<string, readonly [JobPlan, firstStep: number]>> = {
     'it was to be longer then': [planOf(1), 1],

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { totalSteps } from '@thaw/common/job/job-plan.ts';
 import { aPlan, aStage } from '../../testing/builders.ts';
-import type { StageRecord } from '../state/state.ts';
-import { remainingSeconds, wholePassSeconds } from './remaining-time.ts';
+import type { Generation, StageRecord } from '../state/state.ts';
+import { remainingSeconds, wholePassSeconds, wholeSeconds } from './remaining-time.ts';
 
 const plan = aPlan({ stages: [aStage(), aStage({ name: 'blocks' })] });
 /** An epoch of ten steps. */
@@ -38,6 +38,23 @@ it('the time left does not take the first epoch, in which frozen layers run, for
   assert.equal(pace([disturbed, stage({ firstStep: 41 })], 41), 3, 'a new stage is as fast as the one before');
 });
 
+it('the last step tells the pace until a stage has two epochs or has ended', () => {
+  assert.equal(pace([stage({ epochs: [epoch(20)] })], 15, 7), 7);
+  assert.equal(pace([stage({ epochs: [epoch(20), epoch(30)] })], 25, 7), 3);
+  assert.equal(pace([stage({ epochs: [epoch(20)], endedAt: 1 })], 10, 7), 2);
+});
+
+it('epochs before the newest three, and those of another job, say nothing of the pace', () => {
+  assert.equal(pace([stage({ epochs: [10, 10, 30, 80, 90].map((seconds) => epoch(seconds)) })], 50), 3);
+  assert.equal(pace([stage({ epochs: [epoch(20)], endedAt: 1, reused: { job: 'other' } })], 10), 0);
+});
+
+it('without usual times, what is left are the steps and what lies between epochs, and the whole is not known', () => {
+  const reached = { step: 4, stepSeconds: 2, ratio: 0.25, passSeconds: 0, isPassAhead: false, waitedSeconds: 0 };
+  assert.equal(remainingSeconds({ plan, stages: [stage({})] }, { ...reached, betweenSeconds: 5 }), 12 * 2 + 3 * 5);
+  assert.equal(wholeSeconds(plan), null);
+});
+
 describe('with what the plan says of each stage', () => {
   const stages = [aStage({ steps: 100, stepsPerEpoch: 100 }), aStage({ name: 'blocks', steps: 50, stepsPerEpoch: 50 })];
   /** One trainer computes nothing in a step of the head, and 2 s in one of the blocks; the first pass takes it 60 s. */
@@ -49,9 +66,9 @@ describe('with what the plan says of each stage', () => {
     testSeconds: 10,
   };
   const long = aPlan({ stages, usualTimes, shards: 8, replicas: 2 });
-  const left = (seen: readonly StageRecord[], reached: object): number =>
+  const left = (seen: readonly StageRecord[], reached: object, known: object = {}): number =>
     remainingSeconds(
-      { plan: long, stages: seen },
+      { plan: long, stages: seen, ...known },
       { step: 0, stepSeconds: 0, ratio: 0, passSeconds: 0, isPassAhead: false, waitedSeconds: 0, ...reached },
     );
 
@@ -61,6 +78,7 @@ describe('with what the plan says of each stage', () => {
   it('the whole time is known before anything has run', () => {
     // Each step has 20 ms beside computing, and each epoch 100 ms beside steps.
     near(left([], { isPassAhead: true }), 30 + 100 * 0.02 + 50 * 1.02 + 2 * 0.1 + 5);
+    near(wholeSeconds(long) ?? 0, left([], { isPassAhead: true }));
   });
 
   it('time goes by while trainers try the network, and before they have told of their pass', () => {
@@ -71,6 +89,9 @@ describe('with what the plan says of each stage', () => {
     near(at([], 20), at([], 60));
     near(at([stage({})], 0), at([], 20));
     near(at([stage({})], 0) - at([stage({})], 12), 12);
+    // Half of the pass at most is taken for done, and nothing of one that is not ahead.
+    near(at([stage({})], 0) - at([stage({})], 100), 15);
+    near(left([stage({})], { waitedSeconds: 12 }), left([stage({})], {}));
   });
 
   it('a first pass that takes three times as long tells how slow the machine is', () => {
@@ -133,6 +154,44 @@ describe('with what the plan says of each stage', () => {
     near(at([], 0, two), 40 ** 0.4 * 160 ** 0.6 + 40 ** 0.75 * 160 ** 0.25);
     const [falling, rising] = [trained(4, 3, 2, 1), trained(1, 2, 3, 4)];
     near(falling / rising, 8 ** 0.8);
+  });
+
+  it('nothing is left after the last step', () => {
+    assert.equal(left([stage({}), stage({})], { ratio: 1 }), 0);
+  });
+
+  it('the trainers that there are share the work, not those that the job began with', () => {
+    const generation = { members: new Array(4).fill({}) } as unknown as Generation;
+    near(left([], { isPassAhead: true }, { generation }), 15 + 100 * 0.02 + 50 * 0.52 + 0.2 + 2.5);
+  });
+
+  it('a step that mostly computes tells how slow the machine is, and one that mostly waits does not', () => {
+    // A step usually computes for 1 s in the first stage, and for 2 s in the second.
+    const computing = [0.25, 0.5].map((shardSeconds) => ({ passSeconds: 0, shardSeconds }));
+    const known = { plan: { ...long, usualTimes: { stages: computing, testSeconds: 0 } } };
+    near(left([], {}, known), 100 * 1.02 + 50 * 2.04 + 0.2);
+    near(left([stage({})], { step: 2, stepSeconds: 1.5 }, known), 100 * 1.5 + 50 * 3 + 0.2);
+    near(left([stage({})], { step: 2, stepSeconds: 3 }, known), 100 * 3 + 50 * 4 + 0.2);
+  });
+
+  /** A first stage whose pass took three times as long as usual, and whose steps take 0.1 s. */
+  const slow = { epochs: [epoch(100, 90), epoch(1)], epochsDone: 2, endedAt: 1 };
+  const begun = stage({ firstStep: 101 });
+  const later = { step: 101, ratio: 110 / 150 };
+
+  it('a finished pass tells how slow the machine is, if this job made it and its epoch is still known', () => {
+    near(left([stage(slow), begun], later), 40 * (0.1 + 3) + 0.1 + 15);
+    near(left([stage({ ...slow, epochsDone: 3 }), begun], later), 40 * (0.1 + 1) + 0.1 + 5);
+    near(left([stage({ ...slow, reused: {} }), begun], { ...later, stepSeconds: 3 }), 40 * 3 + 0.1 + 5);
+  });
+
+  it('of several passes the newest counts that was planned and has been seen', () => {
+    const second = stage({ firstStep: 101, epochs: [epoch(50, 20), epoch(30)], epochsDone: 2 });
+    near(left([stage(slow), second], { ...later, passSeconds: 5 }), 40 * 3 + 0.1 + 15);
+    const passes = [usualTimes.stages[0], { passSeconds: 20, shardSeconds: 0.25 }];
+    const known = { plan: { ...long, usualTimes: { ...usualTimes, stages: passes } } };
+    near(left([stage(slow), begun], later, known), 40 * (0.1 + 3) + 0.1 + 15);
+    near(left([stage(slow), second], later, known), 40 * 3 + 0.1 + 10);
   });
 
   it('features from a cache do not make a machine fast', () => {

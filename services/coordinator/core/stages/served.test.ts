@@ -3,7 +3,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { aPlan, aStage, Play } from '../../testing/builders.ts';
+import { directiveMessage } from '../membership/directive.ts';
 import { servingOf } from '../state/standing.ts';
+import { jobStatus } from './progress.ts';
 
 const alone = aPlan({ replicas: 2, stages: [aStage({ steps: 4 })] });
 const repeat = { serve: 'ifBetter', metric: 'loss', served: { run: 'last-night' } } as const;
@@ -36,3 +38,17 @@ for (const [right, isServed] of [
     assert.deepEqual([play.kind(), servingOf(play.state)?.isServed], ['finish', isServed]);
   });
 }
+
+it('has the served model write nothing after the prompts', () => {
+  const { state } = atTest();
+  assert.deepEqual(directiveMessage({ ...state, plan: { ...plan, prompts: [[1, 2]] } })?.evaluate?.prompts, []);
+});
+
+it('decides once it is tested, and says so in its status once it has succeeded', () => {
+  const play = tested(atTest(), 7);
+  assert.equal(servingOf(play.state), null);
+  assert.equal(jobStatus(tested(play, 6).state, [], 0).serving, null);
+  play.tell({ kind: 'exported', weightsDigest: 'sha256:w' });
+  const reason = 'no better than last-night on the same test set: accuracy 60.0 % against 70.0 %';
+  assert.deepEqual(jobStatus(play.state, [], 0).serving, { isServed: false, reason, before: 'last-night' });
+});

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { aHello, aPlan, aReady, aStage, incarnationOf, Play, type Script } from '../../testing/builders.ts';
+import { assertIgnored } from '../../testing/moves.ts';
 import type { JobState, StageResult } from '../state/state.ts';
 import { nextKey } from './stage-reuse.ts';
 
@@ -184,6 +185,12 @@ describe('training', () => {
     assert.deepEqual(play.tell({ kind: 'started' }), [{ kind: 'findStages' }]);
     play.tell({ kind: 'stagesFound', results: [], badSamples: [] });
     assert.deepEqual(play.tell({ kind: 'started' }), []);
+  });
+
+  it('takes nothing over once the job has ended', () => {
+    const play = new Play(plan, null).gather(2);
+    play.tell({ kind: 'cancel', reason: 'enough' });
+    assertIgnored(play, { kind: 'stagesFound', results: kept, badSamples: [] });
   });
 
   it('counts the bad samples of reused stages as its own', () => {

@@ -7,7 +7,7 @@ import { rankedBlocksMax } from '@thaw/common/model/stages/ranked.ts';
 import fc from 'fast-check';
 import { aPlan, aStage, incarnationOf, Play, someNorms } from '../../testing/builders.ts';
 import { directiveMessage } from '../membership/directive.ts';
-import { rankBlocks } from './ranking.ts';
+import { normsProblem, rankBlocks } from './ranking.ts';
 import { stageKey } from './stage-key.ts';
 
 const facts = (digit: string): string => `sha256:${digit.repeat(64)}`;
@@ -85,6 +85,13 @@ const aBlock = (i: number) => ({
   block: `block_${i}_of_a_long_name_such_as_networks_have_them`,
   gradient: 1 / 3,
   weights: i + 1,
+});
+
+it('as many blocks as are ranked may be measured, with norms of zero and none that is infinite', () => {
+  const blocks = Array.from({ length: rankedBlocksMax }, (_, i) => ({ ...aBlock(i), gradient: 0 }));
+  assert.equal(normsProblem({ count: 1, blocks }), null);
+  const infinite = [{ block: 'a', gradient: Number.POSITIVE_INFINITY, weights: 1 }];
+  assert.equal(normsProblem({ count: 1, blocks: infinite }), 'measured norms of a that are no numbers: Infinity and 1');
 });
 
 /** Plays a job up to the measurement. The best epoch of its first stage is the first one. */

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { training } from '../../testing/moves.ts';
 import { jobStateVersion } from './state.ts';
-import { decodeState } from './stored-form.ts';
+import { decodeState, encodeState, sameStored, stateBytesMax } from './stored-form.ts';
 
 test('a state of version 8 is read, and is of the engine that computes the same bits today', () => {
   const engineClass = {
@@ -22,4 +23,26 @@ test('a state of version 8 is read, and is of the engine that computes the same 
     },
     probeDigest: 'a probe',
   });
+});
+
+test('a state that is older than version 8 is refused', () => {
+  const message = /has version 7; this Thaw knows versions 8 to/;
+  assert.throws(() => decodeState(Buffer.from('{"version":7}')), { code: 'VersionUnknown', message });
+});
+
+test('a state is stored up to its limit, and not a byte beyond', () => {
+  const state = { ...training(1).state, reason: '' };
+  const reason = 'x'.repeat(stateBytesMax - encodeState(state).length);
+  assert.equal(encodeState({ ...state, reason }).length, 512 * 1024);
+  const message = "the job's state takes 524289 bytes; at most 524288 are stored";
+  assert.throws(() => encodeState({ ...state, reason: `${reason}x` }), { message });
+});
+
+test('a state is written again for every change but of reports and of events that were published', () => {
+  const { state } = training(1);
+  const changes = [{ pending: { ...state.pending } }, { outbox: [] }, { reachedStep: 3 }];
+  assert.deepEqual(
+    changes.map((change) => sameStored(state, { ...state, ...change })),
+    [true, true, false],
+  );
 });

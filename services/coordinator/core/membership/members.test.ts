@@ -1,0 +1,133 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { aHello, aPlan, aReady, incarnationOf, Play } from '../../testing/builders.ts';
+import { assertIgnored, logged, membersOf, training } from '../../testing/moves.ts';
+import type { CoreEvent } from '../state/events.ts';
+
+const failure = { code: 'EngineUnavailable', message: 'no addon', stage: 0, step: 0, tensor: '' };
+
+/** All that a trainer can say of itself, and that can be said of it. */
+function newsOf(index: number): CoreEvent[] {
+  const [from, { name, pid }] = [incarnationOf(index), aHello(index)];
+  return [
+    { kind: 'ready', from, ready: aReady() },
+    { kind: 'leaving', from, reason: 'SIGTERM' },
+    { kind: 'goodbye', from, reason: 'done' },
+    { kind: 'failure', from, failure },
+    { kind: 'lost', from, reason: 'silent' },
+    { kind: 'exited', name, pid, reason: 'SIGKILL' },
+  ];
+}
+
+describe('a trainer that comes', () => {
+  it('is let in if it knows this job and term, and takes its place by its incarnation', () => {
+    const play = new Play(aPlan());
+    const known = { jobDigest: play.state.plan.jobDigest, highestTerm: play.state.term };
+    for (const index of [2, 0, 1]) play.tell({ kind: 'hello', hello: aHello(index, known) });
+    assert.deepEqual(
+      play.state.members.map(({ pid }) => pid),
+      [100, 101, 102],
+    );
+  });
+
+  it('is ready once, and only with an engine', () => {
+    const play = new Play(aPlan()).gather(1);
+    play.tell({ kind: 'hello', hello: aHello(1) });
+    assertIgnored(
+      play,
+      { kind: 'ready', from: incarnationOf(0), ready: aReady({ metricsPort: 1 }) },
+      { kind: 'ready', from: incarnationOf(1), ready: aReady({ engineClass: null }) },
+    );
+  });
+
+  it('is refused with another engine class, though its probe is the same', () => {
+    const play = new Play(aPlan()).gather(1);
+    const engineClass = {
+      engine: 'tensorflow',
+      version: '2',
+      device: 'GPU',
+      cpuFeatures: 'fma',
+      threads: 4,
+      gpu: 'T4',
+    };
+    play.tell({ kind: 'hello', hello: aHello(1) });
+    const effects = play.tell({ kind: 'ready', from: incarnationOf(1), ready: aReady({ engineClass }) });
+    const message =
+      'trainer-1 computes other bits than the job: another engine class. ' +
+      'Trainer: tensorflow 2 on T4 [fma], 4 threads, probe abc. Job: cpu 1 on cpu [avx2], 1 threads, probe abc';
+    assert.deepEqual(effects, [{ kind: 'refuse', to: incarnationOf(1), code: 'EngineClassMismatch', message }]);
+    assert.equal(play.state.reason, `refused: ${message}`);
+  });
+
+  it('fails the job by an error of its own while nothing has been trained', () => {
+    const play = new Play(aPlan()).gather(1);
+    play.tell({ kind: 'failure', from: incarnationOf(0), failure });
+    assert.deepEqual(play.state.failure, { code: failure.code, message: 'trainer-0: no addon', trainer: 'trainer-0' });
+  });
+
+  it('as a guest is not waited for, and trains from the first step if it is ready by then', () => {
+    const play = new Play(aPlan()).gather(1);
+    for (const index of [7, 8]) play.tell({ kind: 'hello', hello: aHello(index, { isGuest: true }) });
+    play.tell({ kind: 'ready', from: incarnationOf(7), ready: aReady() });
+    assert.deepEqual([play.state.phase, play.state.reason], ['Gathering', '1 of 2 trainers ready']);
+    assert.deepEqual(membersOf(play.join(1, 1)), [0, 1, 7]);
+    assert.ok(logged(play, 'trainerReady').every((entry) => !('computesApart' in entry)));
+  });
+});
+
+describe('a trainer that goes', () => {
+  it('is lost when a process of both its name and its id has ended', () => {
+    const play = training(2);
+    const exited = { kind: 'exited', name: 'trainer-1', pid: 101, reason: 'SIGKILL' } as const;
+    assertIgnored(play, { ...exited, pid: 100 }, { ...exited, name: 'trainer-7' });
+    assert.deepEqual(play.tell(exited)[0], { kind: 'disconnect', to: incarnationOf(1) });
+    assert.deepEqual(logged(play, 'trainerLost'), [
+      { kind: 'trainerLost', trainer: 'trainer-1', pid: 101, reason: 'SIGKILL' },
+    ]);
+  });
+
+  it('with a goodbye has left, and the others go on without it', () => {
+    const play = training(2);
+    play.tell({ kind: 'goodbye', from: incarnationOf(0), reason: 'done' });
+    assert.deepEqual(logged(play, 'trainerLeft'), [
+      { kind: 'trainerLeft', trainer: 'trainer-0', pid: 100, reason: 'done' },
+    ]);
+    assert.deepEqual([play.kind(), membersOf(play)], ['halt', [1]]);
+  });
+
+  it('is released for the reason that it gave first', () => {
+    const play = training(2).answer();
+    play.tell({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
+    assertIgnored(play, { kind: 'leaving', from: incarnationOf(0), reason: 'SIGINT' });
+    assert.equal(logged(play.answer().answer(), 'trainerLeft')[0]?.reason, 'SIGTERM');
+  });
+
+  it('before it is ready is released at once', () => {
+    const play = training(1);
+    play.tell({ kind: 'hello', hello: aHello(5) });
+    const effects = play.tell({ kind: 'leaving', from: incarnationOf(5), reason: 'SIGTERM' });
+    assert.deepEqual(effects, [{ kind: 'release', to: incarnationOf(5), revision: 2, reason: 'SIGTERM' }]);
+  });
+});
+
+it('news of a trainer that was never let in changes nothing', () => {
+  assertIgnored(training(2), ...newsOf(7));
+});
+
+it('a number of trainers that the job has, or may not have, changes nothing', () => {
+  assertIgnored(training(2), ...[2, 0, 9].map((replicas) => ({ kind: 'scale', replicas }) as const));
+});
+
+it('once the job is trained, nobody is let in and no news of trainers counts', () => {
+  const play = training(2);
+  play.tell({ kind: 'hello', hello: aHello(5) });
+  assertIgnored(play.playOn(), ...newsOf(0), ...newsOf(5), { kind: 'scale', replicas: 3 });
+  const { state } = play;
+  const refusal = {
+    kind: 'refuse',
+    to: incarnationOf(6),
+    code: 'ProtocolViolation',
+    message: 'the job is over: Exporting',
+  };
+  assert.deepEqual([play.tell({ kind: 'hello', hello: aHello(6) }), play.state], [[refusal], state]);
+});
