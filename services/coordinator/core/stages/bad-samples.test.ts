@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { aPlan, incarnationOf, Play } from '../../testing/builders.ts';
+import { assertIgnored, training } from '../../testing/moves.ts';
 import { encodeState, stateBytesMax } from '../state/stored-form.ts';
 
 const bad = (id: string) => ({ split: 'train', id, reason: 'cut short' });
@@ -28,4 +29,40 @@ it('ends a job over its limit with a message of bounded length', () => {
   assert.equal(play.state.failure?.code, 'TooManyBadSamples');
   assert.ok((play.state.failure?.message.length ?? 0) < 70_000);
   assert.ok(encodeState(play.state).length < stateBytesMax);
+});
+
+it('names the first 20 of the set that is over its limit, and counts the others', () => {
+  const play = training(2, { maxBadSamples: 0.2 });
+  const ids = Array.from({ length: 23 }, (_, i) => `${i}.png`);
+  play.tell({
+    kind: 'badSamples',
+    from: incarnationOf(0),
+    samples: [{ ...bad('t.png'), split: 'test' }, ...ids.map(bad)],
+  });
+  assert.deepEqual(play.state.failure?.message.split('\n'), [
+    '23 of 100 train samples are unreadable; data.maxBadSamples allows 20 %:',
+    ...ids.slice(0, 20).map((id) => `  ${id}: cut short`),
+    '  and 3 more',
+  ]);
+});
+
+it('keeps the beginning of a long reason', () => {
+  const play = training(2);
+  play.tell({ kind: 'badSamples', from: incarnationOf(0), samples: [{ ...bad('a.png'), reason: 'x'.repeat(201) }] });
+  assert.deepEqual(play.state.badSamples.listed, [{ ...bad('a.png'), reason: 'x'.repeat(200) }]);
+});
+
+it('counts no sample of a set that there is not, and none once the job is over', () => {
+  const play = training(2);
+  assertIgnored(play, { kind: 'badSamples', from: incarnationOf(0), samples: [{ ...bad('a.png'), split: 'other' }] });
+  play.tell({ kind: 'cancel', reason: 'enough' });
+  assertIgnored(play, { kind: 'badSamples', from: incarnationOf(0), samples: [bad('a.png')] });
+});
+
+it('says its limit as it was given, without the error of a product', () => {
+  const play = training(2, { maxBadSamples: 0.07 });
+  const samples = ['a', 'b'].map((id) => ({ ...bad(id), split: 'test' }));
+  play.tell({ kind: 'badSamples', from: incarnationOf(0), samples });
+  const message = '2 of 20 test samples are unreadable; data.maxBadSamples allows 7 %:\n  a: cut short\n  b: cut short';
+  assert.equal(play.state.failure?.message, message);
 });

@@ -52,8 +52,9 @@ function overLimit({ plan, badSamples }: JobState, split: SetName): string {
   const lines = ofSplit.slice(0, badSamplesInMessage).map(({ id, reason }) => `  ${id}: ${reason}`);
   const count = badSamples.counts[split] ?? 0;
   const more = count > lines.length ? [`  and ${count - lines.length} more`] : [];
+  const percent = Number((100 * plan.maxBadSamples).toPrecision(3));
   return [
-    `${count} of ${plan.samples[split]} ${split} samples are unreadable; data.maxBadSamples allows ${plan.maxBadSamples * 100} %:`,
+    `${count} of ${plan.samples[split]} ${split} samples are unreadable; data.maxBadSamples allows ${percent} %:`,
     ...lines,
     ...more,
   ].join('\n');
