@@ -68,3 +68,10 @@ it('a trainer is refused with a reason or disconnected without one, and at last 
   sessions.closeAll();
   assert.deepEqual(nameless.sent, ['end']);
 });
+
+it('a stream that is refused is told what it began with', () => {
+  const message = 'found heartbeat ("") first; expected a hello with 16 hex digits';
+  assert.deepEqual(someSessions().open({ body: 'heartbeat' }).sent[0], {
+    refusal: { code: 'ProtocolViolation', message },
+  });
+});

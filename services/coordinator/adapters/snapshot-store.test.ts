@@ -101,3 +101,10 @@ it('refuses a file of another version, and one whose bits this Thaw does not com
     /it: found numerics version 0; .*finished by the Thaw/,
   );
 });
+
+it('does not take a file of another kind for damage, after which it would go back to an older one', async () => {
+  const [older, blobs] = [await store(4), diskBlobStore(folder)];
+  const other = { ...older, step: 9, digest: await blobs.put('{"kind":"other","version":2}') };
+  const message = /^the snapshot after step 9: found other version 2; expected thaw-snapshot/;
+  await assert.rejects(findSnapshot(blobs, [other, older]), { code: 'VersionUnknown', message });
+});

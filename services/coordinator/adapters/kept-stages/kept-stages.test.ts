@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { type Digest, digestOfJson, fileNameOf } from '@thaw/common/data/digest.ts';
+import { statesOf } from '../../core/state/kept-stage.ts';
 import type { StageResult } from '../../core/state/state.ts';
 import type { StageResults } from '../../runtime/ports.ts';
 import { aPlan, aStage, Play } from '../../testing/builders.ts';
@@ -13,6 +14,7 @@ import { beyondLimits } from './limits.ts';
 import { filesToRemove, listStages, removeFiles, resultFile, stageFolder } from './stage-folder.ts';
 
 const now = Date.UTC(2026, 0, 5);
+const epochsKey = `sha256:${'e'.repeat(64)}` as const;
 const bad = [{ split: 'train', id: 'yes/7.png', reason: 'truncated' }];
 /** Two stages as the real core keeps them. `aJob` puts in their states. */
 const [first, second] = new Play(aPlan({ stages: [aStage(), aStage({ name: 'block' })] }))
@@ -77,7 +79,6 @@ describe('kept stages', () => {
   });
 
   it('are found by the key of their epochs, for a longer stage', async () => {
-    const epochsKey = `sha256:${'e'.repeat(64)}` as const;
     const job = aJob('job');
     const stage = await withStates(first, job, 'first');
     const shorter = { ...stage, record: { ...stage.record, epochsKey } };
@@ -86,6 +87,23 @@ describe('kept stages', () => {
     const found = await other.stages.find({ next: () => null, nextEpochs: () => epochsKey });
     assert.deepEqual([found.results, found.shorter], [[], { ...shorter, key: epochsKey }]);
     await other.blobs.verify(shorter.held.digest);
+  });
+
+  it('have every field that a record may have, and need none that only some have', async () => {
+    const job = aJob('job');
+    const stage = await withStates(first, job, 'first');
+    const retention = { accuracy: 0.5, loss: 2, drop: 0.25 };
+    const record = {
+      ...stage.record,
+      epochs: stage.record.epochs.map(({ accuracy: _, ...epoch }) => ({ ...epoch, validation: null, retention })),
+      plateau: { best: 0.5, stale: 1 },
+      entry: stage.held,
+      ranking: { samples: 8, blocks: [{ block: 'a', gradient: 1, weights: 2, ratio: 0.5 }] },
+      rolledBack: { drop: 0.25, maxDrop: 0.125, toEpoch: 0 },
+      best: { epoch: 0, value: 0.5, stored: null },
+    };
+    await job.stages.keep({ ...stage, record }, []);
+    assert.deepEqual((await search(aJob('other'), [stage])).results, [{ ...stage, record }]);
   });
 
   it('are found by another job, with their states in its own store', async () => {
@@ -133,6 +151,10 @@ describe('kept stages', () => {
     ['an unknown version', (kept) => edited(fileOf(kept), '{"version":1', '{"version":2')],
     ['the figures of another Thaw', (kept) => resealed(fileOf(kept), '"count"', '"counted"')],
     [
+      'a key that is no digest',
+      (kept) => resealed(fileOf(kept), `"stage":1,"key":"${kept.key}"`, '"stage":1,"key":"other"'),
+    ],
+    [
       'the name of another',
       async (kept) => writeFile(fileOf(kept), await readFile(fileOf({ ...kept, key: first.key }))),
     ],
@@ -177,11 +199,54 @@ describe('kept stages', () => {
     assert.equal(warnings.length, 2);
   });
 
+  it('leave no part of a state that could not be read to its end', async () => {
+    const job = aJob('job');
+    const stream = () => assert.fail('the disk is gone');
+    await aJob('job', { blobs: { ...job.blobs, stream } }).stages.keep(await withStates(first, job, 'first'), []);
+    assert.deepEqual([await readdir(stageFolder(cacheDirectory).states), warnings.length], [[], 1]);
+  });
+
+  it('with more than 50,000 bad samples are not kept', async () => {
+    const job = aJob('job', { bytesMax: 1e9 });
+    await job.stages.keep(await withStates(first, job, 'first'), new Array(50_001).fill(bad[0]));
+    assert.deepEqual([await listStages(stageFolder(cacheDirectory)), warnings.length], [[], 1]);
+  });
+
   it('that alone are over the bound are not kept', async () => {
     const job = aJob('job', { bytesMax: 150 });
     await job.stages.keep(await withStates(first, job, 'first'), []);
     assert.deepEqual(await listStages(stageFolder(cacheDirectory)), []);
     assert.equal(warnings.length, 1);
+  });
+});
+
+describe('kept stages that a longer one begins with', () => {
+  /** Keeps both stages, the second one under the key of its epochs too. Returns a search for a longer second stage. */
+  async function keepShorter(changes: Partial<StageResult['record']> = {}) {
+    const [before, last] = await keepBoth();
+    await aJob('job').stages.keep({ ...last, record: { ...last.record, epochsKey, ...changes } }, bad);
+    const other = aJob('other');
+    const find = () =>
+      other.stages.find({ next: ({ length }) => (length === 0 ? before.key : null), nextEpochs: () => epochsKey });
+    return { before, last, other, find };
+  }
+
+  it('bring the states of the stage before along with the epochs of a shorter one', async () => {
+    const { before, last, other, find } = await keepShorter();
+    const { results, shorter, badSamples } = await find();
+    assert.deepEqual([results, shorter?.held, badSamples], [[before], last.held, bad]);
+    for (const digest of [before, last].flatMap(statesOf)) assert.ok(await other.blobs.has(digest));
+  });
+
+  it('are found without the epochs of a shorter one whose state is lost', async () => {
+    const { before, last, find } = await keepShorter();
+    await rm(stateFile(last.held.digest));
+    assert.deepEqual([await find(), warnings.length], [{ results: [before], badSamples: bad }, 1]);
+  });
+
+  it('offer no epochs of a stage that was rolled back', async () => {
+    const { find } = await keepShorter({ rolledBack: { toEpoch: 0 }, best: { epoch: 3, value: 0.5, stored: null } });
+    assert.deepEqual([(await find()).shorter, warnings], [undefined, []]);
   });
 });
 
@@ -209,6 +274,23 @@ describe('the oldest stages', () => {
     await search(aJob('other', { wall: () => now }), kept.slice(0, 1));
     const [newest] = await listStages(stageFolder(cacheDirectory));
     assert.equal(newest?.key, first.key);
+  });
+
+  it('are listed by their keys where they are as old, with shared states once and without other files', async () => {
+    const job = aJob('job');
+    const kept = [await withStates(first, job, 'same'), await withStates(second, job, 'same')];
+    for (const one of kept) await job.stages.keep(one, []);
+    for (const one of kept) await utimes(fileOf(one), 1, now / 1000);
+    await writeFile(path.join(stageFolder(cacheDirectory).results, 'notes.json'), '{}');
+    const [one, other] = kept.toSorted((a, b) => a.key.localeCompare(b.key)) as [StageResult, StageResult];
+    const listed = await listStages(stageFolder(cacheDirectory));
+    assert.deepEqual(
+      listed.map(({ key, bytes }) => [key, bytes]),
+      [
+        [one.key, (await readFile(fileOf(one))).length + 200],
+        [other.key, (await readFile(fileOf(other))).length],
+      ],
+    );
   });
 
   it('go by age, and two may remove them at once', async () => {
