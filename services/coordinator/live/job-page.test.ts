@@ -72,14 +72,15 @@ it('shows all of a run that another coordinator began, and stays small however l
   assert.ok(bytes < 100_000, `${bytes} bytes`);
 });
 
+const beat = (waitingFor: string) => ({
+  ...{ generation: 1, step: 1, phase: 'exchange', ticks: 1, waitingFor, metrics: {}, learningRate: 0 },
+  ...{ gradientNorm: 0, samplesPerSecond: 1, stepSeconds: 1, done: 0, total: 0, phaseSeconds: 0 },
+  ...{ waitedSeconds: 0, ownSeconds: 0, exchangeSeconds: 0, gradientBytes: 0 },
+});
+
 it('says whom the others wait for once it has seen it for a while', async () => {
   const { page, play, beats } = showRun(path.join(folder, 'slow.jsonl'));
   play.gather(2);
-  const beat = (waitingFor: string) => ({
-    ...{ generation: 1, step: 1, phase: 'exchange', ticks: 1, waitingFor, metrics: {}, learningRate: 0 },
-    ...{ gradientNorm: 0, samplesPerSecond: 1, stepSeconds: 1, done: 0, total: 0, phaseSeconds: 0 },
-    ...{ waitedSeconds: 0, ownSeconds: 0, exchangeSeconds: 0, gradientBytes: 0 },
-  });
   for (let second = 0; second < 20; second++) {
     beats.set(incarnationOf(0), beat(second % 2 === 0 ? 'trainer-1' : ''));
     beats.set(incarnationOf(1), beat(''));
@@ -87,6 +88,28 @@ it('says whom the others wait for once it has seen it for a while', async () => 
     page.note();
   }
   assert.match(textOf(await page.make()), /The others wait for trainer-1 50 % of the time/);
+});
+
+it('does not count the waits of an evaluation against a trainer', async () => {
+  const { page, play, beats } = showRun(path.join(folder, 'evaluating.jsonl'));
+  play.gather(2).answer();
+  beats.set(incarnationOf(0), beat('trainer-1'));
+  for (let second = 0; second < 20; second++) page.note();
+  play.answer().answer();
+  assert.doesNotMatch(textOf(await page.make()), /others wait for/);
+});
+
+it('draws what is left of the old task, and marks the epoch that was tested', async () => {
+  const { page, play, write } = showRun(path.join(folder, 'retention.jsonl'), {
+    retention: { classes: 2, maxDrop: null, onExceed: 'stop' },
+    samples: { train: 100, validation: 20, test: 20, retention: 10 },
+    parts: { validation: 3, test: 3, retention: 1 },
+  });
+  play.gather(2).playOn([5, 8]);
+  await write();
+  const shown = textOf(await page.make());
+  assert.match(shown, /Accuracy on the old task/);
+  assert.match(shown, /epoch 2: its weights were tested and exported/);
 });
 
 it('is made at most once a second for those who only load it', async () => {

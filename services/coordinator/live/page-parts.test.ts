@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
+import { none } from '@thaw/common/text/number-text.ts';
 import type { Markup } from '@thaw/pages/markup.ts';
 import { aPlan, aStage, Play } from '../testing/builders.ts';
 import type { LiveData } from './live-data.ts';
@@ -60,6 +61,18 @@ test('the slowest trainer is told after a while, for a share of the time, and fo
   assert.equal(waits.longest(), null);
 });
 
+test('a trainer is told from 15 % of the time on, and never one that trains alone', () => {
+  const [two, alone] = [createWaits(), createWaits()];
+  for (let second = 0; second < 20; second++) {
+    two.note([
+      { trainer: 'a', waitingFor: second < 3 ? ['b'] : [] },
+      { trainer: 'b', waitingFor: [] },
+    ]);
+    alone.note([{ trainer: 'a', waitingFor: [] }]);
+  }
+  assert.deepEqual([two.longest(), alone.longest()], [{ trainer: 'b', share: 0.15 }, null]);
+});
+
 test('numbers are shown as ranges', () => {
   assert.deepEqual([[], [4], [0, 1, 2, 5, 7, 8]].map(rangesText), ['none', '4', '0–2, 5, 7–8']);
 });
@@ -103,11 +116,20 @@ function data(given: object, ofStatus: object = {}): LiveData {
 test('a run that could be faster says why', () => {
   const parts = (reading: number) => ({ parts: { data: reading, features: 1, compute: 1, exchange: 1, apply: 1 } });
   assert.deepEqual(delays(data({ lastEpoch: parts(0.9) })), []);
+  assert.deepEqual(
+    delays(data({ lastEpoch: { parts: { data: 0, features: 0, compute: 0, exchange: 0, apply: 0 } } })),
+    [],
+  );
+  assert.match(delays(data({ lastEpoch: parts(8) }))[0] ?? '', /^Reading samples took 67 %/);
   assert.deepEqual(delays(data({ lastEpoch: parts(1) })), ["Reading samples took 20 % of the last epoch's steps."]);
   assert.deepEqual(delays(data({}, { trainersReady: 1, trainersWanted: 4 })), [
     'Only 1 of the 4 trainers is ready that the job wants.',
   ]);
   assert.deepEqual(delays(data({}, { trainersReady: 1, trainersWanted: 4, state: 'Gathering' })), []);
+  assert.deepEqual(delays(data({}, { trainersReady: 0, state: 'Suspended' })), []);
+  assert.match(delays(data({}, { trainersWanted: 4 }))[0] ?? '', /^Only 2 of the 4 trainers are ready/);
+  const advice = { trainers: 5, savedSeconds: 40, limit: 'decoding' };
+  assert.deepEqual(delays(data({}, { advice, trainersAsked: 2 })), ['+3 trainers would save 40 s; limit: decoding.']);
   const awaited = { trainer: 'trainer-2', share: 0.256 };
   assert.match(delays(data({ awaited }))[0] ?? '', /^The others wait for trainer-2 26 % of the time/);
   assert.deepEqual(delays(data({ awaited }, { state: 'Evaluating' })), []);
@@ -135,6 +157,18 @@ test('the top of the page says how far and how good the run is', () => {
   assert.deepEqual(titles, ['25 % digits', 'digits', 'digits: failed']);
 });
 
+test('the top of the page shows no figure that has not been measured', () => {
+  for (const early of [{ progress, generation: 0 }, { progress: null }]) {
+    assert.equal(textOf(nowMarkup(data({}, early))), 'Training trainers 2 of 2 ready');
+  }
+  const begun = { ...progress, remainingSeconds: 0, loss: 0, metrics: { accuracy: 0 } };
+  const shown = textOf(nowMarkup(data({}, { progress: begun })));
+  assert.ok(
+    shown.includes(`time left ${none} at the pace so far training loss ${none} validation ${none} after`),
+    shown,
+  );
+});
+
 test('a run that has ended says where its result lies, and what can be done next', () => {
   const good = textOf(endingMarkup(data({ isOver: true }, { state: 'Succeeded' })));
   assert.match(good, /report \/out\/a b\/report\.html model \/out\/a b\/model .*The run is over/);
@@ -150,7 +184,7 @@ test('a run that has ended says where its result lies, and what can be done next
 
 test('stages are done, reused, undone, under way or to come', () => {
   const record = (stage: number, given: object) => {
-    const usual = { reused: null, best: null, epochsDone: 2, ended: null, startedAt: 0, endedAt: 61_000 };
+    const usual = { reused: null, best: null, epochsDone: 2, ended: null, startedAt: 5000, endedAt: 66_000 };
     return { stage, ...usual, ...given };
   };
   const stages = [
@@ -186,6 +220,13 @@ test('trainers are listed with their shards and their work', () => {
     /trainer-0 trains, waits for trainer-1 [\d–, ]+ trainer-1 computes features 1.500 of 1.500 [\d–, ]+$/,
   );
   assert.match(textOf(trainersSection(data({ state, heartbeat: () => null })).body), /trainer-0 has not said yet/);
+});
+
+test('trainers are listed by the numbers in their names', () => {
+  const { state } = new Play(aPlan()).gather(2);
+  const members = state.members.map((member, i) => ({ ...member, name: i === 0 ? 'trainer-10' : 'trainer-9' }));
+  const shown = textOf(trainersSection(data({ state: { ...state, members }, heartbeat: () => null })).body);
+  assert.match(shown, /trainer-9 has not said yet 4–7 trainer-10 has not said yet 0–3$/);
 });
 
 test('each trainer says what it does: its phase, or that it comes or goes', () => {
@@ -225,4 +266,9 @@ test('a model that was tested before training ends with both results', () => {
   const { state } = new Play(aPlan({ prompts: [] })).gather(2).answer([2]).playOn([9]);
   const shown = textOf(endingMarkup(data({ state }, { state: 'Succeeded' })));
   assert.match(shown, /before training .*0\.8000.* test .*0\.1000.*, 30 /);
+});
+
+test('any other model ends with the result of its test alone', () => {
+  const { state } = new Play(aPlan()).gather(2).playOn([9]);
+  assert.match(textOf(endingMarkup(data({ state }, { state: 'Succeeded' }))), /^Succeeded test .*0\.1000/);
 });

@@ -55,6 +55,13 @@ it('lets the page run its own script and style, and ask nobody else', async () =
   assert.deepEqual([headers['cache-control'], headers['x-content-type-options']], ['no-store', 'nosniff']);
 });
 
+it('answers HEAD for the updates without anybody watching, and names the methods that it takes', async () => {
+  const watchers = watching;
+  const { statusCode, headers } = await ask('/updates', { method: 'HEAD' });
+  assert.deepEqual([statusCode, headers['content-type'], watching], [200, 'text/event-stream', watchers]);
+  assert.equal((await ask('/', { method: 'DELETE' })).resume().headers.allow, 'GET, HEAD');
+});
+
 it('streams updates, and says why somebody may not watch', async () => {
   const stream = await ask('/updates');
   assert.equal(stream.headers['content-type'], 'text/event-stream');
@@ -69,6 +76,9 @@ it('listens to other machines only where somebody has said that they may look', 
     pageListen({ THAW_PAGE_LISTEN, THAW_INSECURE_PLAINTEXT });
   assert.deepEqual([found(''), found('[::1]:7003')], ['127.0.0.1:0', '[::1]:7003']);
   assert.equal(found('0.0.0.0:7003', '1'), '0.0.0.0:7003');
-  assert.throws(() => found('0.0.0.0:7003'), { code: 'AccessDenied', message: /expected a loopback address/ });
+  assert.throws(() => found('0.0.0.0:7003'), {
+    code: 'AccessDenied',
+    message: /found 0\.0\.0\.0:7003, .*expected a loopback address/,
+  });
   assert.throws(() => found('7003', '1'), { code: 'SetupMissing', message: /expected host:port/ });
 });

@@ -62,3 +62,12 @@ it('a page that cannot be made is an error for its reader, and one line in the l
   await page.close();
   assert.deepEqual([await watching, warnings], ['', ['the live page could not be made']]);
 });
+
+it('200 may watch at once, and one more is told why not', async (context) => {
+  const { ask } = await aPage(context);
+  const watching = await Promise.all(Array.from({ length: 200 }, () => ask('/updates')));
+  assert.ok(watching.every((stream) => stream.resume().statusCode === 200));
+  const refused = await ask('/updates');
+  assert.equal(refused.statusCode, 503);
+  assert.match(await text(refused), /^200 others watch this run/);
+});

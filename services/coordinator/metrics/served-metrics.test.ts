@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Registry } from 'prom-client';
-import { aPlan, aStage, Play } from '../testing/builders.ts';
+import { aHello, aPlan, aStage, Play } from '../testing/builders.ts';
 import { coordinatorMetrics } from './coordinator-metrics.ts';
 import { blobMetrics, callMetrics, sampleMetrics } from './traffic-metrics.ts';
 
@@ -87,10 +87,35 @@ test('what is not known yet is not served', async () => {
   assertServed(await metricsOf(play), { 'failure{code="Internal"}': 1, phase: 6 });
 });
 
+test('a trainer that loads is not ready, and no rate is served before a step has had one', async () => {
+  const play = new Play(aPlan());
+  play.tell({ kind: 'hello', hello: aHello(0) });
+  const found = await metricsOf(play, { figures: () => ({ train: {}, validation: {}, test: {}, retention: {} }) });
+  assertServed(found, { trainers_ready: 0, trainers_wanted: 2, learning_rate: undefined });
+  assert.ok(!Object.keys(found).some((name) => name.startsWith('engine_info')));
+});
+
+test('a job that is trained has no stage and no time left, and tells what its stops have cost', async () => {
+  const play = new Play(aPlan()).gather(2).playOn();
+  const restorePoints = [8, 4].map((step) => ({ digest: 'sha256:a' as const, stage: 0, epoch: 0, step, states: [] }));
+  play.state = { ...play.state, restorePoints, resumed: { times: 2, stepsRedone: 5, at: null } };
+  assertServed(await metricsOf(play, { status: () => ({ progress: { ratio: 1, remainingSeconds: 0 } }) }), {
+    ...{
+      'stage_info{stage="head"}': undefined,
+      remaining_seconds: 0,
+      restore_point_step: 8,
+      resumes: 2,
+      steps_redone: 5,
+    },
+    'engine_info{engine="cpu",version="1",device="cpu"}': 1,
+  });
+});
+
 test('the pass of the frozen layers is served as the share of its samples that are through', async () => {
   const play = new Play(aPlan()).gather(2);
   for (const [progress, share] of [
     [{ phase: 'loading', step: 0 }, 0],
+    [{ phase: 'features', phaseDone: 0, phaseTotal: 0, step: 0 }, 0],
     [{ phase: 'features', phaseDone: 32, phaseTotal: 80, step: 0 }, 0.4],
     [{ phase: 'compute', phaseDone: 1, phaseTotal: 8, step: 1 }, 1],
   ] as const) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
-import { aPlan, aStage, Play } from '../testing/builders.ts';
+import { aHello, aPlan, aStage, Play } from '../testing/builders.ts';
 import { buildReport, testedFold } from './build-report.ts';
 
 const facts = {
@@ -84,6 +84,13 @@ test('a model that was tested before training, or against a served one, has both
 
 test('a fold keeps the sums of its test, without the samples that were kept for the page', () => {
   const { state } = new Play(aPlan()).gather(2).playOn([7]);
-  const { task, names, sums } = testedFold(state, facts.classes);
-  assert.deepEqual([task, names, sums.count, sums.kept], ['imageClassification', ['no', 'yes'], 30, {}]);
+  const { version, task, names, sums } = testedFold(state, facts.classes);
+  assert.deepEqual([version, task, names, sums.count, sums.kept], [1, 'imageClassification', ['no', 'yes'], 30, {}]);
+});
+
+test('trainers are named in the order of their names, whichever came first', () => {
+  const play = new Play(aPlan());
+  for (const [i, name] of ['b', 'a'].entries()) play.tell({ kind: 'hello', hello: aHello(i, { name }) });
+  const { state, now } = play.join(2).playOn();
+  assert.deepEqual(buildReport(state, { ...facts, endedAt: now }).trainers, ['a', 'b']);
 });

@@ -48,3 +48,14 @@ it('a temperature, thresholds, a model to serve, a fold and missing samples are 
   assert.deepEqual((await read('testedFold')).names, ['no', 'yes']);
   assert.deepEqual((await read('report')).missingSamples, { count: 1, listed: missing });
 });
+
+it('the report names the files of a pretrained model, and the first 200 of the missing samples', async (context) => {
+  const pretrained = { source: 'hf:owner/name', commit: 'abc', licence: null, files: [] };
+  const missing = Array.from({ length: 201 }, (_, i) => `${i}.png`);
+  const { state } = new Play(aPlan()).gather(2).playOn();
+  const report = await (await exported(context, state, { ...plain, pretrained, missing })).read('report');
+  assert.deepEqual(
+    [report.pretrained, report.missingSamples],
+    [pretrained, { count: 201, listed: missing.slice(0, 200) }],
+  );
+});

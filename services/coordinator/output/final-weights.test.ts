@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { digestOf } from '@thaw/common/data/digest.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { aPreparedJob } from '../testing/a-prepared-job.ts';
-import { finalWeights } from './final-weights.ts';
+import { finalWeights, trainedTensors, weightsDigest } from './final-weights.ts';
 
 const { graph, weights } = aPreparedJob({ stages: [] });
 const bias = 'head/output/bias';
@@ -23,4 +24,27 @@ test('a result has what was trained, or its average where there is one, and no s
 
 test('a tensor that the network does not have is refused by its name', () => {
   assert.throws(() => exportedBias({ 'average/head/other': 1 }), /the state: found average\/head\/other \[2\]/);
+});
+
+test('a tensor of another shape or type is refused, and so is a source that lacks one', () => {
+  const exported =
+    (stored: Parameters<typeof writeSafetensors>[0], source = weights) =>
+    () =>
+      finalWeights(graph, source, writeSafetensors(stored, {}), 'the state');
+  const message = `the state: found ${bias} [1x2]; expected 2`;
+  assert.throws(exported(new Map([[bias, { ...tensor(1), shape: [1, 2] }]])), { code: 'ModelInvalid', message });
+  assert.throws(exported(new Map([[bias, { shape: [2], data: Int32Array.of(1, 2) }]])), { code: 'ModelInvalid' });
+  const lacking = new Map([...weights].filter(([name]) => name !== bias));
+  assert.throws(exported(new Map(), lacking), { message: `${bias} has no value in the source weights` });
+});
+
+test('a layer may be called slot or average', () => {
+  const state = new Map([['head/slot/kernel', 1], ['head/average/kernel', 2]]); // biome-ignore format: a table
+  assert.deepEqual(trainedTensors(state), state);
+});
+
+test('the digest of weights is of name, shape and values of each tensor, in the order of the names', () => {
+  const hashed = (head: string, value: number) => [Buffer.from(head), Buffer.from(tensor(value).data.buffer)];
+  const bytes = Buffer.concat([...hashed('["a",[2]]', 1), ...hashed('["b",[2]]', 2)]);
+  assert.equal(weightsDigest(new Map(Object.entries({ b: tensor(2), a: tensor(1) }))), digestOf(bytes));
 });

@@ -8,7 +8,7 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aPreparedJob } from '../testing/a-prepared-job.ts';
 import { aStage } from '../testing/builders.ts';
-import { readGivenJob, requireSameJob, writeGivenJob } from './given-job.ts';
+import { firstDifference, readGivenJob, requireSameJob, writeGivenJob } from './given-job.ts';
 
 const prepared = aPreparedJob({ stages: [aStage()] });
 const text = { jobText: 'kind: FineTuneJob', fileName: 'job.yaml', baseDir: '/jobs' };
@@ -63,14 +63,37 @@ for (const { what, now, message } of [
   },
   {
     what: 'the data',
-    now: { ...prepared, ...otherDigest },
-    message: /the data .* has changed/,
+    now: { ...prepared, ...otherDigest, manifest: { ...prepared.manifest, digest: 'sha256:new' } },
+    message: new RegExp(`the data file:data has changed: found sha256:new; expected ${prepared.manifest.digest};`),
   },
 ] as const) {
   it(`refuses a job by the name of what has changed: ${what}`, async () => {
-    await assert.rejects(against(now as PreparedJob), { code: 'OutputConflict', message });
+    const data = { held: prepared.jobDigest, wanted: otherDigest.jobDigest };
+    await assert.rejects(against(now as PreparedJob), { code: 'OutputConflict', message, data });
   });
 }
+
+for (const [part, field, value] of [
+  ['trainers', 'threads', 4],
+  ['trainers', 'engine', 'wasm'],
+  ['trainers', 'products', 'bfloat16'],
+  ['output', 'weights', 'last'],
+  ['output', 'metric', 'loss'],
+  ['output', 'calibrate', 'temperature'],
+] as const) {
+  it(`names ${part}.${field} by its place in the job file`, async () => {
+    const changed = { ...prepared, ...otherDigest, job: { ...job, [part]: { ...job[part], [field]: value } } };
+    await assert.rejects(against(changed), {
+      message: new RegExp(`found ${part}\\.${field} ${JSON.stringify(value)};`),
+    });
+  });
+}
+
+it('names a group of fields that only one of the jobs has', () => {
+  const [off, on] = [{ mixup: null }, { mixup: { alpha: 1 } }];
+  assert.deepEqual(firstDifference(off, on), { path: 'mixup', before: null, now: { alpha: 1 } });
+  assert.deepEqual(firstDifference(on, off), { path: 'mixup', before: { alpha: 1 }, now: null });
+});
 
 it('says so where no run was begun', async () => {
   await assert.rejects(readGivenJob('/nowhere'), { code: 'OutputConflict', message: /holds no run .*given-job\.json/ });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, stat } from 'node:fs/promises';
+import { mkdir, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -24,4 +24,12 @@ it('keeps a given token in place of its own, and says so where none can be read'
   const other = path.join(folder, 'other');
   await mkdir(resultFiles(other).token, { recursive: true });
   await assert.rejects(readToken(other), { code: 'StorageFailed' });
+});
+
+it('finds no token in a blank file, or where the folder is a file', async (context) => {
+  const folder = await temporaryFolder(context);
+  const { token: file } = resultFiles(folder);
+  await openToken(folder);
+  await writeFile(file, ' \n');
+  assert.deepEqual([await readToken(folder), await readToken(file)], [null, null]);
 });

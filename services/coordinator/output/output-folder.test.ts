@@ -5,7 +5,7 @@ import path from 'node:path';
 import { afterEach, beforeEach, it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { ownSweepFiles } from '@thaw/common/results/sweep-files.ts';
-import { claimOutput, readMark, reclaimOutput, stateOf, writeMark } from './output-folder.ts';
+import { claimOutput, readMark, reclaimOutput, removeStates, stateOf, writeMark } from './output-folder.ts';
 import { readRunAddress, writeRunAddress } from './run-address.ts';
 
 let folder = '';
@@ -88,6 +88,7 @@ it('heeds no address that a killed run left, and takes it away with what else th
 it('takes a folder whose run never came to its job', async () => {
   await claimOutput(out, claim);
   await writeMark(out, { ...claim, pid: null, state: 'Failed' });
+  await writeFile(resultFiles(out).events, '');
   await claimOutput(out, { ...claim, uid: '01B' });
   assert.equal((await readMark(resultFiles(out).jobMark))?.uid, '01B');
 });
@@ -127,7 +128,8 @@ for (const { what, mark, message } of [
 it('refuses one that a living process works in, even to overwrite', async () => {
   await claimOutput(out, claim);
   await writeMark(out, { ...claim, pid: process.ppid, state: 'Running' });
-  await assert.rejects(claimOutput(out, { ...claim, overwrite: true }), { code: 'OutputConflict', message: /in use/ });
+  const message = new RegExp(`in use by another run of "digits" \\(process ${process.ppid}\\)`);
+  await assert.rejects(claimOutput(out, { ...claim, overwrite: true }), { code: 'OutputConflict', message });
 });
 
 it('is given to one of two runs that are started together', async () => {
@@ -163,4 +165,21 @@ it('calls a run stopped whose process has ended without a word', async () => {
   assert.equal(stateOf(mark), 'Running');
   assert.equal(stateOf({ ...mark, process: 'an earlier process with this number' }), 'Stopped');
   assert.equal(stateOf({ ...mark, pid: null, state: 'Failed' }), 'Failed');
+});
+
+it('removes the states of a run and nothing else, also where they are gone already', async () => {
+  await claimOutput(out, claim);
+  await writeFile(path.join(resultFiles(out).blobs, 'sha256-a'), 'x');
+  await removeStates(out);
+  await removeStates(out);
+  assert.deepEqual((await readdir(out, { recursive: true })).sort(), ['.thaw', '.thaw/job.json']);
+});
+
+it('refuses a mark of another version, and finds no mark and no address below a file', async () => {
+  await claimOutput(out, claim);
+  const { jobMark } = resultFiles(out);
+  await writeFile(jobMark, '{"version":2}');
+  const message = `${jobMark} has version 2; this Thaw knows version 1`;
+  await assert.rejects(claimOutput(out, { ...claim, overwrite: true }), { code: 'VersionUnknown', message });
+  assert.deepEqual([await readMark(resultFiles(jobMark).jobMark), await readRunAddress(jobMark)], [null, null]);
 });

@@ -25,9 +25,9 @@ it('quotes a question without its template, and an answer up to its end, or wher
   const endless = Array.from({ length: preprocessing.tokens }, () => encodePart('a')[0] as number);
   const answer = [...encodePart('yes'), end, ...encodePart('more')];
   const state = {
-    plan: { prompts },
-    baseline: { completions: [endless, []] },
-    test: { completions: [answer, answer] },
+    plan: { prompts: [...prompts, encodePart('a question without any template')] },
+    baseline: { completions: [endless, [], [end, ...endless.slice(1)]] },
+    test: { completions: [answer, answer, answer] },
   } as unknown as JobState;
   const { completions } = await readCompletions(state, {
     tokenizer,
@@ -38,5 +38,14 @@ it('quotes a question without its template, and an answer up to its end, or wher
     { prompt: 'Is it so?\n', before: cut, after: 'yes' },
     // The tokenizer has no line ends.
     { prompt: 'Is it so?a:yesu:Is it so?\n', before: '', after: 'yes' },
+    { prompt: 'a question without any template\n', before: '', after: 'yes' },
   ]);
+});
+
+it('quotes nothing of a job that lacks what was written before training, or after it', async () => {
+  const prepared = { tokenizer: { tokenizer: 'tokenizer.json' } } as PreparedJob;
+  for (const written of [{ baseline: { completions: [[]] }, test: {} }, { test: { completions: [[]] } }]) {
+    const state = { plan: { prompts: [[1]] }, ...written } as unknown as JobState;
+    assert.deepEqual(await readCompletions(state, prepared), {});
+  }
 });
