@@ -190,7 +190,9 @@ describe('kept stages', () => {
     await off.stages.keep({ ...kept, key: second.key }, []);
     assert.equal((await listStages(stageFolder(cacheDirectory))).length, 2);
   });
+});
 
+describe('finished stages', () => {
   it('do not end a job that cannot write them', async () => {
     await writeFile(cacheDirectory, 'a file where the folder should be');
     const job = aJob('job');
