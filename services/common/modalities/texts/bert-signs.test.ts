@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Tokenizer } from '@huggingface/tokenizers';
 import { keepToBertSigns } from './bert-signs.ts';
+import { wordTokenizer } from './testing/written-tokenizer.ts';
 
 function bert(lowercase: boolean, dataRules?: 3): (text: string) => string[] {
   const json = {
@@ -35,4 +36,31 @@ for (const [what, text, lower, kept] of cases) {
 test('a run that was begun by earlier rules keeps accents and the punctuation beyond ASCII', () => {
   assert.deepEqual(bert(true)('Café’s, ok'), ['cafe', '’', 's', ',', 'ok']);
   assert.deepEqual(bert(true, 3)('Café’s, ok'), ['cafe\u0301’s', ',', 'ok']);
+});
+
+test('a text is cleaned, and loses its accents, as the settings of the tokenizer say', () => {
+  for (const [settings, expected] of [
+    [{}, 'e  北 x'],
+    [{ strip_accents: false }, 'é  北 x'],
+    [{ strip_accents: true, lowercase: false }, 'E  北 x'],
+    [{ handle_chinese_chars: false }, 'e 北x'],
+    [{ clean_text: false }, 'e\t 北 \u200bx'],
+  ] as const) {
+    const json = { ...wordTokenizer('?'), normalizer: { type: 'BertNormalizer', ...settings } };
+    const tokenizer = new Tokenizer(json, {});
+    assert.equal(keepToBertSigns(tokenizer, json), true);
+    assert.equal(tokenizer.normalizer?.('É\t北\u200bx'), expected);
+  }
+});
+
+test("steps that are not BERT's stay as they are", () => {
+  for (const [type, isChanged, words] of [
+    ['WhitespaceSplit', false, ['é!']],
+    ['BertPreTokenizer', true, ['é', '!']],
+  ] as const) {
+    const json = { ...wordTokenizer('?'), normalizer: { type: 'Lowercase' }, pre_tokenizer: { type } };
+    const tokenizer = new Tokenizer(json, {});
+    assert.equal(keepToBertSigns(tokenizer, json), isChanged);
+    assert.deepEqual(tokenizer.pre_tokenizer?.(tokenizer.normalizer?.('É!') ?? ''), words);
+  }
 });

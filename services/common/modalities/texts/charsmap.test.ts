@@ -2,13 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keepToCharsmap, openCharsmap } from './charsmap.ts';
 
-/** A table that replaces one letter of ASCII: the root leads to it, and it to the place of its text. */
+/** A table that replaces one letter of one or two bytes: each leads to the next, and the last to the place of its text. */
 function tableOf(letter: string, text: string): string {
-  const [root, leaf] = [256, 512];
-  const code = letter.charCodeAt(0);
+  const [root, second, leaf] = [256, 448, 512];
+  const bytes = Buffer.from(letter);
   const units = new Uint32Array(1024);
   units[0] = root << 10;
-  units[root ^ code] = ((root ^ code ^ leaf) << 10) | 0x100 | code;
+  for (const [i, byte] of bytes.entries()) {
+    const place = (i === 0 ? root : second) ^ byte;
+    units[place] = (i === bytes.length - 1 ? ((place ^ leaf) << 10) | 0x100 : (place ^ second) << 10) | byte;
+  }
   units[leaf] = 1;
   const length = Buffer.alloc(4);
   length.writeUInt32LE(units.byteLength);
@@ -19,6 +22,7 @@ test('a letter is replaced with all accents of a short sign, and alone in a long
   const replaced = openCharsmap(tableOf('a', 'æ'));
   assert.equal(replaced('abba, Äther'), 'æbbæ, Äther');
   assert.equal(replaced('a\u0316b'), 'æb');
+  assert.equal(replaced('a\u0316\u0317b'), 'æb');
   assert.equal(replaced('a\u0316\u0317\u0318b'), 'æ\u0316\u0317\u0318b');
 });
 
@@ -27,4 +31,9 @@ test('a tokenizer replaces by its table also where that is one of several steps'
   const [plain, mapping] = [{ normalize }, { normalize, charsmap: tableOf('a', 'æ') }];
   assert.deepEqual([null, plain, { normalizers: [plain, mapping] }].map(keepToCharsmap), [false, false, true]);
   assert.deepEqual([plain.normalize('ab'), mapping.normalize('ab')], ['ab', 'æb']);
+});
+
+test('a letter of two bytes is replaced where both are in the table', () => {
+  // The second byte of é lies where the root would have an i, and è begins with the same byte.
+  assert.equal(openCharsmap(tableOf('é', 'e'))('é è i é\u0316\u0317'), 'e è i e\u0316\u0317');
 });

@@ -26,7 +26,7 @@ test('of several templates the default one is taken, and a model without one is 
 
 test('other programs get the fixed date with a template that asks for one', () => {
   assert.equal(portableTemplate({ chat_template: '{{ messages }}' }), '{{ messages }}');
-  for (const source of ['{{ date_string }}', '{% set today = date_string %}{{ today }}']) {
+  for (const source of ['{{ date_string }}', '{% set today = date_string %}{{ today }}', '{{ strftime_now("%Y") }}']) {
     assert.equal(new Template(portableTemplate({ chat_template: source }) ?? '').render({}), '26 Jul 2024');
   }
 });
@@ -42,4 +42,11 @@ test('a question that the template refuses is told with its roles and the reason
 test('nothing is learned by a template that writes an answer elsewhere than it asks for one', () => {
   const speaker = speakerOf('{% if add_generation_prompt %}asked{% else %}said{% endif %}');
   assert.throws(() => spokenTokens(turns, speaker), /writes an answer in another place/);
+});
+
+test('a template gets the signs that begin and end a text, in either form, and nothing for one that is not named', () => {
+  const written = (signs: object) =>
+    openTemplate({ chat_template: '{{ bos_token }}x{{ eos_token }}', ...signs })([], false);
+  assert.equal(written({ bos_token: '<s>', eos_token: { content: '</s>' } }), '<s>x</s>');
+  assert.equal(written({ bos_token: null, eos_token: { id: 2 } }), 'x');
 });

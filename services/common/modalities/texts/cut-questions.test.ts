@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { packRegions, unpackRegions } from '../../data/regions.ts';
 import type { RightAnswer } from '../../objectives/label.ts';
-import { questionCutter } from './cut-questions.ts';
-import { joinQuestion } from './question-text.ts';
+import { questionCutter, questionWords } from './cut-questions.ts';
+import { joinQuestion, partQuestion } from './question-text.ts';
 
 /** A token for each letter; 1 begins a text, 2 stands between and at the end. */
 const encodePart = (text: string): number[] => [...text.trim()].map((letter) => letter.charCodeAt(0));
@@ -88,4 +88,51 @@ test('a network reads the same whatever ends the lines of a text', () => {
   const cutter = questionCutter({ ...cutting, encodePart, tokens: 32, areJudged: true });
   cutter('a', Buffer.from(joinQuestion('Who?', 'He came.\r\nShe\rsaw.')));
   assert.deepEqual(read, ['Who?', 'He', ' came', '.', '\nShe', '\nsaw', '.']);
+});
+
+const letters = [...'abcdefghijklmnopqrst'].join(' ');
+
+test('windows share a third of the room beside the question, and at most 128 tokens', () => {
+  // Seven tokens of twenty are no text, so that four of thirteen are shared.
+  assert.deepEqual(
+    cut(letters, '', 20).map(({ id, label: { width, window } }) => [id, width, window?.place, window?.text]),
+    [
+      ['a#0', 20, 0, 'a b c d e f g h i j k l m'],
+      ['a#1', 20, 1, 'j k l m n o p q r s t'],
+    ],
+  );
+  const starts = cut('a '.repeat(401), '', 407).map(({ label }) => label.window?.start);
+  assert.deepEqual(starts, [0, 2 * (400 - 128)]);
+});
+
+test('an answer has its tokens in each window that holds all of it, without the signs beside it', () => {
+  for (const [context, answer, places] of [
+    [letters, 'j', ['15-15', '6-6']],
+    [letters, 'l m', ['17-18', '8-9']],
+    [letters, 'i j', ['14-15', '0-0']],
+    [letters, 'm n', ['0-0', '9-10']],
+    ['by (Ada)', 'Ada', ['9-11']],
+  ] as const) {
+    assert.deepEqual(
+      cut(context, answer, 20).map(({ label }) => `${label.first}-${label.last}`),
+      places,
+      answer,
+    );
+  }
+});
+
+test('users are told how many questions need windows, and how many are cut off', () => {
+  assert.deepEqual(questionWords({ all: 9, inWindows: 2, cutOff: 3 }, 21), [
+    '2 of 9 questions are about texts that are read in windows of 21 tokens',
+    '3 questions are longer than 10 tokens, and what follows them is cut off; model.input.tokens changes that',
+  ]);
+});
+
+test('a question is one line, and its text stays as it is', () => {
+  assert.deepEqual(partQuestion(joinQuestion(' Who\n came? ', ' Ada\ndid.')), {
+    question: 'Who came?',
+    text: ' Ada\ndid.',
+    start: 10,
+  });
+  assert.deepEqual(partQuestion('Who?'), { question: 'Who?', text: '', start: 4 });
 });

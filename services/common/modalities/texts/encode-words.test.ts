@@ -105,3 +105,19 @@ test('words that a network sees are told by their characters in the text as it w
   for (const word of words) assert.equal(characters.slice(word.start, word.end).join(''), word.text);
   assert.deepEqual([words.length, words.at(-3)?.text], [6, 'Ann']);
 });
+
+test('words have the tokens of the whole where theirs are others, and a word without tokens is left out', () => {
+  const cases: readonly (readonly [text: string, tokens: Record<string, number[]>, words: string[]])[] = [
+    ['a.', { 'a.': [1, 2], a: [1], '.': [9] }, ['a 1', '. 2']],
+    ['a.', { 'a.': [0], a: [0], '.': [0] }, ['a. 0']],
+    ['a~', { 'a~': [1], a: [1] }, ['a 1']],
+    ['~ a', { ' a': [1] }, ['a 1']],
+  ];
+  for (const [text, tokens, words] of cases) {
+    const found = encodedWords(text, { encodePart: (part) => tokens[part] ?? [], unknown: 0 });
+    assert.deepEqual(
+      found.map(({ start, end, ids }) => `${text.slice(start, end)} ${ids}`),
+      words,
+    );
+  }
+});

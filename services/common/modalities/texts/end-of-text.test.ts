@@ -22,3 +22,9 @@ it('divides at the usual mark and at the tokenizer’s own', () => {
   assert.deepEqual('a</s>\n b<|endoftext|>c'.split(endMarks('</s>')), ['a', 'b', 'c']);
   assert.deepEqual('a</s>b'.split(endMarks()), ['a</s>b']);
 });
+
+it('says whether the token was named, and takes no other for a name that the tokenizer does not know', () => {
+  assert.deepEqual(endOfText(tokenizer, { eos_token: '</s>' }, 1), { id: 2, name: '</s>', isNamed: true });
+  assert.deepEqual(endOfText(tokenizer, {}, 0), { id: 0, name: 'a', isNamed: false });
+  assert.equal(endOfText(tokenizer, { eos_token: '<end>' }, 1), undefined);
+});

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { textFingerprints } from './fingerprint.ts';
+import { textFingerprints, wordRow } from './fingerprint.ts';
 
 const rowOf = (tokens: readonly number[]): Uint8Array => new Uint8Array(Int32Array.from(tokens).buffer);
 const some = (seed: number): number[] => Array.from({ length: 120 }, (_, i) => ((i + 1) * seed) % 4093);
@@ -21,4 +21,33 @@ test('a row is alike one with a word changed, or cut at another place, and no ot
 
 test('phrases are compared with nothing', async () => {
   assert.equal(await textFingerprints.of(rowOf([1, 2, 3, 4, 5, 6, 7, -1, -1])), null);
+});
+
+test('a fingerprint needs 16 runs of five tokens, among which empty places do not count', async () => {
+  const counted = (length: number): number[] => Array.from({ length }, (_, token) => token);
+  assert.equal((await textFingerprints.of(rowOf(counted(20))))?.length, 16);
+  assert.equal(await textFingerprints.of(rowOf([...counted(19), -1, -1, -1])), null);
+});
+
+test('a long row keeps the 64 smallest hashes of its runs, in order', async () => {
+  const hashesOf = async (tokens: readonly number[]) => [...((await textFingerprints.of(rowOf(tokens))) ?? [])];
+  const row = some(577);
+  // The two parts have all runs of the row, and so few that each keeps all of its own.
+  const all = [...(await hashesOf(row.slice(0, 64))), ...(await hashesOf(row.slice(60)))];
+  assert.deepEqual(await hashesOf(row), all.sort((a, b) => a - b).slice(0, 64));
+});
+
+test('rows are alike from seven of their ten smallest hashes on', () => {
+  const one = Uint32Array.of(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
+  assert.equal(textFingerprints.likeness(one, Uint32Array.of(1, 3, 4, 6, 7, 9, 10, 11, 12, 13, 14)), 0.7);
+  assert.equal(textFingerprints.likeness(one, Uint32Array.of(1, 3, 4, 6, 7, 9, 11, 12, 13, 14, 15)), null);
+});
+
+test('without a tokenizer each word is a token, whatever blanks stand around it', () => {
+  const tokens = [...new Int32Array(wordRow('to be,\n or  to be').buffer)];
+  assert.deepEqual(
+    tokens.map((token) => tokens.indexOf(token)),
+    [0, 1, 2, 3, 0, 1],
+  );
+  assert.ok(tokens.every((token) => token >= 0));
 });

@@ -28,7 +28,7 @@ test('two texts share a row, and the longer one is cut off first', () => {
 });
 
 test('a sample with one text alone cannot be read', () => {
-  for (const sample of ['abc', 'abc\n', 'abc\n  ', '\nabc'])
+  for (const sample of ['abc', 'abc\n', 'abc\n  ', '\nabc', ' \nabc'])
     assert.throws(() => rowOf(sample, 10), { message: /found one text; expected two/ });
 });
 
@@ -36,4 +36,14 @@ test('people read where the second text begins', () => {
   const ids = [...pairRow('ab\ncd', 8, encoder).ids];
   const decode = (some: readonly number[]): string => String.fromCharCode(...some.filter((id) => id > 3));
   assert.equal(quotePair(ids, { ...encoder, decode }), 'ab / cd');
+  assert.equal(quotePair([1, 97, 98, 2], { ...encoder, decode }), 'ab');
+  // Some tokenizers begin a row with the sign that stands between its texts.
+  assert.equal(quotePair([2, 97, 2, 32, 98, 2], { between: [2], decode }), 'a / b');
+});
+
+test('a row tells how many tokens both texts would take whole, with the signs around them', () => {
+  assert.deepEqual(
+    [8, 20].map((tokens) => pairRow('abcdef\nuv', tokens, encoder).all),
+    [12, 12],
+  );
 });

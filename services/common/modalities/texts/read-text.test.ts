@@ -7,3 +7,8 @@ test('a code page is for those files that are not Unicode, and all line ends bec
   for (const bytes of [old, Buffer.from('é\né\r\n')]) assert.equal(readText(bytes, 'windows-1252'), 'é\né\n');
   assert.throws(() => readText(old), /not UTF-8 in line 1; save it as UTF-8, or name its code page/);
 });
+
+test('nobody is told to name a code page who has named one', () => {
+  const message = 'found a zero byte, which no text has in line 2; save it as UTF-8';
+  assert.throws(() => readText(Buffer.from('first line\nsecond\0 line'), 'windows-1252'), { message });
+});

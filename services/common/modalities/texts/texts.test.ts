@@ -8,6 +8,7 @@ import { unlabelled } from '../../objectives/label.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
 import type { CutRow, CutWishes, TokenizerFiles } from '../modality.ts';
 import { openTextCutter } from './cut-texts.ts';
+import { wordTokenizer, writtenTokenizer } from './testing/written-tokenizer.ts';
 import type { TextSettings } from './text-settings.ts';
 import { texts } from './texts.ts';
 
@@ -93,6 +94,7 @@ test('a text with entities becomes rows of whole words, whose first tokens have 
   const tags = unpackRegions(rows[0]?.regions as Uint8Array);
   const no = unlabelled;
   assert.deepEqual(tags.kind === 'mask' && [...tags.mask.classes], [no, 0, no, 3, no, no, 4, no, no, no]);
+  assert.deepEqual([tags.width, tags.height], [10, 1]);
   assert.deepEqual(cutter.classesOf?.(['a', 'b']), ['O', 'B-a', 'I-a', 'B-b', 'I-b']);
 });
 
@@ -149,6 +151,7 @@ test('a finished network reads as much as it has places for, of one text and of 
     `|ab|${'x'.repeat(15)}|`,
     { tokens: 35, read: 20 },
   ]);
+  assert.deepEqual(await read('x'.repeat(30), { tokensMax: 12 }), [`|${'x'.repeat(10)}|`, { tokens: 32, read: 12 }]);
   assert.equal(await texts.openWhole?.({ tokens: 8 }, graph), null);
 });
 
@@ -161,4 +164,117 @@ test('a network takes texts where its input is one row', () => {
     [texts.likely(ofPictures), texts.wantedShape({}), texts.wantedShape({ tokens: 9 })],
     [null, undefined, [9]],
   );
+});
+
+/** A network that has places for texts of any length. */
+const unplaced = layerChain([8]);
+
+test('rows are as long as most texts need with what stands between two, within the limits of their task', async (context) => {
+  const tokensOf = async (wishes: Parameters<typeof aCutter>[0], ...samples: readonly (string | Buffer)[]) => {
+    const some = async function* () {
+      for (const sample of samples) yield Buffer.from(sample);
+    };
+    return (await aCutter({ input: {}, graph: unplaced, some, ...wishes })).settings.tokens;
+  };
+  const x = (length: number): string => 'x'.repeat(length);
+  // This template writes the number of turns first, so that each answer is a text of its own.
+  const counting = `{{ (messages | length) + (1 if add_generation_prompt else 0) }}${template}`;
+  const tokenizer = await writtenTokenizer(context, byteTokenizer(), { chat_template: counting });
+  for (const [wishes, samples, tokens] of [
+    [{}, [x(14)], 16],
+    [{ arePairs: true }, [x(14)], 32],
+    [{ labels: 'answers' }, [x(14)], 32],
+    [{ labels: 'answers' }, [x(400)], 384],
+    [{}, [x(100), '', x(40), x(7)], 112],
+    [{}, [], 128],
+    [{ labels: 'none' }, [x(14)], 128],
+    [{ labels: 'replies' }, [spoken('A', 'B')], 128],
+    [{ labels: 'replies', tokenizer }, [spoken('A', 'B', x(140), 'D')], 160],
+  ] as const) {
+    assert.equal(await tokensOf(wishes, ...samples), tokens, JSON.stringify(wishes));
+  }
+});
+
+test('a result keeps how its task reads texts, and each way has a key of its own', async () => {
+  const keys = new Set<string>();
+  const ways = [
+    [{}, {}],
+    [{ encoding: 'windows-1252' }, {}],
+    [{ tokenizer: filesOf('plain') }, {}],
+    [{ input: { tokens: 9 } }, { tokens: 9 }],
+    [{ labels: 'none' }, {}],
+    [{ arePairs: true }, { hasPairs: true }],
+    [{ labels: 'entities' }, { hasWords: true, keepsTokens: true }],
+    [{ labels: 'answers' }, { questions: { mayLack: false }, keepsTokens: true }],
+    [
+      { labels: 'answers', classes: ['no answer'] },
+      { questions: { mayLack: true }, keepsTokens: true },
+    ],
+    [{ labels: 'answers', dataRules: 3 }, { questions: { mayLack: false } }],
+    [{ labels: 'answers', settings: { tokens: 8, questions: { mayLack: true } } }, { questions: { mayLack: true } }],
+    [{ labels: 'replies' }, { chat: { end: null, otherEnds: [256] } }],
+    [{ labels: 'replies', graph: unplaced }, { chat: { end: null, otherEnds: [256] } }],
+  ] as const;
+  for (const [wishes, more] of ways) {
+    const { settings, key } = await aCutter(wishes);
+    assert.deepEqual(settings, { tokens: 8, ...more });
+    assert.deepEqual(texts.stored.parse(settings), settings);
+    keys.add(key);
+  }
+  assert.equal(keys.size, ways.length);
+  const chat = { tokens: 8, chat: { end: 0, system: 'Be kind.' } };
+  assert.deepEqual(texts.stored.parse(chat), chat);
+});
+
+test('questions need a tokenizer for pairs, and keep their words only where answers are judged', async () => {
+  await assert.rejects(aCutter({ labels: 'answers', tokenizer: filesOf('plain') }), { code: 'HeadMismatch' });
+  const cutter = await aCutter({ labels: 'answers' });
+  const hasWindow = (['train', 'validation', 'test'] as const).map((set) => {
+    const [row] = cutter.begin(set)('x', Buffer.from('Q\nAda'));
+    return 'window' in unpackRegions(row?.regions as Uint8Array);
+  });
+  assert.deepEqual([hasWindow, cutter.classesOf?.(['answer'])], [[false, true, true], []]);
+});
+
+test('conversations share a row unless they are tested, or the network numbers its places', async () => {
+  for (const [network, set, expected] of [
+    [unplaced, 'train', ['u:A;a:B;_u:A;a:B;']],
+    [unplaced, 'test', ['u:A;a:B;_________', 'u:A;a:B;_________']],
+    [graph, 'train', ['u:A;a:B;_________', 'u:A;a:B;_________']],
+  ] as const) {
+    const cut = (await aCutter({ labels: 'replies', graph: network, input: { tokens: 17 } })).begin(set);
+    const rows = [...cut('x', spoken('A', 'B')), ...cut('y', spoken('A', 'B')), ...(cut.rest?.() ?? [])];
+    assert.deepEqual(rows.map(spelled), expected);
+  }
+});
+
+test('a chat model is not asked behind an answer, nor with a sign in the words of somebody', async () => {
+  const cutter = await aCutter({ labels: 'replies', input: { tokens: 64 } });
+  const twice = ['user', 'assistant', 'assistant'].map((role) => ({ role, content: 'A' }));
+  const first = { turns: [{ role: 'user', content: 'A' }], text: 'u:A;a:', tokens: [...Buffer.from('u:A;a:')] };
+  assert.deepEqual(cutter.questionOf?.(Buffer.from(JSON.stringify(twice))), first);
+  assert.deepEqual(cutter.questionOf?.(spoken('A', 'B', '<|endoftext|>', 'D')), first);
+  assert.equal(cutter.questionOf?.(spoken('<|endoftext|>', 'B')), null);
+});
+
+test('a check of a text reads it in its code page, and wants two where they are judged together', async () => {
+  const read = async (bytes: Uint8Array, options: object) =>
+    String(await (await texts.openCheck({}, options)).read({ bytes }, null));
+  assert.equal(await read(Buffer.from('né\r\nb', 'latin1'), { encoding: 'windows-1252', arePairs: true }), 'né\nb');
+  assert.equal(await read(Buffer.from('one'), {}), 'one');
+  await assert.rejects(read(Buffer.from('one'), { arePairs: true }), /found one text; expected two/);
+});
+
+test('a row is quoted without its empty places, wherever in a file it begins', async (context) => {
+  const tokenizer = await writtenTokenizer(context, wordTokenizer('zero', 'one', '?'));
+  const row = Buffer.concat([Buffer.of(9), new Uint8Array(Int32Array.of(1, 0, -1).buffer)]).subarray(1);
+  assert.equal(await texts.quote?.(row, { tokens: 3, tokenizer }), 'one zero');
+});
+
+test('a job may ask for rows of 8 to 4096 tokens, which are stored in four bytes each', async () => {
+  const isTaken = (tokens: number): boolean => texts.fields.input.safeParse({ tokens }).success;
+  assert.deepEqual([7, 8, 8.5, 4096, 4097].filter(isTaken), [8, 4096]);
+  const settings = { tokens: 9 };
+  const { rowBytes } = await texts.open({ settings, augment: [] });
+  assert.deepEqual([rowBytes, texts.inputShape(settings), texts.describe(settings)], [36, [9], '9 tokens']);
 });

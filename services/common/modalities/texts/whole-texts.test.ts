@@ -5,9 +5,11 @@ import { temporaryFolder } from '../../../../test/support/fixtures/temporary-fol
 import { writeTinyTexts } from '../../../../test/support/fixtures/tiny-texts.ts';
 import { type Graph, graphVersion, type Layer } from '../../model/graph.ts';
 import { addLayer } from '../../model/infer.ts';
+import { layerChain } from '../../testing/layer-chain.ts';
 import type { WholeReader } from '../modality.ts';
+import { wordTokenizer, writtenTokenizer } from './testing/written-tokenizer.ts';
 import { texts } from './texts.ts';
-import { openWholeTexts } from './whole-texts.ts';
+import { openWholeTexts, tokensSeen } from './whole-texts.ts';
 
 /** A network that was trained on rows of 16 tokens, and has places for 40. */
 function aGraph(): Graph {
@@ -54,4 +56,29 @@ test('a text with labelled words is cut between them, and its words are those th
   assert.deepEqual(cut, { tokens: 55, read: 33 });
   const words = await texts.wordsOf?.(text, known, aGraph());
   assert.deepEqual([words?.length, words?.at(-1)?.end], [5, 33]);
+});
+
+test('a network sees the tokens of training where it has no more places, or weights for just that length', () => {
+  const fixed = layerChain([16], ['end', 'Dense', { units: 2 }]);
+  const free = layerChain([16], ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }]);
+  assert.deepEqual(
+    [aGraph(), fixed, free].map((graph) => tokensSeen(16, graph)),
+    [40, 16, 4096],
+  );
+  assert.equal(tokensSeen(48, aGraph()), 48);
+});
+
+test('token 0 is a token like others, and the signs around a text count once', async (context) => {
+  const signs = { type: 'RobertaProcessing', cls: ['<s>', 0], sep: ['</s>', 1] };
+  const tokenizer = await writtenTokenizer(context, {
+    ...wordTokenizer('<s>', '</s>', 'a', '?'),
+    post_processor: signs,
+  });
+  const read = async (text: string, settings: object) => {
+    const reader = await openWholeTexts({ tokens: 6, tokensMax: 6, tokenizer, ...settings }, aGraph());
+    const { bytes, cut } = await (reader as WholeReader).read({ bytes: Buffer.from(text) });
+    return [new Int32Array(bytes.buffer).join(' '), cut];
+  };
+  assert.deepEqual(await read('a\nb', { hasPairs: true }), ['0 2 1 1 3 1', undefined]);
+  assert.deepEqual(await read('a '.repeat(9), { hasWords: true }), ['0 2 2 2 2 1', { tokens: 11, read: 6 }]);
 });

@@ -48,3 +48,21 @@ test('a text is read in the form that it was saved in, and one without a word is
   assert.throws(() => readText(Buffer.from('')), /the text is empty/);
   assert.throws(() => readText(Buffer.from(' \n')), /the text has blanks alone/);
 });
+
+test('a row repeats no more than leaves room for its next word', () => {
+  assert.deepEqual(
+    rowsOfWords('a b cde', 6, { ...encoder, overlap: 2 }).map(({ ids }) => [...ids]),
+    [
+      [101, 1, 2, 102, -1, -1],
+      [101, 2, 3, 4, 5, 102],
+    ],
+  );
+});
+
+test('a word that the tokenizer drops has no place in a row', () => {
+  const [row] = rowsOfWords('ab ~ c', 8, { ...encoder, encodePart: (text) => encodePart(text.replace('~', '')) });
+  assert.deepEqual(row?.words, [
+    { start: 0, end: 2, token: 1, tokens: 2 },
+    { start: 5, end: 6, token: 3, tokens: 1 },
+  ]);
+});

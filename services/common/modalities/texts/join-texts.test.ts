@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { endMarks } from './end-of-text.ts';
+import { endsBy, promptOf, windows } from './join-texts.ts';
+
+test('texts end in the token for it and at its marks; by earlier rules only in a token that is named', () => {
+  const [named, unnamed] = [true, false].map((isNamed) => ({ id: 7, name: '</s>', isNamed }));
+  for (const [dataRules, endToken, end, marks] of [
+    [undefined, unnamed, 7, endMarks('</s>')],
+    [undefined, undefined, undefined, null],
+    [3, named, 7, null],
+    [3, unnamed, undefined, null],
+  ] as const) {
+    const found = endsBy(dataRules, { endToken });
+    assert.deepEqual([found.end, found.marks], [end, marks]);
+  }
+  const keyOf = (id: number) => endsBy(undefined, { endToken: { id, name: '</s>', isNamed: false } }).key;
+  assert.notDeepEqual(keyOf(7), keyOf(8));
+});
+
+test('a very long text becomes tokens in parts, which are divided before the end of a line', () => {
+  const text = `a\n${'b'.repeat(2 ** 20)}\nc\nd`;
+  const reading = { read: () => text, encode: (part: string) => [part.length] };
+  const rows = windows({ ...reading, tokens: 1, end: undefined, marks: null, areParts: false })('a', new Uint8Array());
+  assert.deepEqual(
+    rows.map(({ bytes }) => Buffer.from(bytes).readInt32LE()),
+    [2 + 2 ** 20, 4],
+  );
+});
+
+test('a prompt is at most 32 tokens and half of the first text between marks', () => {
+  const encode = (text: string): number[] => [...Buffer.from(text)];
+  const decode = (ids: readonly number[]): string => String.fromCharCode(...ids);
+  for (const [text, prompt] of [
+    ['<|endoftext|>\nabcde<|endoftext|>fghijklm', 'abc'],
+    ['x'.repeat(100), 'x'.repeat(32)],
+  ] as const) {
+    assert.equal(decode(promptOf(text, { tokens: 128, marks: endMarks(), encode, decode })), prompt);
+  }
+});

@@ -1,0 +1,30 @@
+// Writes the two files of a tokenizer that a test has made up.
+
+import path from 'node:path';
+import type { TestContext } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import type { TokenizerFiles } from '../../modality.ts';
+
+/** `config`: the content of tokenizer_config.json. The files are gone when the test is over. */
+export async function writtenTokenizer(
+  context: TestContext,
+  tokenizer: object,
+  config: object = {},
+): Promise<TokenizerFiles> {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { tokenizer: JSON.stringify(tokenizer), config: JSON.stringify(config) });
+  return { tokenizer: path.join(folder, 'tokenizer'), config: path.join(folder, 'config') };
+}
+
+/** A tokenizer that has a token for each of these words, by its place among them; any other word becomes the last one. */
+export function wordTokenizer(...words: readonly string[]) {
+  const vocab = Object.fromEntries(words.map((word, id) => [word, id]));
+  return {
+    added_tokens: [],
+    normalizer: null,
+    pre_tokenizer: { type: 'WhitespaceSplit' },
+    post_processor: null,
+    decoder: null,
+    model: { type: 'WordPiece', unk_token: words.at(-1), continuing_subword_prefix: '##', vocab },
+  };
+}

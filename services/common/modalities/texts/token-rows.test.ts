@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as tf from '@tensorflow/tfjs-core';
+import '@tensorflow/tfjs-backend-cpu';
+import { rowReader, tokensInput } from './token-rows.ts';
+
+test('rows of whole numbers become the input, a text in each line', async () => {
+  await tf.setBackend('cpu');
+  const rows = new Uint8Array(Int32Array.of(9, 70_000, 0, -1, 4, 5, 6, 9).buffer).subarray(4, 28);
+  const input = tokensInput({ tokens: 3 })(tf, rows);
+  assert.deepEqual([input.dtype, input.shape, [...input.dataSync()]], ['float32', [2, 3], [70_000, 0, -1, 4, 5, 6]]);
+  input.dispose();
+});
+
+test('rows of another length are kept under another key', () => {
+  assert.notEqual(rowReader({ tokens: 8 }).key, rowReader({ tokens: 9 }).key);
+});

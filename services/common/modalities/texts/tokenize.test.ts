@@ -1,0 +1,97 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { byteTokenizer, pairTokenizer } from '../../../../test/support/fixtures/tiny-texts.ts';
+import { digestOfJson } from '../../data/digest.ts';
+import { wordTokenizer, writtenTokenizer } from './testing/written-tokenizer.ts';
+import { openSpeaker, openTokenizer, rowOf } from './tokenize.ts';
+
+const bytes = byteTokenizer();
+/** The tokenizer of bytes with one more token, 257. */
+const withAdded = (content: string, special: boolean) => ({
+  ...bytes,
+  added_tokens: [...bytes.added_tokens, { ...bytes.added_tokens[0], id: 257, content, special }],
+});
+const digits = (individual_digits: boolean) => ({
+  pre_tokenizer: { type: 'Sequence', pretokenizers: [{ type: 'Digits', individual_digits }] },
+});
+
+test('a tokenizer knows the signs around a text and between two, which people do not read', async (context) => {
+  const { ends, between, encode, decode, spell } = await openTokenizer(
+    await writtenTokenizer(context, pairTokenizer(2)),
+  );
+  assert.deepEqual({ ends, between }, { ends: [[256], [256]], between: [256, 256] });
+  const ids = encode('a .');
+  assert.deepEqual([decode(ids), spell(ids), decode([]), spell([])], ['a .', '<|endoftext|>a .<|endoftext|>', '', '']);
+});
+
+test('the token for unknown signs is known by its number or its name', async (context) => {
+  for (const [said, unknown] of [
+    [{ unk_id: 0 }, 0],
+    [{ unk_token: '?' }, 63],
+    [{}, undefined],
+  ] as const) {
+    const files = await writtenTokenizer(context, { ...bytes, model: { ...bytes.model, ...said } });
+    assert.equal((await openTokenizer(files)).unknown, unknown);
+  }
+});
+
+test('numbers of all writings are set apart, digit by digit where the tokenizer says so', async (context) => {
+  for (const [isSingly, ids] of [
+    [true, [0, 1, 1]],
+    [false, [0, 2]],
+  ] as const) {
+    const files = await writtenTokenizer(context, { ...wordTokenizer('a', '३', '३३', '?'), ...digits(isSingly) });
+    const { encode, dividesNumbers } = await openTokenizer(files);
+    assert.deepEqual([encode('a३३'), dividesNumbers], [ids, true]);
+  }
+});
+
+test("the digest is that of the files only where texts are read by the package's own rules", async (context) => {
+  for (const [changes, isOfFiles] of [
+    [{}, true],
+    [digits(true), false],
+    [{ normalizer: { type: 'BertNormalizer' } }, false],
+    [{ normalizer: { type: 'Precompiled', precompiled_charsmap: Buffer.alloc(4).toString('base64') } }, false],
+  ] as const) {
+    const json = { ...wordTokenizer('a', '?'), ...changes };
+    const { digest } = await openTokenizer(await writtenTokenizer(context, json));
+    assert.equal(digest === digestOfJson([JSON.stringify(json), '{}']), isOfFiles, JSON.stringify(changes));
+  }
+});
+
+test('an answer ends in the sign behind it, else in the named end of a text; other ends are listed once', async (context) => {
+  const named = { eos_token: '<|endoftext|>' };
+  for (const [behind, config, answerEnds, end, otherEnds] of [
+    ['<|done|>', named, [], 257, [256]],
+    ['<|done|>', {}, [257, 256, 9], 257, [256, 9]],
+    ['.<|done|>', named, [], 256, []],
+    ['.', {}, [], undefined, [256]],
+    ['', { eos_token: '<unknown>' }, [], undefined, []],
+  ] as const) {
+    const chat_template = `{% for one in messages %}{% if one.role == 'assistant' %}{{ one.content }}${behind}{% endif %}{% endfor %}`;
+    const files = await writtenTokenizer(context, withAdded('<|done|>', true), { ...config, chat_template });
+    const speaker = await openSpeaker({ ...files, answerEnds });
+    assert.deepEqual([speaker.end, speaker.otherEnds], [end, otherEnds], behind);
+  }
+});
+
+test("in somebody's words a control sign stays text, and any other added token is what it was", async (context) => {
+  for (const [json, ids] of [
+    [withAdded('[x]', true), [...Buffer.from('x[x]')]],
+    [{ ...withAdded('[x]', true), pre_tokenizer: null }, [...Buffer.from('x[x]')]],
+    [withAdded('[x]', false), [120, 257]],
+  ] as const) {
+    const { quoteSigns, encodePart } = await openTokenizer(await writtenTokenizer(context, json));
+    const quoted = quoteSigns();
+    assert.deepEqual([encodePart(quoted('x[x]')), quoted('x endoftext')], [ids, 'x endoftext']);
+  }
+  const signless = await openTokenizer(await writtenTokenizer(context, wordTokenizer('?')));
+  assert.equal(signless.quoteSigns()('ab'), 'ab');
+});
+
+test('a row is filled up, or cut before its last token', () => {
+  assert.deepEqual(
+    [5, 4, 3].map((tokens) => rowOf([1, 2, 3, 4], tokens).join(' ')),
+    ['1 2 3 4 -1', '1 2 3 4', '1 2 4'],
+  );
+});
