@@ -133,6 +133,7 @@ test('a quarter turn is clockwise, and what comes from outside is black', () => 
   const greys = (warp: Parameters<typeof warped>[2]) => [...warped(pixels, size, warp)].filter((_, i) => i % 3 === 0);
   assert.deepEqual(greys(unmoved), [1, 2, 3, 4]);
   assert.deepEqual(greys({ ...unmoved, left: 1 }), [2, 0, 4, 0]);
+  assert.deepEqual(greys({ ...unmoved, left: -1 }), [0, 1, 0, 3]);
   assert.deepEqual(greys({ ...unmoved, top: -0.5 }), [1, 1, 2, 3]);
   assert.deepEqual(greys(rotation(90)), [3, 1, 4, 2]);
 });
@@ -179,6 +180,7 @@ test('neighbouring classes have colours of their own', () => {
 test('stored settings are read without the description of the resampling', () => {
   assert.deepEqual(withoutResampling({ width: 3, interpolation: 'bicubic', antialias: true }), { width: 3 });
   assert.equal(withoutResampling(null), null);
+  assert.equal(withoutResampling('width'), 'width');
 });
 
 test('samples that cannot be read, or have one colour all together, are warned of', async () => {
@@ -198,6 +200,15 @@ test('samples that cannot be read, or have one colour all together, are warned o
   assert.deepEqual(await warn([0, 2], [4, 2]), []);
   assert.match((await warn([255, 252], [253, 254]))[0] ?? '', /are white/);
   assert.match((await warn([100], [101]))[0] ?? '', /are the same grey/);
+  for (const [level, colour] of [
+    [7, /are black/],
+    [8, /are the same grey/],
+    [247, /are the same grey/],
+    [248, /are white/],
+  ] as const) {
+    assert.match((await warn([level], [level]))[0] ?? '', colour);
+  }
+  assert.match((await warn('\n cut off\n'))[0] ?? '', /: 0\.png: cut off$/);
   assert.deepEqual(await warn([0, 200], 'cut off\nat 5', 'x'), [
     '2 of 3 train pictures that were looked at cannot be read and would be left out: 1.png: cut off',
   ]);

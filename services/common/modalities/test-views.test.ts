@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { clips } from './clips/clips.ts';
 import { pictures } from './pictures/pictures.ts';
 import { pixelPresets } from './pictures/settings.ts';
-import { framingsOf, meanAnswer, testViewsText } from './test-views.ts';
+import { framingsOf, meanAnswer, testViewsSchema, testViewsText, viewCount } from './test-views.ts';
 
 const side = 16;
 const ofPictures = { height: side, width: side, resize: 'crop', ...pixelPresets.unit } as const;
@@ -31,6 +31,19 @@ test('answers are averaged number by number, and views are named by what there a
   assert.deepEqual(meanAnswer([Float32Array.of(1, 0), Float32Array.of(0.5, 0.5)]), Float32Array.of(0.75, 0.25));
   const texts = [testViewsText({ clips: 5, crops: 3 }), testViewsText({ clips: 1, crops: 3 })];
   assert.deepEqual(texts, ['15 views (5 clips x 3 crops)', '3 crops']);
+});
+
+test('a sample has one view unless a job asks for up to 32 clips in up to 3 crops', () => {
+  assert.deepEqual([viewCount(), viewCount({ clips: 2, crops: 3 })], [1, 6]);
+  assert.deepEqual(testViewsSchema.parse({}), { clips: 1, crops: 1 });
+  const isTaken = (views: object): boolean => testViewsSchema.safeParse(views).success;
+  assert.ok(isTaken({ clips: 32, crops: 3 }));
+  assert.deepEqual([{ clips: 0 }, { clips: 33 }, { clips: 1.5 }, { crops: 0 }, { crops: 4 }].filter(isTaken), []);
+});
+
+test('views that differ in time alone say nothing of a crop', () => {
+  assert.deepEqual(framingsOf({ clips: 2, crops: 1 }), [{ moment: 0 }, { moment: 1 }]);
+  assert.equal(testViewsText({ clips: 2, crops: 1 }), '2 clips');
 });
 
 test('clips go from the beginning of a video, or of its stretch, to the end', async (context) => {

@@ -2,12 +2,15 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import sharp from 'sharp';
 import { keyedStream } from '../../../random/stream.ts';
+import { assertNear } from '../../../testing/assert-near.ts';
 import { movedBoxes, movedMask } from '../../moved-labels.ts';
+import { pointOf } from '../../placement.ts';
 import { decodePicture } from '../decoding/decode-picture.ts';
 import { augmentedPicture } from './augment.ts';
 import type { Augmentation } from './augmentation.ts';
+import { drawView, type Step } from './draw-view.ts';
 import { picturePlacing } from './placing.ts';
-import { operations } from './rand-augment.ts';
+import { operations, warpOf } from './rand-augment.ts';
 
 const size = { width: 300, height: 200 };
 /** A white block on grey, where the label says. */
@@ -75,4 +78,55 @@ it('moves boxes and masks to where the pixels went', async () => {
     }
   }
   assert.ok(compared > 140, `${compared} compared`);
+});
+
+const input = { width: 40, height: 30 };
+
+it('fits a picture that is not varied into its row: squashed, with edges around it, or by its middle', () => {
+  const [wide, high] = [{ width: 200, height: 100 }, { width: 100, height: 200 }]; // biome-ignore format: a table
+  for (const [fit, from, corners] of [
+    [{ resize: 'squash' }, wide, [0, 0, 40, 30]],
+    [{ resize: 'pad' }, wide, [0, 5, 40, 25]],
+    [{ resize: 'pad', cropFraction: 0.7 }, high, [12.5, 0, 27.5, 30]],
+    [{ resize: 'crop' }, wide, [-10, 0, 50, 30]],
+    // The row is 0.7 of 57 x 42 whole pixels, which the picture covers.
+    [{ resize: 'crop', cropFraction: 0.7 }, wide, [-22, -6, 62, 36]],
+    [{ resize: 'crop', cropFraction: 0.7 }, high, [-8.5, -42, 48.5, 72]],
+  ] as const) {
+    const { map, ...placed } = picturePlacing({ ...input, ...fit }, [whole])(from, null);
+    assertNear([...pointOf(map, 0, 0), ...pointOf(map, from.width, from.height)], corners);
+    assert.deepEqual(placed, input);
+  }
+});
+
+/** Where a step takes a place of the row from. */
+function sourceOf([x, y]: readonly [number, number], step: Step): readonly [number, number] {
+  if (step.kind === 'mirror') return step.axis === 'horizontal' ? [input.width - x, y] : [x, input.height - y];
+  const ofOperation = step.kind === 'operation' ? warpOf(step.drawn, { ...input, resize: 'squash' }) : null;
+  const warp = step.kind === 'warp' ? step.warp : ofOperation;
+  if (!warp) return [x, y];
+  const [across, down] = pointOf(warp, x - input.width / 2, y - input.height / 2);
+  return [across + input.width / 2, down + input.height / 2];
+}
+
+it('puts a place where the steps of its view, undone from the last to the first, lead back to it', () => {
+  const augment: readonly Augmentation[] = [
+    whole,
+    { kind: 'flip', axis: 'vertical' },
+    { kind: 'rotate', degrees: 40 },
+    { kind: 'contrast', amount: 0.1 },
+    { kind: 'randAugment', operations: 3, magnitude: 20 },
+    { kind: 'flip', axis: 'horizontal' },
+  ];
+  for (let view = 0; view < 20; view++) {
+    const stream = () => keyedStream(1, 'augment', view, 'a');
+    const { map } = picturePlacing({ ...input, resize: 'pad' }, augment)(size, stream());
+    const { window, steps } = drawView(augment, stream(), size);
+    assert.ok(window);
+    const [x, y] = steps.reduceRight(sourceOf, pointOf(map, 70, 110));
+    assertNear(
+      [window.left + (x * window.width) / input.width, window.top + (y * window.height) / input.height],
+      [70, 110],
+    );
+  }
 });

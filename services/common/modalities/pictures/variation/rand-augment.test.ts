@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyedStream } from '../../../random/stream.ts';
 import { magnitudeMax, operations, randAugmented, warpOf } from './rand-augment.ts';
-import { unmoved } from './warp.ts';
+import { rotation, unmoved } from './warp.ts';
 
 const side = 8;
 const geometry = { height: side, width: side, resize: 'squash' } as const;
@@ -119,4 +119,34 @@ test('labels are moved by the operations that move pixels, and by no others', ()
   assert.deepEqual(warp('translateX'), { ...unmoved, left: -76 });
   assert.deepEqual(warp('shearY'), { ...unmoved, yx: -0.3 * 0.51 });
   assert.equal(warp('solarize'), null);
+  assert.deepEqual(warp('translateY'), { ...unmoved, top: -153 });
+  assert.deepEqual(warp('shearX'), { ...unmoved, xy: -0.3 * 0.51 });
+  assert.deepEqual(warp('rotate'), rotation(-30 * 0.51));
+});
+
+test('operations keep their numbers, by which the views of earlier jobs were drawn', () => {
+  const moving = ['shearX', 'shearY', 'translateX', 'translateY', 'rotate'];
+  const toning = ['brightness', 'color', 'contrast', 'sharpness', 'posterize', 'solarize', 'autoContrast', 'equalize'];
+  assert.deepEqual(Object.keys(operations), ['identity', ...moving, ...toning]);
+});
+
+test('tones change by the strength, each channel by its own levels', () => {
+  const pixels = Uint8Array.of(20, 100, 255, 60, 103, 7, 220, 105, 7);
+  for (const [name, strength, expected] of [
+    ['brightness', 0.5, [29, 145, 255, 87, 149, 10, 255, 152, 10]],
+    // Of 1.6 bits two are dropped.
+    ['posterize', 0.4, [20, 100, 252, 60, 100, 4, 220, 104, 4]],
+    // What is as bright as the threshold is inverted too.
+    ['solarize', 0, [20, 100, 0, 60, 103, 7, 220, 105, 7]],
+    ['autoContrast', 0, [0, 0, 255, 51, 153, 0, 255, 255, 0]],
+  ] as const) {
+    assert.deepEqual(apply(name, strength, { pixels }), expected, name);
+  }
+});
+
+test('equalize gives a level for each step of darker pixels, and begins at half a step, as Pillow does', () => {
+  // Without the brightest level there are 3 x 255 pixels, so that a step has three.
+  const levels = [10, 20, ...Array<number>(763).fill(30), 40, 40];
+  const even = apply('equalize', 0, { pixels: Uint8Array.from(levels.flatMap((level) => [level, level, level])) });
+  assert.deepEqual([even[0], even[3], even[6], even.at(-1)], [0, 0, 1, 255]);
 });
