@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { architectureOf } from '@thaw/networks/builtin/architectures.ts';
 import { dinov2 } from '@thaw/networks/transformers/families/dinov2.ts';
 import { pictureGraph } from '@thaw/networks/transformers/picture-graph.ts';
+import { layerChain } from '../testing/layer-chain.ts';
 import type { Graph } from './graph.ts';
 import { gridEnd } from './grid-end.ts';
 
@@ -35,8 +36,63 @@ test('patches of a transformer are laid out as they were cut', () => {
   const end = gridEnd(pictureGraph(facts as never, { height: 42, width: 70 }), { stride: 16, until: 'features' });
   assert.ok(end?.isOfTokens);
   assert.equal(shapeAt(end).join(), '3,5,8');
+  const cropping = end.graph.layers.find(({ kind }) => kind === 'Cropping2D')?.config.cropping;
+  assert.deepEqual(
+    cropping,
+    [
+      [1, 0],
+      [0, 0],
+    ],
+    'the token of the whole picture comes first',
+  );
 });
 
 test('a network of texts has no places of a picture', () => {
   assert.equal(gridEnd({ version: 1, layers: [], input: '', output: '' } as never, { stride: 16, until: '' }), null);
+});
+
+test('maps are fine enough while both sides have a place for each whole stride', () => {
+  for (const [kind, config, cut] of [
+    ['LayerNormalization', {}, 'last'],
+    ['MaxPooling2D', { pool_size: [2, 1] }, 'fine'],
+    ['MaxPooling2D', { pool_size: [1, 2] }, 'fine'],
+    ['ZeroPadding2D', { padding: 1 }, 'fine'],
+    ['Reshape', { target_shape: [4, 6] }, 'fine'],
+  ] as const) {
+    const graph = layerChain([20, 36, 3], ['fine', 'MaxPooling2D', { pool_size: [8, 8] }], ['last', kind, config]);
+    assert.deepEqual(gridEnd(graph, { stride: 8, until: 'last' }), { graph, cut, isOfTokens: false }, kind);
+  }
+});
+
+test('patches are taken from the last normalisation that still has all of them', () => {
+  const graph = layerChain(
+    [4, 6, 3],
+    ['patches', 'Conv2D', { filters: 5, kernel_size: 2, strides: 2 }],
+    ['tokens', 'Reshape', { target_shape: [6, 5] }],
+    ['first', 'LayerNormalization'],
+    ['last', 'LayerNormalization'],
+    ['same', 'Dense', { units: 5 }],
+    ['narrow', 'Dense', { units: 4 }],
+    ['of_narrow', 'LayerNormalization'],
+    ['wide', 'Dense', { units: 10 }],
+    ['one', 'TakeToken'],
+    ['few', 'Reshape', { target_shape: [2, 5] }],
+    ['of_few', 'LayerNormalization'],
+  );
+  const end = gridEnd(graph, { stride: 16, until: 'of_few' });
+  assert.ok(end);
+  assert.deepEqual([end.graph.layers[graph.layers.length]?.inputs, shapeAt(end)], [['backbone/last'], [2, 3, 5]]);
+});
+
+test('a network for texts ends at its last normalisation, and has no end without one', () => {
+  const tokens = ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }] as const;
+  const graph = layerChain(
+    [6],
+    tokens,
+    ['first', 'LayerNormalization'],
+    ['last', 'LayerNormalization'],
+    ['one', 'TakeToken'],
+  );
+  assert.deepEqual(gridEnd(graph, { stride: 1, until: 'one' }), { graph, cut: 'last', isOfTokens: true });
+  assert.equal(gridEnd(layerChain([6], tokens), { stride: 1, until: 'tokens' }), null);
 });

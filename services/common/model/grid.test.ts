@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readLayersModel } from '@thaw/networks/keras/layers-model.ts';
 import { convolution, functional, kerasInput } from '../../../test/support/fixtures/keras-topology.ts';
+import { layerChain } from '../testing/layer-chain.ts';
 import { boundaryGrids, inputGrids } from './grid.ts';
 import { inflate } from './inflate.ts';
 
@@ -26,4 +27,15 @@ test('a clip has one for each frame, behind each other', () => {
     { ...picture, offset: 180, channels: 2 },
     { ...picture, offset: 240, channels: 2 },
   ]);
+});
+
+test('a boundary has no grids where a tensor has another height or width, or none', () => {
+  for (const [kind, config] of [
+    ['MaxPooling2D', { pool_size: [2, 1] }],
+    ['MaxPooling2D', { pool_size: [1, 2] }],
+    ['Flatten', {}],
+  ] as const) {
+    const graph = layerChain([6, 4, 3], ['other', kind, config]);
+    assert.deepEqual(boundaryGrids(graph, [graph.input, graph.output]), []);
+  }
 });

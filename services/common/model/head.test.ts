@@ -6,7 +6,9 @@ import { tinyGraph, tinyOutput } from '../../../test/support/fixtures/tiny-graph
 import type { ErrorCode } from '../errors/catalogue.ts';
 import { ThawError } from '../errors/thaw-error.ts';
 import type { HeadLayer } from '../job/resolved-job.ts';
-import { headNames, initialHeadWeights, replaceHead } from './head.ts';
+import { layerChain } from '../testing/layer-chain.ts';
+import type { Graph } from './graph.ts';
+import { headInput, headNames, initialHeadWeights, replaceHead } from './head.ts';
 
 const pooling: HeadLayer = { kind: 'globalAveragePooling' };
 const dense: HeadLayer = { kind: 'dense', units: 5, activation: 'relu', useBias: true };
@@ -114,6 +116,18 @@ const refused: readonly (readonly [what: string, run: () => unknown, code: Error
     /^spec\.model\.cut: there is no layer "block3_cnov"; there are for example block3_conv/,
   ],
   [
+    'a misspelt cut far from the end',
+    () => tinyGraph({ cut: 'block1_cnov' }),
+    'JobInvalid',
+    /there are for example block1_conv, \w+, \w+$/,
+  ],
+  [
+    'a vocabulary on a picture',
+    () => headOf({ kind: 'vocabulary' }),
+    'ModelInvalid',
+    /^found a network without a table of tokens/,
+  ],
+  [
     'a cut that is near nothing',
     () => tinyGraph({ cut: 'zzzzzzzzzzzz' }),
     'JobInvalid',
@@ -176,4 +190,67 @@ test('first values follow seed and name alone: Glorot uniform kernels, ones for 
   assert.notDeepEqual(dataOf('output/kernel', initialHeadWeights(graph, 8)), dataOf('output/kernel'));
   const without = initialHeadWeights(tinyGraph({ head: [pooling, dense, tinyOutput] }), 7);
   assert.deepEqual(dataOf('output/kernel', without), dataOf('output/kernel'));
+});
+
+test("a head's layers get the settings of the job, and the backbone keeps its own", () => {
+  const trunk = layerChain([4, 4, 3], ['relu', 'ReLU']);
+  const normal = { class_name: 'TruncatedNormal', config: { stddev: 0.02 } };
+  const layers: readonly (readonly [HeadLayer, object])[] = [
+    [
+      { kind: 'convolution', filters: 2, size: 3, activation: 'relu' },
+      { filters: 2, kernel_size: [3, 3], padding: 'same', activation: 'relu' },
+    ],
+    [
+      { kind: 'batchNormalization', momentum: 0.9, epsilon: 0.01 },
+      { axis: -1, momentum: 0.9, epsilon: 0.01, center: true, scale: true },
+    ],
+    [{ kind: 'activation', activation: 'tanh' }, { activation: 'tanh' }],
+    [pooling, {}],
+    [{ kind: 'dropout', rate: 0.25 }, { rate: 0.25 }],
+    [
+      { ...dense, useBias: false },
+      { units: 5, activation: 'relu', use_bias: false },
+    ],
+    [
+      { ...dense, deviation: 0.02 },
+      { units: 5, activation: 'relu', use_bias: true, kernel_initializer: normal },
+    ],
+    [
+      { kind: 'rescaling', scale: 20, offset: 3 },
+      { scale: 20, offset: 3 },
+    ],
+  ];
+  const graph = replaceHead(trunk, { cut: 'relu', head: layers.map(([layer]) => layer), inputShape: [4, 4, 3] });
+  assert.deepEqual(graph.layers.slice(0, 2), trunk.layers);
+  assert.deepEqual(
+    graph.layers.slice(2).map(({ config }) => config),
+    layers.map(([, config]) => config),
+  );
+  assert.equal(headInput(graph), 'backbone/relu');
+});
+
+test('a language model answers by its table of tokens under its own limit, or keeps the table that it ends in', () => {
+  const tokens = ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }] as const;
+  const softmax: HeadLayer = { kind: 'activation', activation: 'softmax' };
+  const addedTo = (trunk: Graph, cut: string) =>
+    replaceHead(trunk, { cut, head: [{ kind: 'vocabulary' }, softmax], inputShape: [4] })
+      .layers.filter(({ path }) => path.startsWith('head/'))
+      .map(({ config }) => config);
+  const tied = { of: 'backbone/tokens', units: 9 };
+  const capped = layerChain([4], tokens, ['predictions', 'TiedDense', { ...tied, cap: 30 }]);
+  const own = layerChain([4], tokens, ['vocabulary', 'Dense', { units: 9 }]);
+  assert.deepEqual(addedTo(layerChain([4], tokens), 'tokens'), [tied, { activation: 'softmax' }]);
+  assert.deepEqual(addedTo(capped, 'tokens'), [{ ...tied, cap: 30 }, { activation: 'softmax' }]);
+  assert.deepEqual(addedTo(own, 'vocabulary'), [{ activation: 'softmax' }]);
+});
+
+test('a head may have 500 million parameters in all, beside those of the backbone', () => {
+  const wide = { ...dense, units: 25_000_000, useBias: false };
+  const ending = (units: number) => tinyGraph({ head: [pooling, wide, { ...wide, units }] }).output;
+  assert.equal(ending(4), 'head/output');
+  assert.throws(() => ending(5), { message: /^head\/output \(Dense\): found 525000000 parameters/ });
+});
+
+test('only the head gets first values', () => {
+  assert.deepEqual([...initialHeadWeights(tinyGraph(), 7).keys()], ['head/output/kernel', 'head/output/bias']);
 });

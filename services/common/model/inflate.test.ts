@@ -64,6 +64,7 @@ test('a layer that counts on the size of a picture is refused by name', () => {
   assert.throws(() => inflated(graph, 4), {
     code: 'NotSupported',
     message: /^backbone\/flat \(Flatten\) for clips: found a picture's size \[8,8,4\]; expected a cut before it/,
+    data: { layer: 'backbone/flat' },
   });
 });
 
@@ -82,4 +83,57 @@ test('a vector that becomes one pixel, as in squeeze and excitation, becomes one
     ['pixel', 'Reshape', { target_shape: [1, 1, 3] }],
   );
   assert.deepEqual(shapeOf(inflated(graph, 4).graph, 'backbone/pixel'), [1, 1, 1, 3]);
+});
+
+test('time is halved at the first halving of a picture and from the fourth on, by whichever side and layer', () => {
+  const halving = ['MaxPooling2D', { pool_size: 2 }] as const;
+  for (const [kind, config, frames] of [
+    ['Conv2D', { filters: 1, kernel_size: 1 }, [16, 8, 8]],
+    ['Conv2D', { filters: 1, kernel_size: 1, strides: [1, 2] }, [8, 8, 8]],
+    ['Conv2D', { filters: 1, kernel_size: 1, strides: 3 }, [8, 8, 4]],
+    ['AveragePooling2D', { pool_size: 4 }, [8, 8, 4]],
+    ['AveragePooling2D', { pool_size: 3, strides: 1 }, [16, 8, 8]],
+  ] as const) {
+    const { graph } = inflated(layerChain([48, 48, 1], ['a', kind, config], ['b', ...halving], ['c', ...halving]), 16);
+    assert.deepEqual(
+      ['a', 'b', 'c'].map((name) => shapeOf(graph, `backbone/${name}`)?.[0]),
+      frames,
+      JSON.stringify(config),
+    );
+  }
+});
+
+test('square windows become cubes, others stay in their frame, and no frame is added or lost', () => {
+  for (const [kind, config, shape, kernel] of [
+    ['Conv2D', { filters: 2, kernel_size: 3 }, [4, 4, 6, 2], [3, 3, 3, 3, 2]],
+    ['Conv2D', { filters: 2, kernel_size: [1, 3], dilation_rate: [1, 2] }, [4, 6, 4, 2], [1, 1, 3, 3, 2]],
+    ['DepthwiseConv2D', { kernel_size: 3, depth_multiplier: 2, padding: 'same' }, [4, 6, 8, 6], [3, 3, 3, 1, 6]],
+    ['ZeroPadding2D', { padding: [1, 2] }, [4, 8, 12, 3], undefined],
+  ] as const) {
+    const { graph, weights } = inflated(layerChain([6, 8, 3], ['a', kind, config]), 4);
+    assert.deepEqual([shapeOf(graph, graph.output), weights.get('backbone/a/kernel')?.shape], [shape, kernel], kind);
+  }
+});
+
+test('a dropout of whole channels drops them in all frames, and layers of vectors stay as they are', () => {
+  const graph = layerChain(
+    [4, 4, 3],
+    ['channels', 'Dropout', { rate: 0.5, noise_shape: [null, 1, 1, 3] }],
+    ['mean', 'GlobalAveragePooling2D'],
+    ['flat', 'Flatten'],
+    ['same', 'Reshape', { target_shape: [3] }],
+    ['samples', 'Dropout', { rate: 0.5, noise_shape: [null, 1] }],
+    ['values', 'Dropout', { rate: 0.5 }],
+  );
+  const { layers } = inflated(graph, 2).graph;
+  assert.deepEqual(layers[1]?.config.noise_shape, [null, 1, 1, 1, 3]);
+  assert.deepEqual(layers.slice(3), graph.layers.slice(3));
+});
+
+test('a layer whose name a pooling along time needs is not replaced', () => {
+  const graph = layerChain([4, 4, 3], ['pool_time', 'ReLU'], ['pool', 'MaxPooling2D', { pool_size: 2 }]);
+  assert.throws(
+    () => inflated(graph, 4),
+    /backbone\/pool \(MaxPooling2D\) for clips: found a layer called backbone\/pool_time beside it/,
+  );
 });

@@ -54,6 +54,13 @@ test("a network's answers are as many as its last axis, at the places of the axe
   const rescaling = { kind: 'Rescaling', config: { scale: 20, offset: 3 } };
   assert.deepEqual(outputOf([1], rescaling).scale, { scale: 20, offset: 3 });
   assert.deepEqual(outputOf([1], { kind: 'Rescaling', config: { scale: 20 } }).scale, { scale: 20, offset: 0 });
+  for (const other of [
+    { kind: 'Attention', config: { scale: 20 } },
+    { kind: 'Rescaling', config: { scale: [20, 30] } },
+    { kind: 'Rescaling', config: { scale: 20, offset: [3, 4] } },
+  ]) {
+    assert.deepEqual(outputOf([2], other).scale, { scale: 1, offset: 0 });
+  }
 });
 
 test('the longest text is the one for which every table has a place', () => {
@@ -71,12 +78,19 @@ test('attention that keeps texts apart gets the tokens as a fourth input, and lo
   assert.deepEqual(apart.layers[1]?.inputs, ['q', 'k', 'v', 'tokens']);
   assert.equal(apart.layers[2], graph.layers[2]);
   assert.deepEqual(withOneText(apart), graph);
+  const masked = aGraph(aLayer('tokens'), { ...attention, inputs: ['q', 'k', 'v', 'mask'] });
+  assert.deepEqual(withTextsApart(masked).layers[1], { ...apart.layers[1], config: { heads: 2, apart: true } });
+  assert.deepEqual(withOneText(masked), masked);
 });
 
 test("the previous task's loss is that of the activation in which its classifier ends", () => {
   const ending = (given: Partial<Layer>) => oldTaskLoss(aGraph(aLayer('end', given))).kind;
   assert.equal(ending({ config: { activation: 'softmax' } }), 'crossEntropy');
   assert.equal(ending({ kind: 'Softmax' }), 'crossEntropy');
+  assert.deepEqual(oldTaskLoss(aGraph(aLayer('end', { kind: 'Softmax' }))), {
+    kind: 'crossEntropy',
+    labelSmoothing: 0,
+  });
   assert.equal(ending({ config: { activation: 'sigmoid' } }), 'binaryCrossEntropy');
   assert.throws(() => ending({ config: {} }), { code: 'NotSupported', message: /found linear at its end/ });
   assert.deepEqual(
@@ -116,6 +130,7 @@ test('a network takes texts of another length only where it has the places, and 
   const tokens = ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }] as const;
   const placed = layerChain([4], tokens, ['places', 'Positions', { input_dim: 6 }]);
   assert.deepEqual([withTokens(placed, 6)?.layers.at(-1)?.outputShape, withTokens(placed, 7)], [[6, 2], null]);
+  assert.deepEqual(withTokens(layerChain([4], tokens), 6), layerChain([6], tokens));
   assert.equal(withTokens(layerChain([4], tokens, ['flat', 'Flatten'], ['end', 'Dense', { units: 2 }]), 5), null);
 });
 

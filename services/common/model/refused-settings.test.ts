@@ -65,3 +65,10 @@ for (const { kind, config, message } of cases) {
     });
   });
 }
+
+test('a layer that reads one which is not there is refused with both names', () => {
+  assert.throws(() => addLayer(new Map(), { path: 'backbone/b', kind: 'ReLU', config: {}, inputs: ['backbone/a'] }), {
+    code: 'ModelInvalid',
+    message: 'backbone/b: its input backbone/a does not exist',
+  });
+});

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HeadLayer, StoredFeatures } from '../job/resolved-job.ts';
+import { layerChain } from '../testing/layer-chain.ts';
 import { type Graph, graphVersion, type Layer } from './graph.ts';
 import { replaceHead } from './head.ts';
 import { addLayer } from './infer.ts';
@@ -55,4 +56,20 @@ test('features of pictures are refused', () => {
     code: 'JobInvalid',
     message: /^spec\.model\.features: found features of the shape \[7,7,10\]; expected those of a clip/,
   });
+});
+
+test('height and width are each divided into the grid', () => {
+  const { layers } = networkOf({ grid: 3, precision: 'float32' }, [2, 6, 11, 3]);
+  const { config, outputShape } = layers.find(({ path }) => path === 'head/features') ?? {};
+  assert.deepEqual(
+    [config?.pool_size, outputShape],
+    [
+      [1, 2, 4],
+      [2, 3, 3, 10],
+    ],
+  );
+});
+
+test('a network that stores no features has no boundary before them', () => {
+  assert.equal(beforeStoredFeatures(layerChain([4, 7, 7, 3])), null);
 });

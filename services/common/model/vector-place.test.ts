@@ -2,7 +2,15 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
 import { layerChain } from '../testing/layer-chain.ts';
-import { classifierInput, normalised, pooled, upToVector, vectorWidth, wholePrefix } from './vector-place.ts';
+import {
+  classifierInput,
+  lastTokenStates,
+  normalised,
+  pooled,
+  upToVector,
+  vectorWidth,
+  wholePrefix,
+} from './vector-place.ts';
 
 const matrices = fc
   .integer({ min: 1, max: 5 })
@@ -44,4 +52,17 @@ it('takes the vector that enters the classifier, before any dropout, and compute
   assert.deepEqual([layer, vectorWidth(graph, { layer })], ['backbone/hidden', 4]);
   const partition = { prefix: ['backbone/input', layer], suffix: [], boundary: [layer], boundaryFloats: 20 };
   assert.deepEqual(wholePrefix(upToVector(graph, layer)), partition);
+  assert.deepEqual(upToVector(graph, layer), layerChain([5, 3], ['hidden', 'Dense', { units: 4 }]));
+});
+
+it('takes the states of tokens before any layer that tells the next one, or takes one of them', () => {
+  for (const [name, kind] of [
+    ['predictions', 'Dense'],
+    ['vocabulary', 'Dense'],
+    ['softmax', 'Softmax'],
+    ['first', 'TakeToken'],
+  ] as const) {
+    const graph = layerChain([5, 3], ['states', 'LayerNormalization'], [name, kind, { units: 9 }]);
+    assert.equal(lastTokenStates(graph), 'backbone/states', name);
+  }
 });

@@ -4,6 +4,7 @@ import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
 import { partitionFor } from '../stages/partition.ts';
 import { selectTrainable } from '../stages/select.ts';
+import { elementsOf } from '../weights/parameters.ts';
 import { adaptersFor } from './adapted-layers.ts';
 import { initialAdapterWeights, withAdapters, withoutAdapters } from './adapters.ts';
 
@@ -87,4 +88,42 @@ test('a layer and its adapter are added before the activation, which the layer g
   assert.deepEqual([dense?.config.activation, last?.config.activation, last?.path], ['linear', 'relu', both.output]);
   assert.deepEqual(withoutAdapters(both), graph);
   assert.throws(() => adaptersFor(layerChain([4]), rules), /this network has none; leave adapters out$/);
+});
+
+test('an adapter has the window of its layer and few outputs, then the scale, then the outputs of the layer', () => {
+  for (const [input, kind, config, down, up] of [
+    [[4], 'Dense', { units: 5 }, [4, 2], [2, 5]],
+    [[6, 6, 4], 'Conv2D', { filters: 5, kernel_size: [3, 1] }, [3, 1, 4, 2], [1, 1, 2, 5]],
+  ] as const) {
+    const graph = layerChain(input, ['a', kind, config], ['next', 'ReLU']);
+    const both = withAdapters(graph, [{ layer: 'backbone/a', rank: 2, scale: 8 }]);
+    assert.deepEqual(
+      both.layers.slice(2).map(({ path, inputs }) => `${path}(${inputs})`.replaceAll('backbone/', '')),
+      [
+        'a_adapter_down(input)',
+        'a_adapter_scale(a_adapter_down)',
+        'a_adapter_up(a_adapter_scale)',
+        'a_adapted(a,a_adapter_up)',
+        'next(a_adapted)',
+      ],
+    );
+    assert.deepEqual(both.layers[3]?.config, { scale: 8 });
+    assert.deepEqual(
+      Array.from(initialAdapterWeights(both, 7).values(), ({ shape, data }) => [shape, data.length]),
+      [down, up].map((shape) => [shape, elementsOf(shape)]),
+    );
+  }
+});
+
+test('a layer is dropped together with its adapter, and an adapter without a layer is left out', () => {
+  const graph = layerChain([4], ['a', 'Dense', { units: 3 }], ['b', 'Dense', { units: 3 }]);
+  const layers = graph.layers.map((layer) => (layer.kind === 'Dense' ? { ...layer, dropout: { rate: 0.1 } } : layer));
+  const own = { layer: 'backbone/a', rank: 2, scale: 1 };
+  const both = withAdapters({ ...graph, layers }, [own, { ...own, layer: 'backbone/cut_away' }]);
+  const dropping = both.layers.filter(({ dropout }) => dropout).map(({ path }) => path);
+  assert.deepEqual([dropping, both.adapters], [['backbone/a_adapted', 'backbone/b'], [own]]);
+});
+
+test('a stage may not train a layer beside one half of its adapter either', () => {
+  assert.throws(() => selectTrainable(adapted, ['backbone/block3_conv', '**_adapter_up']), /beside its own adapter/);
 });

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
 import type { ResolvedStage } from '../../job/resolved-job.ts';
+import { layerChain } from '../../testing/layer-chain.ts';
 import { addLayer } from '../infer.ts';
-import { stageStatistics, statisticsNames } from './batch-statistics.ts';
+import { stageStatistics, statisticsLayout, statisticsNames } from './batch-statistics.ts';
 
 const graph = tinyGraph();
 const statisticsOf = (batchNorm: ResolvedStage['batchNorm'], ...select: string[]) =>
@@ -62,3 +63,20 @@ for (const [batchNorm, select, message] of [
     assert.throws(() => statisticsOf(batchNorm, select), { code: 'JobInvalid', message });
   });
 }
+
+test('layers lie in the order of their paths, with their own momentum and epsilon or those of Keras', () => {
+  const own = { momentum: 0.9, epsilon: 1e-5 };
+  const { layers } = layerChain([2, 5, 3], ['b', 'BatchNormalization', own], ['a', 'BatchNormalization']);
+  assert.deepEqual(
+    statisticsLayout(layers.slice(1)).entries.map(({ path, offset, momentum, epsilon }) => [
+      path,
+      offset,
+      momentum,
+      epsilon,
+    ]),
+    [
+      ['backbone/a', 0, 0.99, 1e-3],
+      ['backbone/b', 6, 0.9, 1e-5],
+    ],
+  );
+});

@@ -9,6 +9,8 @@ import {
   kerasLayer,
 } from '../../../../test/support/fixtures/keras-topology.ts';
 import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
+import { type ChainedLayer, layerChain } from '../../testing/layer-chain.ts';
+import type { Graph } from '../graph.ts';
 import { blocksOf } from './blocks.ts';
 
 const blocks = (...layers: KerasLayer[]): string[] =>
@@ -82,4 +84,69 @@ test('blocks of a source between which nothing can be cut have the name of the m
     ),
     ['stem: a', 'features.dense1: b c'],
   );
+});
+
+test('a branch with a normalisation in it is a block, and so is each layer that the input passes by', () => {
+  assert.deepEqual(
+    blocks(
+      convolution('a', ['input']),
+      convolution('b', ['a']),
+      convolution('c', ['b']),
+      normalisation('c_norm', 'c'),
+      kerasLayer('Add', 'sum', ['b', 'c_norm']),
+      kerasLayer('Concatenate', 'all', ['sum', 'input']),
+    ),
+    ['a: a', 'b: b', 'c: c c_norm'],
+  );
+});
+
+test('a module is around all blocks of a source, also where the first has several layers', () => {
+  assert.deepEqual(
+    blocks(
+      convolution('a', ['input']),
+      convolution('b', ['a'], 4, { block: 'dense.layer1' }),
+      convolution('c', ['b'], 4, { block: 'dense.layer1' }),
+      convolution('d', ['c'], 4, { block: 'dense.layer2' }),
+      kerasLayer('Add', 'sum', ['a', 'd']),
+    ),
+    ['a: a', 'dense: b c d'],
+  );
+});
+
+const namesOf = (graph: Graph): string[] => blocksOf(graph).map(({ name }) => name);
+const dense = (name: string): ChainedLayer => [name, 'Dense', { units: 2 }];
+
+test('blocks are named as MobileNet, EfficientNet and ResNet name them', () => {
+  const names = ['block_16_expand', 'block_16_project', 'block2a_se', 'block2b_se', 'conv2_block1_1', 'conv3_block1_1'];
+  assert.deepEqual(namesOf(layerChain([2], ...names.map(dense))), [
+    'block_16',
+    'block2a',
+    'block2b',
+    'conv2_block1',
+    'conv3_block1',
+  ]);
+});
+
+test('layers that only adjust numbers begin no block, and one that never trains is in none', () => {
+  const graph = layerChain([2], dense('a'), dense('b'));
+  const endingIn = (kind: string) => {
+    const layers = graph.layers.map((layer) => (layer.path === graph.output ? { ...layer, kind } : layer));
+    return blocksOf({ ...graph, layers });
+  };
+  for (const kind of ['LayerNormalization', 'RMSNormalization', 'Scale', 'Table', 'Arithmetic']) {
+    assert.deepEqual(endingIn(kind), [{ name: 'a', layers: ['backbone/a', 'backbone/b'] }], kind);
+  }
+  assert.deepEqual(endingIn('Normalization'), [{ name: 'a', layers: ['backbone/a'] }]);
+});
+
+test('the row of a text that attention reads holds no blocks together', () => {
+  const graph = layerChain(
+    [2, 4],
+    ['row', 'TakeRow'],
+    ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }],
+    dense('a'),
+  );
+  const inputs = [graph.output, graph.output, graph.output, 'backbone/row'];
+  const attention = { path: 'backbone/look', kind: 'Attention', config: {}, inputs, weights: [], outputShape: [4, 2] };
+  assert.deepEqual(namesOf({ ...graph, layers: [...graph.layers, attention] }), ['tokens', 'a']);
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { layerChain } from '../../testing/layer-chain.ts';
 import { type Graph, graphVersion, type Layer } from '../graph.ts';
 import { addLayer } from '../infer.ts';
 import { partitionFor } from './partition.ts';
@@ -45,3 +46,8 @@ for (const kind of ['Conv2D', 'DepthwiseConv2D', 'SeparableConv2D'] as const) {
     }
   });
 }
+
+test('a dilation along one side is enough, and the error knows its layer', () => {
+  const graph = layerChain([9, 9, 3], ['dilated', 'Conv2D', { ...kinds.Conv2D, dilation_rate: [1, 2] }]);
+  assert.throws(() => partitionFor(graph, ['backbone/dilated/kernel']), { data: { layer: 'backbone/dilated' } });
+});

@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
-import { boundariesOfOthers, boundariesToCome, inputServesAgain, isStoredBefore, stageCuts } from './feature-levels.ts';
+import {
+  boundariesOfOthers,
+  boundariesToCome,
+  inputServesAgain,
+  isStoredBefore,
+  prefixComputes,
+  stageCuts,
+} from './feature-levels.ts';
 
 const graph = tinyGraph();
 const head = ['head/**'];
@@ -62,6 +69,20 @@ const cases: readonly Case[] = [
     pixels: [true, true, false],
     stored: [false, false, false],
   },
+  {
+    what: 'a boundary that two later stages have is stored once',
+    stages: [head, lastOne, lastOne],
+    toCome: [[1], [], []],
+    pixels: [false, false, false],
+    stored: [false, true, true],
+  },
+  {
+    what: 'what is read after a training of everything serves the stages to come',
+    stages: [whole, head, head, lastOne],
+    toCome: [[], [3], [3], []],
+    pixels: [true, false, false, false],
+    stored: [false, false, true, true],
+  },
 ];
 
 for (const { what, stages, toCome, pixels, stored } of cases) {
@@ -102,4 +123,30 @@ test('other jobs begin with boundaries on the way, and one that this network doe
     );
   assert.deepEqual(found(ofHead), [ofOne.boundary, ofTwo.boundary]);
   assert.deepEqual(found(ofOne), [ofTwo.boundary]);
+});
+
+test('statistics that are estimated anew need the samples again, unless the first stage does it', () => {
+  for (const [adapting, stored, pixels] of [
+    [0, [false, true, true], [false, false, false]],
+    [1, [false, false, true], [true, false, false]],
+    [2, [false, true, false], [true, true, false]],
+  ] as const) {
+    const cuts = stageCuts(
+      graph,
+      [head, lastOne, lastTwo].map((select, i) => ({ select, batchNorm: i === adapting ? 'adapt' : 'frozen' })),
+    );
+    assert.deepEqual(
+      cuts.map((_, index) => isStoredBefore(cuts, index)),
+      stored,
+    );
+    assert.deepEqual(
+      cuts.map((_, index) => inputServesAgain(cuts, index)),
+      pixels,
+    );
+  }
+});
+
+test('a prefix computes something where a second tensor crosses beside the input', () => {
+  const crossing = (...prefix: string[]) => prefixComputes({ prefix, boundary: prefix, suffix: [], boundaryFloats: 1 });
+  assert.deepEqual([crossing('input'), crossing('input', 'tokens')], [false, true]);
 });

@@ -10,6 +10,8 @@ import {
   kerasLayer,
 } from '../../../../test/support/fixtures/keras-topology.ts';
 import { tinyGraph, tinyOutput } from '../../../../test/support/fixtures/tiny-graph.ts';
+import { layerChain } from '../../testing/layer-chain.ts';
+import { adapterKernels, withAdapters } from '../adapters/adapters.ts';
 import type { Graph } from '../graph.ts';
 import { partitionFor } from './partition.ts';
 
@@ -107,4 +109,38 @@ test('prefix and suffix are the whole network, and only the boundary crosses', (
       );
     }),
   );
+});
+
+/** The sorted boundary of a stage that trains an adapter beside the layer `adapted`. */
+function boundaryBeside(graph: Graph): string[] {
+  const adapter = { layer: 'backbone/adapted', rank: 1, scale: 1 };
+  const { boundary } = partitionFor(withAdapters(graph, [adapter]), adapterKernels(adapter));
+  return boundary.map((path) => path.replace('backbone/', '')).sort();
+}
+
+test('the boundary moves back before the branch of an adapter only where less crosses there', () => {
+  const branched = (filters: number): Graph =>
+    graphOf(
+      convolution('stem', ['input'], filters),
+      convolution('left', ['stem'], 2),
+      convolution('right', ['stem'], 2),
+      convolution('adapted', ['left'], 2),
+      kerasLayer('Add', 'sum', ['adapted', 'right']),
+    );
+  assert.deepEqual(boundaryBeside(branched(5)), ['stem']);
+  assert.deepEqual(boundaryBeside(branched(6)), ['adapted', 'left', 'right']);
+});
+
+test('tokens that are only looked up before an adapter are not stored', () => {
+  const graph = layerChain(
+    [4],
+    ['tokens', 'Embedding', { input_dim: 9, output_dim: 2 }],
+    ['adapted', 'Dense', { units: 2 }],
+  );
+  assert.deepEqual(boundaryBeside(graph), ['input']);
+});
+
+test('what the loss reads crosses the boundary too', () => {
+  const graph = layerChain([4], ['a', 'Dense', { units: 3 }], ['b', 'Dense', { units: 2 }]);
+  assert.deepEqual(boundaryOf({ ...graph, targets: graph.input }, 'backbone/b/kernel'), [['input', 'a'], 7]);
 });

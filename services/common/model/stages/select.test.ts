@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import { globPattern } from './glob.ts';
-import { selectTrainable } from './select.ts';
+import { selectionProblem, selectTrainable } from './select.ts';
 
 const graph = tinyGraph();
 const layersOf = (...patterns: string[]): string[] =>
@@ -64,6 +64,9 @@ test('a pattern that selects nothing is refused, with what is near', () => {
     ],
     ['last(4)', /found "last\(4\)"; expected last\(1\) to last\(3\)/],
     ['last(x)', /"last\(x\)" matches no layer/],
+    ['block(none)', /expected one of the backbone's 3 blocks, such as block3$/],
+    ['backbone/block1_rel', /for example backbone\/block1_bn, \S+_(bn|conv), \S+_(bn|conv) \(/],
+    ['z'.repeat(40), /for example backbone\/block2_bn, backbone\/block3_conv, head\/output \(/],
   ] as const) {
     assert.throws(
       () => selectTrainable(graph, ['head/**', pattern]),
@@ -75,4 +78,13 @@ test('a pattern that selects nothing is refused, with what is near', () => {
       },
     );
   }
+});
+
+test('a selection names the batch normalisations among its layers', () => {
+  assert.deepEqual(selectTrainable(graph, ['backbone/block2_*', 'head/**']).normalizations, ['backbone/block2_bn']);
+});
+
+test('what is wrong with a selection can be asked without an error', () => {
+  assert.equal(selectionProblem(graph, ['last(3)']), null);
+  assert.match(selectionProblem(graph, ['last(4)']) ?? '', /^trainable: found "last\(4\)"/);
 });

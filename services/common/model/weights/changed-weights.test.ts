@@ -76,6 +76,42 @@ test('an order that no convolution can take in is refused', () => {
   }
 });
 
+const wideKernel = { name: 'k', shape: [1, 2, 3, 1], role: 'kernel' } as const;
+const ordered = (order: readonly number[], ...layers: readonly Partial<Layer>[]) => {
+  const weights = new Map([['k', tensor(wideKernel.shape, 0, 1, 2, 10, 11, 12)]]);
+  return withChannelOrder({ graph: chain({ kind: 'InputLayer' }, ...layers), weights }, { after: 'layer0', order });
+};
+
+test('an order passes layers that treat all channels alike, and reaches each place of a window', () => {
+  const kinds = ['ZeroPadding2D', 'Cropping2D', 'Dropout', 'Activation', 'ReLU', 'MaxPooling2D', 'AveragePooling2D'];
+  const shifting = { kind: 'Rescaling', config: { scale: 2, offset: [4, 5, 6] } };
+  const { graph, weights } = ordered([2, 0, 1], ...kinds.map((kind) => ({ kind })), shifting, {
+    weights: [wideKernel],
+  });
+  assert.deepEqual(weights.get('k'), tensor(wideKernel.shape, 1, 2, 0, 11, 12, 10));
+  assert.deepEqual(
+    graph.layers.slice(1, -1).map(({ config }) => config),
+    [...kinds.map(() => ({})), { scale: 2, offset: [5, 6, 4] }],
+  );
+});
+
+test('an order has each channel once, and one way to a convolution over all of them', () => {
+  const convolution = { weights: [wideKernel] };
+  for (const [order, layers, blamed] of [
+    [[1, 0], [convolution], 'layer1'],
+    [[0, 2, 2], [convolution], 'layer1'],
+    [[2, 1, 0], [{ kind: 'ReLU' }], 'layer1'],
+    [[2, 1, 0], [{ kind: 'BatchNormalization' }, convolution], 'layer1'],
+    [[2, 1, 0], [{ kind: 'ReLU' }, { ...convolution, config: { groups: 3 } }], 'layer2'],
+    [[2, 1, 0], [convolution, { ...convolution, inputs: ['layer0'] }], 'layer1'],
+  ] as const) {
+    assert.throws(() => ordered(order, ...layers), {
+      code: 'ModelInvalid',
+      message: new RegExp(`^${blamed}: found channels`),
+    });
+  }
+});
+
 test('only large weights of texts are fed at each call', () => {
   const weight = (name: string, floats: number) => ({ name, shape: [2, floats / 2], role: 'kernel' }) as const;
   const text = { outputShape: [5, 4], weights: [weight('small', 2 ** 18), weight('large', 2 ** 18 + 2)] };

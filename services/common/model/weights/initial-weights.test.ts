@@ -2,6 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { efficientnetB0 } from '@thaw/networks/builtin/efficientnet-b0.ts';
 import { resnet50 } from '@thaw/networks/builtin/resnet50.ts';
+import { keyedStream } from '../../random/stream.ts';
+import { assertNear } from '../../testing/assert-near.ts';
+import { layerChain } from '../../testing/layer-chain.ts';
 import type { Graph, Layer } from '../graph.ts';
 import { addLayer } from '../infer.ts';
 import { initialWeights } from './initial-weights.ts';
@@ -82,4 +85,35 @@ test('another initializer is refused by name', () => {
     () => initialWeights([dense], 1),
     /dense \(Dense\): kernel_initializer: found .*Orthogonal.*; expected/,
   );
+});
+
+/** The kernel of a window of 2 x 3, from 4 channels to 5: it has 24 inputs and 30 outputs. */
+function kernelBy(kernel_initializer?: object): number[] {
+  const { layers } = layerChain([4, 4, 4], ['a', 'Conv2D', { filters: 5, kernel_size: [2, 3], kernel_initializer }]);
+  return [...(initialWeights(layers, 7).get('backbone/a/kernel')?.data ?? [])];
+}
+
+test('a variance is the scale over the inputs, the outputs or their mean, in either distribution', () => {
+  const stream = keyedStream(7, 'initialise', 'backbone/a/kernel');
+  const uniform = Array.from({ length: 120 }, () => Math.sqrt(3) * (2 * stream.uniform() - 1));
+  const normal = kernelBy({ class_name: 'TruncatedNormal', config: { stddev: 1 / 0.879626 } });
+  assertNear(
+    kernelBy(),
+    uniform.map((value) => value / Math.sqrt(27)),
+  );
+  for (const [mode, fan] of Object.entries({ fan_in: 24, fan_out: 30, fan_avg: 27 })) {
+    for (const [distribution, ofVarianceOne] of Object.entries({ uniform, truncated_normal: normal })) {
+      const found = kernelBy({ class_name: 'VarianceScaling', config: { scale: 2, mode, distribution } });
+      assertNear(
+        found,
+        ofVarianceOne.map((value) => value * Math.sqrt(2 / fan)),
+      );
+    }
+  }
+});
+
+test('an initializer without its settings is refused, and so is another one with a deviation', () => {
+  for (const [class_name, config] of [['VarianceScaling'], ['TruncatedNormal', {}], ['RandomNormal', { stddev: 1 }]]) {
+    assert.throws(() => kernelBy({ class_name, config }), /expected GlorotUniform, VarianceScaling or TruncatedNormal/);
+  }
 });

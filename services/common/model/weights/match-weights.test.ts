@@ -4,7 +4,7 @@ import { readLayersModel } from '@thaw/networks/keras/layers-model.ts';
 import { convolution, functional, kerasInput } from '../../../../test/support/fixtures/keras-topology.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Tensor } from '../graph.ts';
-import { matchWeights } from './match-weights.ts';
+import { matchWeights, misfit } from './match-weights.ts';
 
 const inner = functional([kerasInput([8, 8, 3], 'in'), convolution('conv', ['in'])]);
 const nested = { ...inner, name: 'outer', config: { ...(inner.config as object), name: 'outer' } };
@@ -60,6 +60,22 @@ test('what is missing, surplus and misshapen is said at once', () => {
 test('many problems are counted', () => {
   const stored = new Map(Array.from({ length: 10 }, (_, i) => [`other${i}/kernel`, tensor(1)]));
   assert.match(String(new Error(messageOf(stored))), /\n {2}and 9 more$/);
+});
+
+test('five problems are listed, and the others counted', () => {
+  const linesOf = (problems: string) =>
+    misfit('w', [...problems])
+      .message.split('\n  ')
+      .slice(1);
+  assert.deepEqual([linesOf('abcde'), linesOf('abcdef')], [[...'abcde'], [...'abcde', 'and 1 more']]);
+});
+
+test('a weight is stored under the name of its layer, and without the folder of the backbone', () => {
+  for (const name of ['bias', 'backbone/last/bias']) {
+    const stored = whole().set(name, tensor(4));
+    stored.delete('last/bias');
+    assert.match(messageOf(stored), /backbone\/last\/bias is missing/);
+  }
 });
 
 function messageOf(stored: Map<string, Tensor>): string {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { compareNames } from './tensor-layout.ts';
+import { compareNames, tensorLayout } from './tensor-layout.ts';
 
 test('names are ordered by their UTF-8 bytes, whatever UTF-16 makes of them', () => {
   const names = fc.string({
@@ -13,4 +13,16 @@ test('names are ordered by their UTF-8 bytes, whatever UTF-16 makes of them', ()
       assert.equal(Math.sign(compareNames(a, b)), Buffer.compare(Buffer.from(a), Buffer.from(b)));
     }),
   );
+});
+
+test('tensors lie behind each other in the order of their names', () => {
+  const [kernel, bias, upper] = [{ name: 'a/kernel', shape: [2, 3] }, { name: 'a/bias', shape: [3] }, { name: 'B/gamma', shape: [4] }]; // biome-ignore format: a table
+  assert.deepEqual(tensorLayout([kernel, bias, upper]), {
+    entries: [
+      { ...upper, offset: 0, length: 4 },
+      { ...bias, offset: 4, length: 3 },
+      { ...kernel, offset: 7, length: 6 },
+    ],
+    length: 13,
+  });
 });

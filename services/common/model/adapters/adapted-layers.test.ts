@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type ChainedLayer, layerChain } from '../../testing/layer-chain.ts';
+import type { Layer } from '../graph.ts';
+import { adaptersFor, canBeAdapted, usualAdaptedLayers } from './adapted-layers.ts';
+
+const aLayer = (kind: string, config = {}, path = 'backbone/a'): Layer => {
+  return { path, kind, config, inputs: [], weights: [], outputShape: [] };
+};
+
+test('transformers usually have adapters at queries and values, other networks wherever they can', () => {
+  const ofTransformers = ['backbone/block_*_query', 'backbone/block_*_value'];
+  assert.deepEqual(
+    ['Attention', 'WindowAttention', 'Conv2D'].map((kind) =>
+      usualAdaptedLayers({ layers: [aLayer('Dense'), aLayer(kind)] }),
+    ),
+    [ofTransformers, ofTransformers, ['backbone/**']],
+  );
+});
+
+test('Dense layers and convolutions over all channels of the backbone can have an adapter', () => {
+  const able = [aLayer('Dense'), aLayer('Conv2D'), aLayer('Conv3D', { groups: 1 })];
+  const others = [aLayer('Conv2D', { groups: 2 }), aLayer('DepthwiseConv2D'), aLayer('Dense', {}, 'head/dense')];
+  assert.deepEqual([...able, ...others].filter(canBeAdapted), able);
+});
+
+test('a rank may be the shorter side of a matrix, whose inputs are those of a whole window', () => {
+  const graph = layerChain(
+    [4, 4, 2],
+    ['wide', 'Conv2D', { filters: 10, kernel_size: [3, 1] }],
+    ['narrow', 'Conv2D', { filters: 4, kernel_size: [1, 1] }],
+  );
+  const adapters = (rank: number, ...layers: string[]) => adaptersFor(graph, { rank, alpha: 12, layers });
+  assert.deepEqual(
+    adapters(4, 'narrow', 'wide').map(({ layer }) => layer),
+    ['backbone/wide', 'backbone/narrow'],
+  );
+  assert.deepEqual(adapters(6, '**'), [{ layer: 'backbone/wide', rank: 6, scale: 2 }]);
+  assert.throws(() => adapters(7, '**'), { message: 'found 7; expected at most 6, the shorter side of backbone/wide' });
+});
+
+test('for a glob without layers three are offered: the nearest ones, else the last', () => {
+  const dense = ['first', 'second', 'third', 'fourth', 'fifth'].map(
+    (name): ChainedLayer => [name, 'Dense', { units: 2 }],
+  );
+  for (const [pattern, message] of [
+    ['firsd', /for example backbone\/first, \S+, \S+$/],
+    ['z'.repeat(40), /for example backbone\/third, backbone\/fourth, backbone\/fifth$/],
+  ] as const) {
+    assert.throws(() => adaptersFor(layerChain([2], ...dense), { rank: 1, alpha: 1, layers: [pattern] }), { message });
+  }
+});
