@@ -19,6 +19,15 @@ it('gives each job an account, whose trainers may exchange gradients and nothing
   assert.deepEqual([coordinator.user, coordinator.password, trainer.user], ['coordinator-u1', 'one', 'trainer-u1']);
   assert.deepEqual(trainer.permissions, { publish: ['thaw.u1.*.>'], subscribe: ['thaw.u1.*.>'] });
   assert.deepEqual(coordinator.permissions.subscribe, ['_INBOX.>']);
+  assert.deepEqual(coordinator.permissions.publish, ['thaw.u1.events', '$KV.thaw-u1.>', '$JS.API.>']);
+  assert.deepEqual([trainer.password, accounts['thaw-u1'].jetstream], ['two', 'enabled']);
   const encrypted = JSON.parse(brokerConfig({ ...given, port: 4222, certificates: '/certs' }));
   assert.deepEqual([encrypted.port, encrypted.tls.verify, encrypted.tls.handshake_first], [4222, true, true]);
+  const { cert_file, key_file, ca_file } = encrypted.tls;
+  assert.deepEqual([cert_file, key_file, ca_file], ['/certs/broker.pem', '/certs/broker-key.pem', '/certs/ca.pem']);
+});
+
+it('says nothing of a log, a monitor or encryption where there is none', () => {
+  const text = brokerConfig({ host: '::1', directory: '/d', logFile: null, jobs: [], certificates: null });
+  assert.deepEqual(Object.keys(JSON.parse(text)), ['host', 'port', 'jetstream', 'accounts']);
 });

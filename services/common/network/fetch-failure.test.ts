@@ -23,3 +23,16 @@ test('a failed fetch is told by its cause, with a remedy where one is known', ()
     assert.match(reasonOf(withRemedy(thrown, ['a.pem is empty'])), reason);
   }
 });
+
+test('every way in which nobody vouches for a server has the remedy, and an expired certificate has not', () => {
+  const hasRemedy = (code: string): boolean =>
+    reasonOf(withRemedy(failure('no', code), [])).endsWith('SSL_CERT_FILE names');
+  const untrusted = [
+    'CERT_UNTRUSTED',
+    'DEPTH_ZERO_SELF_SIGNED_CERT',
+    'UNABLE_TO_GET_ISSUER_CERT',
+    'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+    'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+  ];
+  assert.deepEqual([...untrusted, 'CERT_HAS_EXPIRED'].filter(hasRemedy), untrusted);
+});
