@@ -30,3 +30,16 @@ test('of objects whose outlines have no room, the boxes are kept', () => {
   const regions = { kind: 'boxes', width: 100, height: 100, boxes: [box] } as const;
   assert.deepEqual(regionsAbout(aboutRegions({ ...regions, boxes: [{ ...box, outline }] })), regions);
 });
+
+test('a mask of 3000 bytes travels in 500 numbers beside its length, and a longer one is left out', () => {
+  // The header has nine bytes, a run of one place two, and the long one three.
+  const striped = (runs: number): Regions => {
+    const classes = Uint8Array.from({ length: runs + 200 }, (_, place) => (place < runs ? place % 2 : 2));
+    const size = { width: classes.length, height: 1 };
+    return { kind: 'mask', ...size, mask: { kind: 'mask', ...size, classes } };
+  };
+  const about = aboutRegions(striped(1494));
+  assert.deepEqual([about.bytes, Object.keys(about).length], [3000, 501]);
+  assert.deepEqual(regionsAbout(about), striped(1494));
+  assert.deepEqual(aboutRegions(striped(1495)), {});
+});

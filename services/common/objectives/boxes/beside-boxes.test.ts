@@ -15,6 +15,7 @@ import { byPixels, outlines } from '../outlines/outlines.ts';
 import { pointNumbers } from '../points/point-places.ts';
 import { points } from '../points/points.ts';
 import type { More } from './beside-boxes.ts';
+import { judgedObjects } from './beside-boxes.ts';
 import { scoreShift, usualDistance } from './places.ts';
 
 const grid = { width: 12, height: 8 };
@@ -141,4 +142,16 @@ test('the cells of a crowd count for nothing', () => {
   const weightsAt = (place: number) => new Set(inGroups(parts[place]?.[1] ?? [], 7).map(([, counts]) => counts));
   assert.deepEqual(weightsAt(4 * grid.width + 3), new Set([0]));
   assert.deepEqual(weightsAt(4 * grid.width + 10), new Set([Math.fround(1 / (16 * places))]));
+});
+
+test('objects are judged class by class, up to the last one that was found or labelled', () => {
+  const at = (label: number, isIgnored = false): LabelledBox => ({ label, isIgnored, edges: [0, 0, 1, 1] });
+  const measure = { foundMax: 9, truthOf: ({ isIgnored }: LabelledBox) => ({ isIgnored }), overlapOf: () => 0.5 };
+  const found = [{ ...at(3), score: 0.9 }, { ...at(0), score: 0.8 }]; // biome-ignore format: a table
+  assert.deepEqual(judgedObjects(found, [at(0), at(1), at(1), at(1, true)], measure), [
+    { found: [{ score: 0.8, right: 1, ignored: 0 }], objects: 1 },
+    { found: [], objects: 2 },
+    { found: [], objects: 0 },
+    { found: [{ score: 0.9, right: 0, ignored: 0 }], objects: 0 },
+  ]);
 });

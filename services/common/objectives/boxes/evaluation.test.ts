@@ -75,6 +75,7 @@ test('a test picture with mistakes is kept with the boxes that people are shown,
     [...[1, 60, 10, 80, 20], ...[0, 0, 0, 20, 10], ...[0, 20, 0, 40, 10], ...[0, 40, 0, 60, 10]],
   );
   assert.deepEqual(pets(false).sums.kept, {});
+  assert.ok(shownOf(found).every(({ isIgnored }) => !isIgnored));
 });
 
 test('a moment counts at the overlaps 0.3, 0.4 … 0.7 that it reaches, and is a mistake below one half', () => {
@@ -161,4 +162,25 @@ test('outlines are judged by the pixels that they share', () => {
   // Ten rows of sixteen are enough at 0.5, 0.55 and 0.6.
   assertNear([metrics.maskMap50, metrics.maskMap], [1, 0.3]);
   assert.equal(problem, null);
+});
+
+test('a class without objects is no part of the mean, and a box just above the shown score is no mistake', () => {
+  const label: Boxes = {
+    kind: 'boxes',
+    width: 20,
+    height: 10,
+    boxes: [{ label: 1, isIgnored: false, edges: [0, 0, 20, 10] }],
+  };
+  const network = { outputs: 6, grid: { height: 1, width: 1 }, scale };
+  const { metrics, details } = evaluated(boxes, network, [{ label, outputs: [logit(0), logit(0.401), ...ownPlace] }]);
+  const { worstMistakes, tables: [table] = [] } = details(['cat', 'dog']);
+  assertNear([metrics.map, metrics.map50, worstMistakes?.length], [1, 1, 0]);
+  assert.deepEqual(table, {
+    title: 'How well objects are found; precision and recall from a score of 0.4',
+    columns: ['class', 'objects', 'AP50', 'AP', 'precision', 'recall'],
+    rows: [
+      ['cat', 0, '–', '–', '–', '–'],
+      ['dog', 1, 1, 1, 1, 1],
+    ],
+  });
 });

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { assertNear } from '../../testing/assert-near.ts';
+import type { LabelledBox } from '../label.ts';
+import { type Seen, unscaled } from '../objective.ts';
 import { boxes } from './boxes.ts';
-import { addPlaces, objectsIn } from './places.ts';
+import type { Box } from './match-boxes.ts';
+import { addPlaces, objectsIn, shareOf } from './places.ts';
 
 const grid = { height: 4, width: 4 };
 const near = Math.log(1 / 4); // a distance of one place
@@ -78,4 +82,80 @@ test('places near the middle of an object learn its class and how far its edges 
   );
   const crowd = target([0, [0, 0, 8, 4], true]);
   assert.deepEqual([crowd(3).at(-1), crowd(8).at(-1)], [0, 1]);
+});
+
+/** The target of a grid of 7 x 5 places, each of one pixel, and its lines: a class, . for none, - where nothing counts. */
+function targetOf(...all: readonly LabelledBox[]) {
+  const row = new Float32Array(35 * 8);
+  const told = addPlaces(row, { kind: 'boxes', width: 7, height: 5, boxes: all }, { width: 7, height: 5 });
+  const signs = Array.from({ length: 35 }, (_, place) => told.get(place)?.label ?? (row[8 * place + 7] ? '.' : '-'));
+  return { row, lines: signs.join('').match(/.{7}/g)?.join(' ') };
+}
+const aBox = (label: number, ...edges: [number, number, number, number]) => ({ label, edges, isIgnored: false });
+const aCrowd = (...edges: [number, number, number, number]) => ({ ...aBox(0, ...edges), isIgnored: true });
+
+// biome-ignore format: a table
+const tellers: readonly (readonly [what: string, boxes: LabelledBox[], lines: string])[] = [
+  ['up to one and a half places from its middle', [aBox(0, 0, 0, 6, 6)], '....... .0000.. .0000.. .0000.. .0000..'],
+  ['whose middles are within it', [aBox(0, 1.5, 0.5, 4.5, 3.5)], '....... ..00... ..00... ....... .......'],
+  ['that it begins in', [aBox(0, 1.4, 0.4, 2.6, 1.6)], '.00.... .00.... ....... ....... .......'],
+  ['of the picture alone', [aBox(0, -2, -2, 2, 2), aBox(1, 5, 3, 9, 7)], '00..... 00..... ....... .....11 .....11'],
+  ['that no smaller one has', [aBox(1, 2, 2, 5, 5), aBox(0, 0, 0, 4, 4)], '0000... 0000... 00111.. 00111.. ..111..'],
+  ['that it lies in, however small', [aBox(0, 4.6, 2.6, 4.9, 2.9), aBox(1, 7, 5, 7, 5)], '....... ....... ....0.. ....... ......1'],
+  ['of a crowd too, whose other places learn nothing', [aCrowd(0.6, 0, 7, 2), aBox(1, 2, 1, 3, 2), aCrowd(0, 4, 0.2, 4.2)], '.------ .-1---- ....... ....... .......'],
+];
+
+for (const [what, all, lines] of tellers) {
+  test(`an object is told by the places ${what}`, () => assert.equal(targetOf(...all).lines, lines));
+}
+
+test('a place beside a tiny object learns small distances in place of negative ones', () => {
+  const { row } = targetOf(aBox(0, 4.6, 2.6, 4.9, 2.8));
+  assertNear(row.subarray(8 * 18, 8 * 19), [1, 0, 0.05, 0.05, 0.4, 0.3, 1, 1]);
+});
+
+test('boxes share their intersection over their union', () => {
+  const small: Box = [1, 2, 4, 6];
+  const large: Box = [2, 4, 5, 7];
+  assert.deepEqual([shareOf(small, large), shareOf(large, small), shareOf(small, [6, 9, 1, 1])], [12 / 47, 12 / 47, 0]);
+});
+
+test('boxes are one object from an overlap of 0.4 on, and a picture has at most a hundred', () => {
+  const neighbours = (width: number) => {
+    const side = Math.log(width / 2 / 4);
+    return objectsIn(answerWith([5, 0, 4, side, near, side, near], [6, 0, 3, side, near, side, near]), grid).length;
+  };
+  // They overlap by 1.3 of 3.3, and by 1.4 of 3.4.
+  assert.deepEqual([neighbours(2.3), neighbours(2.4)], [2, 1]);
+  const crowded = Float32Array.from(
+    Array.from({ length: 101 }, (_, place) => [4 + place / 100, -3, -3, -3, -3]).flat(),
+  );
+  const found = objectsIn(crowded, { height: 1, width: 101 });
+  assert.deepEqual([found.length, found[0]?.place, found.at(-1)?.place], [100, 100, 1]);
+});
+
+/** A picture of 20 x 10 within a square row, with edges all around it. */
+const padded: Seen = {
+  ...{ outputs: 6, scale: unscaled, grid, size: { width: 20, height: 10 } },
+  placement: { width: 8, height: 8, map: { xx: 0.25, xy: 0, yx: 0, yy: 0.25, left: 1.5, top: 2.75 } },
+};
+
+test('a box that reaches beyond its picture is drawn within it', () => {
+  assert.deepEqual(boxes.answers.found?.(answerWith([5, 1, 4, 0, 0, 0, 0]), { ...padded, scoreMin: 0.5 }), {
+    ...{ kind: 'boxes', width: 20, height: 10 },
+    boxes: [{ label: 1, score: 0.5, edges: [0, 0, 20, 10], isIgnored: false }],
+  });
+});
+
+test('a suggested box is the more doubtful the nearer its score is to that from which boxes are shown', () => {
+  const dog = { name: 'dog', score: 0.5, edges: [0, 0, 20, 10] };
+  for (const [scoreMin, doubt, shown] of [
+    [undefined, 0.5 / 0.6, [dog]],
+    [0.5, 1, [dog]],
+    [0.8, 0.5 / 0.8, []],
+  ] as const) {
+    const found = boxes.answers.suggest?.(answerWith([5, 1, 4, 0, 0, 0, 0]), ['cat', 'dog'], { ...padded, scoreMin });
+    assertNear([found?.doubt], [doubt]);
+    assert.deepEqual(found?.label, { kind: 'boxes', width: 20, height: 10, boxes: shown });
+  }
 });

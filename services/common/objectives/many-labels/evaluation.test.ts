@@ -5,7 +5,7 @@ import { tagSet } from '../label.ts';
 import { unscaled as scale } from '../objective.ts';
 import { evaluated } from '../testing/evaluated.ts';
 import { manyLabels } from './many-labels.ts';
-import { storedThresholds } from './stored-thresholds.ts';
+import { storedThresholds, storedThresholdsSchema } from './stored-thresholds.ts';
 
 const network = { outputs: 2, scale };
 const names = ['run', 'fly'];
@@ -52,4 +52,49 @@ test('an output that is no probability is refused', () => {
     const counting = () => evaluated(manyLabels, network, [{ label: tagSet([]), outputs: [0, odd] }]);
     assert.throws(counting, { code: 'NonFinite', message: `the output for sample 0 is ${odd}` });
   }
+});
+
+test('labels that no sample has are left out of the means, and certain answers are taken', () => {
+  const certain = [{ label: tagSet([0]), outputs: [1, 0] }];
+  const { metrics, details } = evaluated(manyLabels, { ...network, thresholds: [0.5, 0.5] }, certain);
+  assert.deepEqual(metrics, { loss: 0, averagePrecision: 1, microF1: 1, macroF1: 1, count: 1 });
+  assert.deepEqual(details(names).tables?.[0]?.columns, [
+    'label',
+    'AP',
+    'precision',
+    'recall',
+    'F1',
+    'threshold',
+    'samples',
+  ]);
+});
+
+test('a threshold is a short number between the probabilities where F1 is best, and of equal ones the highest', () => {
+  for (const [own, others, threshold] of [
+    [[0.875, 0.5], [0.75, 0.625], 0.81],
+    [[0.875, 0.75, 0.5], [0.625, 0.25], 0.38],
+    [[0.75], [], 0.38],
+    [[], [0.75], 0.5],
+    [[0.501], [0.5], 0.5005],
+    [[0.5], [0.499], 0.5],
+    [[0.499], [0.497], 0.498],
+  ] as const) {
+    const all = [...own, ...others].map((one, i) => ({ label: tagSet(i < own.length ? [0] : []), outputs: [one] }));
+    const single = { outputs: 1, scale };
+    assert.deepEqual(manyLabels.evaluation.thresholds?.(evaluated(manyLabels, single, all).sums, single), [threshold]);
+  }
+});
+
+test('thresholds are stored by name with their version, and only probabilities are read', () => {
+  assert.deepEqual(storedThresholds([0.25, 1], names), { version: 1, thresholds: { run: 0.25, fly: 1 } });
+  const isRead = (one: number): boolean => storedThresholdsSchema.safeParse(storedThresholds([one], ['run'])).success;
+  assert.deepEqual([-0.1, 0, 1, 1.1].filter(isRead), [0, 1]);
+});
+
+test('the last layer has a bias for each label, and without thresholds a label counts from one half', () => {
+  assert.deepEqual(manyLabels.output({ names, values: [] }, { kind: 'binaryCrossEntropy' }), [
+    { kind: 'dense', units: 2, activation: 'sigmoid', useBias: true },
+  ]);
+  const { fields } = manyLabels.answers.answer('a', Float32Array.of(0.4921875, 0.5), names);
+  assert.deepEqual(fields, { labels: ['fly'], probabilities: { run: 0.4921875, fly: 0.5 } });
 });

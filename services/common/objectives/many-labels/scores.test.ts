@@ -34,3 +34,23 @@ test('a very large set has fewer cells, as fine near 1 as near 0', () => {
     assert.ok(Math.abs((found[i] as number) - value) <= distance / 64, `${found[i]} for ${value}`);
   }
 });
+
+test('neighbouring probabilities become the lowest of their cell only in a set of more than 2²² of them', () => {
+  const neighbours = [0.25 + 3 * 2 ** -25, 0.25 + 2 ** -25];
+  assert.deepEqual([kept(neighbours, 2 ** 22), kept(neighbours, 2 ** 22 + 1)], [neighbours, [0.25]]);
+});
+
+test('samples with and without a label are counted apart, and nothing is sent of those that there are not', () => {
+  const tally = new ScoreTally(2, 3);
+  for (const [isOwn, probability] of [[false, 0.25], [true, 0.25], [false, 0.75]] as const) tally.add(1, isOwn, probability); // biome-ignore format: a table
+  assert.deepEqual(Object.keys(tally.counts()), ['with 1', 'without 1']);
+  const { support, others, cuts } = scoresOf(tally.counts(), 1);
+  assert.deepEqual([support, others], [1, 2]);
+  assert.deepEqual(
+    [...cuts],
+    [
+      { probability: 0.75, right: 0, wrong: 1 },
+      { probability: 0.25, right: 1, wrong: 2 },
+    ],
+  );
+});

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { assertNear } from '../../testing/assert-near.ts';
 import { moments } from './moments.ts';
 import { addMoments, momentsIn, scoreShift, targetNumbers, usualDistance } from './places.ts';
 
@@ -109,4 +110,40 @@ test('people read when what happens, in the order of time', () => {
     ['45:00.0 to 58:20.0 jump', '0.90'],
   ]);
   assert.equal((fields.moments as unknown[]).length, 2);
+});
+
+/** The numbers of one place in a target. */
+const numbersAt = (target: Float32Array, place: number) =>
+  target.subarray(place * (classes + 4)).subarray(0, classes + 4);
+
+test('the middle half of a moment tells of it, and a shorter one is in front', () => {
+  const target = targetOf([
+    { label: 1, start: 13, end: 15 },
+    { label: 0, start: 4, end: 20 },
+  ]);
+  const told = Array.from({ length: 20 }, (_, i) =>
+    numbersAt(target, 14 + i)
+      .subarray(0, classes)
+      .join(''),
+  );
+  const signs: Readonly<Record<string, string>> = { '000': '.', '100': 'a', '010': 'b' };
+  assert.equal(told.map((one) => signs[one] ?? '?').join(''), '..aaaaaaaaaabbbbaa..');
+  assertNear(numbersAt(target, 14), [0, 0, 0, 1, 1, 0, 1 / 8]);
+  assertNear(numbersAt(target, 16), [1, 0, 0, 8.5, 23.5, 1 / 8, 1 / 8]);
+});
+
+test('a moment between the middles of two places is told by the one that it lies in', () => {
+  const target = targetOf([{ label: 2, start: 5.3, end: 5.45 }]);
+  assertNear(numbersAt(target, 10), [0, 0, 1, 0.05, 0.4, 1 / 8, 1 / 8]);
+  assertNear(numbersAt(target, 11), [0, 0, 0, 1, 1, 0, 1 / 8]);
+});
+
+test('times are rounded to hundredths, and a moment behind the end of the video is not told', () => {
+  const own = Math.log(0.5 / usualDistance);
+  const outputs = Float32Array.from([scoreShift, -12, 12].flatMap((logit) => [logit, own, own]));
+  const [size, placement] = [13, 20].map((width) => ({ width, height: 1 }));
+  const seen = { grid: { height: 1, width: 3 }, size, placement, scoreMin: 0.5 } as never;
+  const answer = moments.answers.answer('a.mp4', outputs, ['jump'], seen);
+  const expected = [{ class: 'jump', score: 0.5, start: 0, end: 6.67 }];
+  assert.deepEqual([answer.fields, answer.moments], [{ moments: expected }, expected]);
 });

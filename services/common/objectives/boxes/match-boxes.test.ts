@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Box, judged, judgedBy, type Truth } from './match-boxes.ts';
+
+test('boxes overlap by their intersection over their union, and with a crowd over the found box alone', () => {
+  const small: Box = [1, 2, 4, 6];
+  const large: Box = [2, 4, 5, 7];
+  // They share 3 x 4, of areas of 24 and 35.
+  for (const [found, box, isIgnored, overlap] of [
+    [small, large, false, 12 / 47],
+    [large, small, false, 12 / 47],
+    [small, large, true, 12 / 24],
+    [large, small, true, 12 / 35],
+  ] as const) {
+    const bits = isIgnored ? { right: 0, ignored: 0b01 } : { right: 0b01, ignored: 0 };
+    assert.deepEqual(judged([{ box: found, score: 1 }], [{ box, isIgnored }], [overlap, overlap + 1e-6]), [
+      { score: 1, ...bits },
+    ]);
+  }
+  const apart = judged([{ box: [0, 0, 1, 1], score: 1 }], [{ box: [2, 2, 1, 1], isIgnored: false }]);
+  assert.deepEqual(apart, [{ score: 1, right: 0, ignored: 0 }]);
+});
+
+const object: Truth = { isIgnored: false };
+const crowd: Truth = { isIgnored: true };
+const hard: Truth = { isIgnored: true, isSingle: true };
+
+/** `found` has for each answer, the surest first, its overlap with each truth. */
+// biome-ignore format: a table
+const cases: readonly (readonly [what: string, truths: Truth[], found: number[][], verdicts: string])[] = [
+  ['an object is taken once', [object], [[0.6], [0.9]], 'right wrong'],
+  ['an answer takes the object that it overlaps most', [object, object, object], [[0.6, 0.9, 0.7], [0.6, 0, 0], [0, 0, 0.6]], 'right right right'],
+  ['an object is taken before a crowd that fits better', [crowd, object], [[0.9, 0.6], [0.9, 0.6]], 'right ignored'],
+  ['a crowd is taken again and again', [crowd], [[0.6], [0.6], [0.4]], 'ignored ignored wrong'],
+  ['an object that nobody has to find is taken once', [hard], [[0.6], [0.6]], 'ignored wrong'],
+  ['of ignored objects the best one is taken', [hard, hard], [[0.6, 0.9], [0.6, 0]], 'ignored ignored'],
+  ['only the surest answers count', [object], [[0], [0], [0], [0.9]], 'wrong wrong wrong'],
+];
+
+for (const [what, truths, found, verdicts] of cases) {
+  test(what, () => {
+    const results = judgedBy(
+      found.map((overlaps, i) => ({ overlaps, score: 1 - i / 10 })).reverse(),
+      truths.map((truth, place) => ({ ...truth, place })),
+      { at: [0.5], foundMax: 3, overlapOf: ({ overlaps }, { place }) => overlaps[place] as number },
+    );
+    assert.equal(
+      results.map(({ right, ignored }) => (right ? 'right' : ignored ? 'ignored' : 'wrong')).join(' '),
+      verdicts,
+    );
+  });
+}

@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as tf from '@tensorflow/tfjs-core';
+import '@tensorflow/tfjs-backend-cpu';
+import { unpackRegions } from '../../data/regions.ts';
+import { unmovedPlaces } from '../../modalities/placement.ts';
+import { keyedStream } from '../../random/stream.ts';
+import { assertNear } from '../../testing/assert-near.ts';
+import { regionsAbout } from '../kept-regions.ts';
+import { type Mask, unlabelled } from '../label.ts';
+import { unscaled as scale } from '../objective.ts';
+import { evaluated } from '../testing/evaluated.ts';
+import { classPerPlace } from './class-per-place.ts';
+import { enlarged, enlargedTensor } from './enlarge.ts';
+
+const aMask = (width: number, classes: readonly number[]): Mask => {
+  return { kind: 'mask', width, height: classes.length / width, classes: Uint8Array.from(classes) };
+};
+
+test('a grid is enlarged as a bilinear resize with half-pixel centres does it', async () => {
+  await tf.setBackend('cpu');
+  const stream = keyedStream(1, 'probe', 'probabilities');
+  const values = Float32Array.from({ length: 2 * 3 * 4 * 5 }, () => stream.uniform());
+  tf.tidy(() => {
+    const x = tf.tensor4d(values, [2, 3, 4, 5]);
+    const resized = (height: number, width: number) => tf.image.resizeBilinear(x, [height, width], false, true);
+    assertNear(enlargedTensor(tf, x, 2).dataSync(), [...resized(6, 8).dataSync()]);
+    const found = enlarged(values.subarray(0, 60), { height: 3, width: 4, classes: 5 }, { height: 7, width: 10 });
+    assert.deepEqual([...found], [...tf.argMax(resized(7, 10), -1).dataSync().subarray(0, 70)]);
+  });
+});
+
+test('of equally probable classes a pixel has the first', () => {
+  const place = { height: 1, width: 1 };
+  assert.deepEqual([...enlarged(Float32Array.of(0.2, 0.4, 0.4), { ...place, classes: 3 }, place)], [1]);
+});
+
+test('a pixel adds to the place that it lies in, and an unlabelled one to none', () => {
+  // The target has 8 x 16 places of two classes, and each place two pixels below each other.
+  const classes = Array<number>(16 * 16)
+    .fill(unlabelled)
+    .with(16 + 3, 1)
+    .with(2 * 16, 0);
+  const row = new Float32Array(8 * 16 * 2);
+  classPerPlace.learning.addTarget?.(row, aMask(16, classes), { share: 1, scale, grid: { height: 2, width: 4 } });
+  assert.deepEqual(
+    [...row.entries()].filter(([, share]) => share !== 0),
+    [
+      [2 * 3 + 1, 0.5],
+      [2 * 16, 0.5],
+    ],
+  );
+});
+
+test('figures count pixels over all pictures, and a test keeps the wrong ones in their own size', () => {
+  const network = { outputs: 2, grid: { height: 2, width: 1 }, scale };
+  // The network tells class 0 of the upper half, and class 1 of the lower one.
+  const answers = [
+    { label: aMask(3, [0, 0, 0, 1, 1, 1]), outputs: [1, 0, 0, 1], loss: 1 },
+    { label: aMask(3, [0, 0, 0, 0, 0, 1]), outputs: [1, 0, 0, 1], loss: 2 },
+  ];
+  const { metrics, details, sums } = evaluated(classPerPlace, network, answers);
+  assertNear([metrics.loss, metrics.meanIou, metrics.pixelAccuracy], [1.5, (6 / 8 + 4 / 6) / 2, 10 / 12]);
+  assert.deepEqual(details(['sky', 'sea']).worstMistakes, [{ id: 'b', prediction: '33.3 % of its pixels are wrong' }]);
+  const mask = aMask(4, [...Array<number>(16).fill(0), ...Array<number>(16).fill(1)]);
+  assert.deepEqual(regionsAbout(sums.kept.mistakes?.samples[0]?.about ?? {}), {
+    kind: 'mask',
+    width: 3,
+    height: 2,
+    mask,
+  });
+  assert.deepEqual(evaluated(classPerPlace, { ...network, isTest: false }, answers).sums.kept, {});
+});
+
+test('a found mask has the pixels of the picture, without a class where a crop has cut it away', () => {
+  const placement = { width: 4, height: 1, map: { ...unmovedPlaces, left: -1 } };
+  const seen = { outputs: 2, scale, grid: { height: 1, width: 2 }, size: { width: 7, height: 1 }, placement };
+  const outputs = Float32Array.of(1, 0, 0.25, 0.75);
+  const expected = { kind: 'mask', ...seen.size, mask: aMask(7, [unlabelled, 0, 0, 1, 1, unlabelled, unlabelled]) };
+  assert.deepEqual(classPerPlace.answers.found?.(outputs, seen), expected);
+  const { doubt, label } = classPerPlace.answers.suggest?.(outputs, ['sky', 'sea'], seen) ?? {};
+  assert.deepEqual([doubt, label?.kind === 'masks' && unpackRegions(label.packed)], [0.25, expected]);
+});
+
+test('a transformer needs no convolutions to look around a place', () => {
+  assert.deepEqual(
+    [true, false].map((isOfTokens) => classPerPlace.grid?.head(isOfTokens).length),
+    [0, 3],
+  );
+});
