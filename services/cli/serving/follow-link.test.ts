@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { mkdir, realpath, rename, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { withoutPauses } from '../testing/scripted-processes.ts';
 import { followLink, linkedFolder } from './follow-link.ts';
 
 it('serves what the link leads to, and tries again what could not be opened', async (context) => {
@@ -25,4 +27,26 @@ it('serves what the link leads to, and tries again what could not be opened', as
     failed: (run, thrown) => void told.push(`${path.basename(run)}: ${thrown}`),
   });
   assert.deepEqual([from, told], [at('a'), ['b: Error: no memory', 'served b']]);
+});
+
+it('keeps what it serves while the link leads nowhere, and waits a minute after a failure', async (context) => {
+  const folder = await temporaryFolder(context);
+  const [link, run] = [path.join(folder, 'link'), path.join(folder, 'run')];
+  await symlink('run', link);
+  const pauses = withoutPauses(context);
+  const ending = new AbortController();
+  const tried: string[] = [];
+  const following = followLink(link, {
+    ...{ from: path.join(folder, 'earlier'), signal: ending.signal },
+    serve: () => Promise.reject(new Error('no memory')),
+    failed(one) {
+      tried.push(one);
+      ending.abort();
+    },
+  });
+  while (pauses.length < 2) await turn();
+  await mkdir(run);
+  await following;
+  assert.deepEqual([tried, pauses[0], pauses.at(-1)], [[run], 2000, 60_000]);
+  assert.equal(await linkedFolder(run), run);
 });

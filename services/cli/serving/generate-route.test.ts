@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
+import { request as send } from 'node:http';
 import { after, before, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TextRequest } from '@thaw/trainer/inference/messages.ts';
@@ -30,6 +32,8 @@ before(async () => {
 });
 after(() => server.close());
 
+const asForm = { 'content-type': 'application/x-www-form-urlencoded' };
+
 const post = async (
   body: unknown,
   headers: Readonly<Record<string, string>> = {},
@@ -51,7 +55,7 @@ test('writes on with the options of `thaw generate`, and its defaults', async ()
 test('takes a text alone, and a form', async () => {
   await post('a b');
   assert.deepEqual([asked.at(-1)?.text, asked.at(-1)?.tokens], ['a b', 100]);
-  await post('text=a+b&tokens=5', { 'content-type': 'application/x-www-form-urlencoded' });
+  await post('text=a+b&tokens=5', asForm);
   assert.deepEqual([asked.at(-1)?.text, asked.at(-1)?.tokens], ['a b', 5]);
 });
 
@@ -60,6 +64,8 @@ test('sends the pieces as events to who asks for them, and why it breaks off', a
   const events = `data: {"text":"a"}\n\ndata: {"text":"b"}\n\n${end}`;
   assert.deepEqual(await post({ text: 'a b', stream: true }), [200, events]);
   assert.deepEqual(await post({ text: 'a b' }, { accept: 'text/event-stream' }), [200, events]);
+  assert.deepEqual(await post('text=a+b&stream=true', asForm), [200, events]);
+  assert.match((await post('text=a+b&stream=false', { ...asForm, accept: 'text/event-stream' }))[1], /^\{"prompt"/);
   const [, broken] = await post({ text: 'a break', stream: true });
   assert.match(broken, /"text":"a"}\n\ndata: {"error":"the process was ended","code":"OutOfMemory"}\n\n$/);
 });
@@ -70,5 +76,48 @@ test('says what is wrong with a request', async () => {
   assert.match(await refused({}), /^400 .*"text: /);
   assert.match(await refused({ text: 'a', tokens: 0 }), /^400 .*"tokens: /);
   assert.match(await refused({ text: 'a', topp: 1 }), /^400 .*topp/);
+  assert.match(await refused([]), /^400 .*"the request: /);
+  assert.match(await refused(''), /^400 .*"found an empty body; expected JSON: /);
+  assert.match(await refused('%PDF'), /^400 .*"found a PDF; expected JSON: /);
   assert.match(await refused({ text: 'a'.repeat(2 ** 20) }), /^413 .*sees only the end/);
+});
+
+test('takes each option up to its limits, and none beyond them', async () => {
+  for (const options of [
+    { tokens: 1, temperature: 0, topP: 0.01, seed: 0 },
+    { tokens: 4096, temperature: 100, topP: 1, seed: 999_999_999 },
+  ]) {
+    await post({ text: 'a', ...options });
+    assert.deepEqual(asked.at(-1), { text: 'a', ...options });
+  }
+  const beyond = { tokens: [1.5, 4097], temperature: [-0.1, 101], topP: [0, 1.1], seed: [-1, 1e9] };
+  for (const [name, values] of Object.entries(beyond)) {
+    for (const value of values) assert.match((await post({ text: 'a', [name]: value }))[1], new RegExp(`"${name}: `));
+  }
+});
+
+test('sends away who comes when many wait, and stops writing for who has left', { timeout: 60_000 }, async (t) => {
+  const model = new EventEmitter();
+  let waiting = 0;
+  const slow: WritingQueue = {
+    ...echo,
+    async write(request, listener) {
+      model.emit('asked', listener.signal);
+      await once(listener.signal, 'abort');
+      return echo.write(request, listener);
+    },
+    waiting: () => waiting,
+  };
+  const result = { name: 'licences', task: 'languageModeling' } as const;
+  const own = await startModelServer({ result, route: generateRoute(slow), listen: '127.0.0.1:0' });
+  t.after(() => own.close());
+  const url = `http://${own.address}/generate`;
+  const leaving = send(url, { method: 'POST' }).on('error', () => undefined);
+  leaving.end('a');
+  const [signal] = await once(model, 'asked');
+  waiting = 64;
+  assert.equal((await fetch(url, { method: 'POST', body: '' })).status, 503);
+  assert.equal(signal.aborted, false);
+  leaving.destroy();
+  await once(signal, 'abort');
 });

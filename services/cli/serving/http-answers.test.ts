@@ -45,12 +45,23 @@ test('eight of the largest bodies are held at once, and others are sent away unt
   assert.equal(await read(request(1), lengthOf), 1);
 });
 
+test('a body takes the room that it announces, and one that is too large is read to its end', async () => {
+  const { read } = createBodies(10, '');
+  const small = Array.from({ length: 40 }, () => read(request(2), lengthOf));
+  await assert.rejects(read(request(1), lengthOf), /others wait already/);
+  assert.deepEqual(await Promise.all(small), Array(40).fill(2));
+  const huge: PassThrough = request(1000);
+  await assert.rejects(read(huge as never, lengthOf), /more than 10 bytes/);
+  assert.equal(huge.readableFlowing, true);
+});
+
 test('who asks wrongly, comes too early, or meets a defect is told so by the status', () => {
   const statusOf = (error: ThawError) => refusalOf(error).status;
   assert.equal(statusOf(new ThawError('DataInvalid', '')), 400);
   assert.equal(statusOf(new ThawError('Cancelled', '')), 503);
   assert.equal(statusOf(new ThawError('NonFinite', '')), 500);
   assert.equal(statusOf(tooBusy()), 503);
+  assert.deepEqual(refusalOf(tooBusy()).body, { error: 'others wait already; try again in a second' });
 });
 
 test('requests are counted by their status, and samples by their number', async () => {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -9,7 +10,7 @@ import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { openResult, type Result } from '../results/open-result.ts';
 import { scriptedModels, withoutPauses } from '../testing/scripted-processes.ts';
-import { openModelQueue } from './model-queue.ts';
+import { isEndOfProcess, openModelQueue } from './model-queue.ts';
 
 let folder = '';
 let result: Result;
@@ -91,5 +92,34 @@ test('is unhealthy and refuses who waits while no process opens, and answers aga
   assert.deepEqual(
     [await queue.ask('asked'), lost.slice(0, 2), pauses[0]],
     ['answer', ['EngineUnavailable', 'OutOfMemory'], 1000],
+  );
+});
+
+test('who waits is answered by the process that works when another one finds no room', async (context) => {
+  scriptedModels(context);
+  const gate = new EventEmitter();
+  const [asked, lost] = [once(gate, 'asked'), once(gate, 'lost')];
+  let opened = 0;
+  const queue = await openModelQueue<string, string>(
+    { ...options, result, processes: 2, onLost: ({ message }) => gate.emit('lost', message) },
+    {
+      atOnce: 1,
+      async warmUp() {
+        if (++opened > 1) await asked.then(() => Promise.reject(new ThawError('OutOfMemory', 'no room')));
+      },
+      answer: (waiting) => lost.then(() => waiting.shift()?.resolve('answer')),
+    },
+  );
+  context.after(() => queue.close());
+  const answer = queue.ask('asked');
+  gate.emit('asked');
+  assert.deepEqual([await answer, await lost, queue.unhealthy()], ['answer', ['no room'], null]);
+});
+
+test('a process is replaced when its memory or its engine is gone, and not for a bad sample', () => {
+  const codes = ['OutOfMemory', 'EngineUnavailable', 'DataInvalid'] as const;
+  assert.deepEqual(
+    codes.map((code) => isEndOfProcess(new ThawError(code, ''))),
+    [true, true, false],
   );
 });

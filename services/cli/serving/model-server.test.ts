@@ -5,7 +5,8 @@ import { after, before, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import type { AnswerQueue, ServedAnswer } from './answer-queue.ts';
-import { type ModelServer, startModelServer } from './model-server.ts';
+import { sendJson } from './http-answers.ts';
+import { type Endpoint, type ModelServer, startModelServer } from './model-server.ts';
 import { predictRoute } from './predict-route.ts';
 import { type SentSample, samplesMax } from './request-samples.ts';
 
@@ -139,6 +140,63 @@ test('answers pages of other origins where they are named, and browsers that ask
   assert.deepEqual(await asked('POST', other), [422, null, null, undefined]);
   const [status, allowed] = await asked('OPTIONS', ours, server.address);
   assert.deepEqual([status, allowed], [403, null]);
+});
+
+test('names every origin where all are allowed, and takes only what a browser sends for a preflight', async (t) => {
+  const open = await start('imageClassification', lengths, ['*']);
+  t.after(() => open.close());
+  const options = async (headers: Record<string, string>) => {
+    const response = await fetch(`http://${open.address}/predict`, { method: 'OPTIONS', headers });
+    await response.text();
+    const said = [...response.headers].filter(([name]) => /^(access-control|vary)/.test(name));
+    return { status: response.status, ...Object.fromEntries(said) };
+  };
+  const [origin, method] = ['https://shop.example', { 'access-control-request-method': 'POST' }];
+  const named = {
+    vary: 'Origin',
+    'access-control-allow-origin': origin,
+    'access-control-expose-headers': 'Retry-After',
+  };
+  assert.deepEqual(await options({ origin, ...method }), {
+    ...{ status: 204, ...named },
+    ...{ 'access-control-allow-methods': 'GET, POST', 'access-control-max-age': '600' },
+  });
+  assert.deepEqual(await options({ origin }), { status: 405, ...named });
+  assert.deepEqual(await options(method), { status: 405, ...named, 'access-control-allow-origin': '*' });
+});
+
+test('says which addresses there are and how each is asked, and counts nothing that is only read', async (t) => {
+  const task = 'imageClassification';
+  const answer = { status: 200, body: [] };
+  const labels: Endpoint = { path: '/labels', serve: async (_, response) => sendJson(response, answer) ?? answer };
+  const route = { ...predictRoute({ task, queue: lengths, bodyBytesMax: 9 }), wanted: 'a picture', others: [labels] };
+  const own = await startModelServer({ result: { name: 'a', task }, route, listen: '127.0.0.1:0' });
+  t.after(() => own.close());
+  const nothing = '{"error":"found nothing here; there are POST /predict, /labels, /, /healthz and /metrics"}\n';
+  for (const [method, path, ...expected] of [
+    ['GET', '/labels', 200, null, '[]\n'],
+    ['HEAD', '/healthz', 200, null, ''],
+    ['GET', '/predict', 405, 'POST', '{"error":"found GET; expected POST with a picture"}\n'],
+    ['POST', '/labels', 405, 'GET, HEAD', '{"error":"found POST; expected GET"}\n'],
+    ['POST', '/', 404, null, nothing],
+    ['POST', '/healthz', 404, null, nothing],
+    ['POST', '/metrics', 404, null, nothing],
+  ] as const) {
+    const response = await fetch(`http://${own.address}${path}`, { method });
+    assert.deepEqual([response.status, response.headers.get('allow'), await response.text()], expected);
+  }
+  assert.doesNotMatch(await (await fetch(`http://${own.address}/metrics`)).text(), /thaw_serve_request_seconds_count/);
+});
+
+test('has browsers keep no answer, guess no type, and hold the page to its policy', async () => {
+  const response = await fetch(url);
+  await response.text();
+  const names = ['content-type', 'cache-control', 'x-content-type-options', 'referrer-policy'];
+  assert.deepEqual(
+    names.map((name) => response.headers.get(name)),
+    ['text/html; charset=utf-8', 'no-store', 'nosniff', 'no-referrer'],
+  );
+  assert.match(response.headers.get('content-security-policy') ?? '', /^default-src 'none'; .*connect-src 'self'$/);
 });
 
 test('sends away who comes when many wait', async (t) => {

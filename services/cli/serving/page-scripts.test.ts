@@ -1,6 +1,7 @@
 // Runs the scripts of the served pages without a browser. Their functions are called as the page does it.
 
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { createContext, runInContext } from 'node:vm';
 import { runsText } from '@thaw/common/data/coco-runs.ts';
@@ -65,4 +66,32 @@ test('a text goes on in its box, and an answer stands below its question', async
   chat.call.take?.({ error: 'the model is gone' });
   assert.deepEqual([chat.fields.get('answer')?.value, chat.fields.get('text')?.value], ['me', '']);
   assert.equal(chat.fields.get('said')?.textContent, 'the model is gone');
+});
+
+test('a page has the fields that its model is asked by', () => {
+  const writing = ['text', 'tokens', 'temperature', 'seed', 'button', 'said'];
+  for (const [task, hasPairs, ids, words] of [
+    ['imageClassification', false, ['file', 'answer'], /about a picture\..*Drop a picture/s],
+    ['textClassification', false, ['text', 'answer'], />Text</],
+    ['textClassification', true, ['first', 'text', 'answer'], />First text<.*>Second text</s],
+    ['questionAnswering', false, ['question', 'text', 'answer'], />Question<.*>Text</s],
+    ['languageModeling', false, writing, />Begin a text.*>Text<.*>Write on</s],
+    ['chat', false, [...writing, 'answer'], />Ask a question.*>Question<.*>Ask</s],
+  ] as const) {
+    const { html } = servingPage({ name: 'digits', task, preprocessing: { hasPairs } });
+    assert.deepEqual(
+      [...html.matchAll(/ id="(\w+)"/g)].map(([, id]) => id),
+      ['form', ...ids],
+    );
+    assert.match(html, words);
+  }
+});
+
+test('a page is named after its model, and its policy allows its own style and script', () => {
+  const { html, policy } = servingPage({ name: 'digits', task: 'objectDetection' });
+  assert.match(html, /<title>digits<\/title>.*canvas\{max-width/s);
+  for (const part of ['style', 'script']) {
+    const [, text = ''] = new RegExp(`<${part}>(.*)</${part}>`, 's').exec(html) ?? [];
+    assert.ok(policy.includes(`${part}-src 'sha256-${createHash('sha256').update(text).digest('base64')}'`), part);
+  }
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { samplesOf } from './request-samples.ts';
+import { readBody } from './sent-body.ts';
 
 type Body = string | Buffer | FormData | URLSearchParams;
 
@@ -24,6 +25,9 @@ const formOf = (...fields: readonly (readonly [string, string | File])[]): FormD
   return form;
 };
 const file = (text: string): File => new File([text], 'a.txt');
+/** A form with a file that has no name, as browsers send one where nobody has chosen a file. */
+const unnamed = (text: string): string =>
+  `--x\r\nContent-Disposition: form-data; name="a"; filename=""\r\nContent-Type: application/octet-stream\r\n\r\n${text}\r\n--x--\r\n`;
 
 const read: readonly (readonly [what: string, heard: Promise<unknown>, expected: unknown])[] = [
   ['JSON that fetch calls text', heard('{"text": "a b"}'), 'a b'],
@@ -42,6 +46,22 @@ const read: readonly (readonly [what: string, heard: Promise<unknown>, expected:
   ['a text that is JSON itself', heard('{"level": "info"}', 'application/octet-stream'), '{"level": "info"}'],
   ['a question as a form', heard('question=Who%3F&context=He.', curl, 'questionAnswering'), 'Who?\nHe.'],
   ['a picture that curl calls a form', heard('\x89PNG\0', curl, 'imageClassification'), '\x89PNG\0'],
+  ['a whole picture that curl calls a form', heard('GIF89a\0', curl, 'imageClassification'), 'GIF89a\0'],
+  ['a form whose type is in capitals', heard('text=a', `${curl.toUpperCase()} ; charset=UTF-8`), 'a'],
+  ['a form in parts that curl calls encoded', heard(formOf(['text', 'a b']), curl), 'a b'],
+  ['a form with the line end of a file', heard('text=a+b\n', curl), 'a b\n'],
+  ['a form with the sign for lost letters', heard('text=%EF%BF%BD', curl), '\ufffd'],
+  ['a file beside a field that is no text', heard(formOf(['a', file('x')], ['send', 'yes'])), ['x']],
+  ['an empty file that has a name', heard(formOf(['a', file('')])), ['']],
+  ['a file that has bytes and no name', heard(unnamed('a'), ''), ['a']],
+  ['a word that curl calls a form', heard('C++', curl), 'C++'],
+  ['a typed text with a sum that curl calls a form', heard('is a+b', curl), 'is a+b'],
+  ['a text that is a number', heard('42'), '42'],
+  [
+    'a text in UTF-16 whose order its mark tells',
+    heard(Buffer.from('\ufeff{"text":"é"}', 'utf16le'), 'text/plain; charset=UTF-16'),
+    'é',
+  ],
 ];
 for (const [what, found, expected] of read) test(`reads ${what}`, async () => assert.deepEqual(await found, expected));
 
@@ -59,6 +79,16 @@ const refused: readonly (readonly [what: string, heard: () => Promise<unknown>, 
   ['an encoded text without a name', () => heard('a+b', curl), /without the name of a field/],
   ['a form that is called a text', () => heard('text=a', 'text/plain'), /begins as a form does/],
   ['a form in another encoding', () => heard('text=%E9', curl), /not UTF-8/],
+  ['a form with one field in another encoding', () => heard('text=a&text=%E9', curl), /not UTF-8/],
+  ['a form without anything', () => heard(unnamed(''), ''), /^found no file in the form/],
+  ['a form that is torn', () => heard('text', 'multipart/form-data; boundary=x'), /^found a form that cannot be read;/],
+  ['a text for a model of pictures', () => heard('{"text": "a"}', '', 'imageClassification'), /^found other JSON/],
+  ['a text without its question', () => heard('He.', '', 'questionAnswering'), /^found a file or a text alone;/],
+  [
+    'files for a model that is asked questions',
+    () => heard(formOf(['a', file('x')], ['question', 'Who?']), undefined, 'questionAnswering'),
+    /^found a form with the fields question and files;/,
+  ],
   [
     'a picture whose zero bytes curl has left out',
     () => heard(Buffer.from('\x89PNG\r\n', 'latin1'), curl, 'imageClassification'),
@@ -67,3 +97,14 @@ const refused: readonly (readonly [what: string, heard: () => Promise<unknown>, 
 ];
 for (const [what, found, said] of refused)
   test(`refuses ${what}, and says what works`, () => assert.rejects(found, { code: 'DataInvalid', message: said }));
+
+test('leaves the bytes of a file as they are, for who opens it', async () => {
+  for (const [bytes, type] of [
+    [Buffer.from('GIF89a'), 'text/plain'],
+    [Buffer.from('%PDF'), curl],
+    [Buffer.from('é', 'latin1'), curl],
+    [Buffer.from('\ufeffé'), 'text/plain; charset=utf-8'],
+  ] as const) {
+    assert.deepEqual(await readBody(bytes, type, ''), { kind: 'file', bytes });
+  }
+});

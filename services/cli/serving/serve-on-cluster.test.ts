@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
 import * as client from '@kubernetes/client-node';
 import { besideWorkspace } from '@thaw/common/cluster/restricted-pod.ts';
+import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { parseAllDocuments } from 'yaml';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedCluster } from '../testing/scripted-kubectl.ts';
-import { serveOnCluster } from './serve-on-cluster.ts';
+import { scriptedAnswers } from '../testing/scripted-processes.ts';
+import { type ServeOnCluster, serveOnCluster } from './serve-on-cluster.ts';
 
 const settings = {
   image: 'example.com/thaw:7',
@@ -92,3 +97,49 @@ test('names a job that has no result yet', async (context) => {
     message: /^digits has no result on the cluster; `.*status digits --kube` says how it stands$/,
   });
 });
+
+/** Serves the copied result of a job that repeats. Returns the Deployment's container, and the Service. */
+async function servedRepeating(context: TestContext, repeat: object, options: Partial<ServeOnCluster> = {}) {
+  const cwd = await temporaryFolder(context);
+  await writeMark(join(cwd, 'copy'), {
+    uid: '1',
+    name: 'digits',
+    jobDigest: 'sha256:0',
+    pid: null,
+    state: 'Succeeded',
+  });
+  scriptedAnswers(context, {
+    'get finetunejobs.thaw.dev digits': { metadata: {}, spec: { repeat: {} }, status: { conditions: [], repeat } },
+    'get persistentvolumeclaims thaw': { metadata: { namespace: 'team' } },
+    'get persistentvolumeclaims': '',
+    'get configmap thaw-operator': { data: settings },
+  });
+  const world = capturedWorld({ cwd, cacheDirectory: cwd });
+  await serveOnCluster(world, 'copy', { arguments: [], ...options });
+  const [deployment, service] = parseAllDocuments(world.written()).map((document) => document.toJS());
+  return { container: deployment.spec.template.spec.containers[0], service };
+}
+
+test('the pod of a job that repeats sees all runs beside its link, and cannot change them', async (context) => {
+  const { container, service } = await servedRepeating(context, { served: 'digits-7' }, { image: 'mine:1' });
+  const { image, command, ports, volumeMounts, startupProbe, readinessProbe } = container;
+  assert.deepEqual([image, ...command], ['mine:1', 'thaw', 'serve', '/model/digits', '--listen', '[::]:8080']);
+  assert.deepEqual(volumeMounts[0], { name: 'workspace', mountPath: '/model', subPath: 'jobs/team', readOnly: true });
+  assert.deepEqual(
+    [service.spec.ports, ports, readinessProbe.httpGet],
+    [
+      [{ name: 'http', port: 80, targetPort: 'http' }],
+      [{ name: 'http', containerPort: 8080 }],
+      { path: '/healthz', port: 'http' },
+    ],
+  );
+  assert.equal(startupProbe.periodSeconds * startupProbe.failureThreshold, 600);
+});
+
+for (const [what, repeat, options, message] of [
+  ['a job that repeats and serves no run yet', {}, {}, /^digits has no result on the cluster;/],
+  ['a claim that is not there', { served: 'digits-7' }, { pvc: 'disk' }, /^found no PersistentVolumeClaim disk there/],
+] as const) {
+  test(`names ${what}`, (context) =>
+    assert.rejects(servedRepeating(context, repeat, options), { code: 'SourceNotFound', message }));
+}

@@ -3,17 +3,20 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { textChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
-import { openResult } from '../results/open-result.ts';
+import { openResult, type Result } from '../results/open-result.ts';
+import { scriptedModels, withoutPauses } from '../testing/scripted-processes.ts';
 import { openWritingQueue, requireRoom, type WritingQueue } from './writing-queue.ts';
 
 let folder = '';
+let result: Result;
 let queue: WritingQueue;
 before(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'thaw-writing-'));
   await writeTinyResult(folder, { formats: ['safetensors'], changes: { spec: textChanges }, write: writeTinyTexts });
-  const result = await openResult(path.join(folder, 'out'));
+  result = await openResult(path.join(folder, 'out'));
   queue = await openWritingQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
 });
 after(async () => {
@@ -55,4 +58,24 @@ test('counts the texts that wait, and has no room beside 64 of them', async () =
   assert.throws(() => requireRoom(queue), /others wait already/);
   await Promise.all(waiting);
   assert.equal(queue.waiting(), 0);
+});
+
+test('goes on in the same process after a text that is refused, and in a new one where memory ran out', async (context) => {
+  withoutPauses(context);
+  const models = scriptedModels(context, {
+    generate({ request: { text } }) {
+      if (text === 'DataInvalid' || text === 'OutOfMemory') throw new ThawError(text, 'no');
+      return { written: { text: 'on', tokens: 1, givenTokens: 0, sparedTokens: 0, isEnded: true, seconds: 0 } };
+    },
+  });
+  const own = await openWritingQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
+  context.after(() => own.close());
+  const write = (text: string) => own.write({ ...request, text }, { tell() {}, signal: new AbortController().signal });
+  for (const [code, processes] of [
+    ['DataInvalid', 1],
+    ['OutOfMemory', 2],
+  ] as const) {
+    await assert.rejects(write(code), { code });
+    assert.deepEqual([(await write('Go')).text, models.length], ['on', processes]);
+  }
 });
