@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Command } from 'commander';
 import { statusCommand } from '../commands/status.ts';
 import { cancelCommand, resumeCommand, scaleCommand, suspendCommand } from '../commands/steer.ts';
@@ -232,4 +233,44 @@ it('names the live page of a job that repeats while its newest run trains', asyn
     [await pageWith(training), await pageWith(complete)],
     ['deploy/digits-7-0123a-coordinator', undefined],
   );
+});
+
+it('names no live page without a coordinator, and no result of a job that never began', async () => {
+  const { startTime: _startTime, ...unbegun } = cancelled.status as NonNullable<FineTuneJob['status']>;
+  const waiting = aFineTuneJob({ spec: { repeat: {} as never }, status: { repeat: { isUnderWay: false } } });
+  for (const job of [suspended, waiting, { ...cancelled, status: unbegun }]) {
+    const { lines } = await runOf(job).status();
+    assert.equal(paint(lines.at(-1) ?? [], false), 'output      pvc/thaw/jobs/team/digits');
+  }
+});
+
+it('reads the logs of a job that repeats from the pods of its newest run', async () => {
+  const job = aFineTuneJob({
+    spec: { repeat: {} as never },
+    status: { repeat: { isUnderWay: true, lastRun: 'digits-7' } },
+  });
+  const run = runOf(job, {
+    [`get ${resource} digits-7`]: { ...training, metadata: { ...training.metadata, uid: 'seventh' } },
+    'get pods --selector=thaw.dev/job-uid=seventh,': new ThawError('AccessDenied', 'pods of the run'),
+  });
+  await assert.rejects(run.logs({ follow: false }, assert.fail as never), { message: 'pods of the run' });
+});
+
+it('has no answer for who stops waiting for the operator', async () => {
+  for (const [what, job] of [
+    ['watch', training],
+    ['suspend', training],
+    ['resume', suspended],
+    ['cancel', training],
+  ] as const) {
+    const { kubectl } = playedKubectl({ patch: job, get: '' });
+    const start: typeof kubectl.start = (words) => {
+      process.emit('SIGINT', 'SIGINT');
+      return kubectl.start(words);
+    };
+    const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
+    const run = clusterRun(world, { name: 'digits', resource, kubectl: { ...kubectl, start } }, job);
+    const answer = await (what === 'watch' ? run.watch(() => undefined) : run[what]('enough'));
+    assert.deepEqual([answer, world.status()], [null, 130], what);
+  }
 });

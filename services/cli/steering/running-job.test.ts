@@ -7,13 +7,13 @@ import { it } from 'node:test';
 import { type ServiceError, status } from '@grpc/grpc-js';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
-import { writeRunAddress } from '@thaw/coordinator/output/run-address.ts';
+import { type RunAddress, readRunAddress, writeRunAddress } from '@thaw/coordinator/output/run-address.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { scaleCommand } from '../commands/steer.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { type ServedOptions, type ServedRun, serveRun } from '../testing/served-run.ts';
-import { ask } from './running-job.ts';
+import { ask, findRun, reachRun } from './running-job.ts';
 
 const job = { uid: '01TEST', name: 'digits', jobDigest: 'sha256:0' };
 /** No process has it: Linux numbers end before. */
@@ -134,6 +134,19 @@ const served: readonly Served[] = [
     code: 'NotRunning',
     message: /^no run is under way in out: /,
   },
+  {
+    what: 'the coordinator is there and gives no answer',
+    options: { view: { status: () => assert.fail('too busy') } },
+    code: 'CoordinatorLost',
+    message: /^the coordinator gave no answer/,
+  },
+  {
+    what: 'the certificates of the run are gone',
+    change: async ({ out }) =>
+      writeRunAddress(out, { ...((await readRunAddress(out)) as RunAddress), certificates: path.join(out, 'certs') }),
+    code: 'SetupMissing',
+    message: /out\/certs\/[\w-]+\.pem: there is no such file/,
+  },
 ];
 
 for (const { what, options, change, code, message } of served) {
@@ -176,4 +189,14 @@ it('tells a refusal of the coordinator from its absence and from its silence', a
       { code, message },
     );
   }
+});
+
+it('names no live page of a coordinator that serves none', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const { out } = await serveRun(context, cwd);
+  const { page: _page, ...where } = (await readRunAddress(out)) as RunAddress;
+  await writeRunAddress(out, where);
+  const reached = await reachRun(await findRun(capturedWorld({ cwd, cacheDirectory: cwd }), 'out'));
+  reached?.jobs.close();
+  assert.equal(reached?.page, null);
 });

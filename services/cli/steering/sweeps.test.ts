@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { appendFileSync, writeFileSync } from 'node:fs';
 import { readFile, rename } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
@@ -20,8 +20,11 @@ import { cancelCommand, resumeCommand, scaleCommand, suspendCommand } from '../c
 import { type SweepRecord, writeSweepRecord } from '../sweep/sweep-folder.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
+import { playedKubectl } from '../testing/played-kubectl.ts';
 import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
+import { scriptedAnswers, withoutPauses } from '../testing/scripted-processes.ts';
 import type { World } from '../world.ts';
+import { untilEnded } from './cancel-on-cluster.ts';
 import { localSweep } from './local-sweep.ts';
 import { findRun } from './running-job.ts';
 
@@ -291,4 +294,55 @@ it('watches a sweep on this machine until it is over, and says how it goes on', 
   assert.deepEqual(shown, ['rates training, 1/3 trials']);
   assert.deepEqual([last?.facts.state, last?.facts.training], ['Cancelled', 0]);
   assert.equal(last?.lines.at(-1)?.at(-1)?.text, '`thaw run --resume out/rates` goes on');
+});
+
+it('takes the file of a sweep for the sweep, also where a job of the cluster has its name', async (context) => {
+  const { world } = await aLocalSweep(context, null);
+  scriptedAnswers(context, { 'get finetunejobs': aFineTuneJob(), [`get ${resource} rates`]: aClusterSweep('Running') });
+  await assert.rejects(run(world, scaleCommand, 'rates.yaml', '2', '--kube'), { message: /^rates is a sweep;/ });
+});
+
+it('gives the operator five seconds to end a sweep that it has suspended, and notices a deletion', async (context) => {
+  const pauses = withoutPauses(context);
+  context.mock.method(performance, 'now', () => 70_000 + pauses.reduce((sum, pause) => sum + pause, 0));
+  const [running, suspended, ended] = [aClusterSweep('Running'), aClusterSweep('Suspended'), aClusterSweep('Failed')];
+  const seen = (...answers: readonly (object | string)[]) => {
+    const { kubectl } = playedKubectl({ [`get ${resource}`]: answers, 'get finetunejobs': { items: [] } });
+    return untilEnded({ name: 'rates', resource, kubectl }, running);
+  };
+  // It is asked once a second.
+  assert.deepEqual(await seen(...Array(9).fill(running), ...Array(6).fill(suspended), ended), ended);
+  await assert.rejects(seen(...Array(7).fill(suspended), ended), { code: 'NotSupported' });
+  await assert.rejects(seen(running, ''), { code: 'NotRunning', message: 'the FineTuneSweep rates was deleted' });
+});
+
+it('says how a sweep ended that was over before it heard that it is cancelled', async (context) => {
+  const { out, world } = await aLocalSweep(context, process.pid);
+  const found = await findRun(world, 'out/rates');
+  context.mock.method(process, 'kill', (_pid: number, signal: unknown) => {
+    const failed = { ...found.mark, pid: null, state: 'Failed' };
+    if (signal === 'SIGINT') writeFileSync(resultFiles(out).jobMark, JSON.stringify(failed));
+  });
+  assert.equal((await localSweep(world, found).cancel('cancelled by its user'))?.facts.state, 'Failed');
+});
+
+it('follows the log of a trial that is yet to come, each line once, until the sweep is over', async (context) => {
+  withoutPauses(context);
+  const { out, world } = await aLocalSweep(context, process.pid);
+  const found = await findRun(world, 'out/rates');
+  const { logs } = resultFiles(sweepFiles(out).trial(2));
+  await writeFiles(logs, { 'coordinator.log': '' });
+  const sweep = localSweep(world, found);
+  const wanted = { follow: true, trainer: '2/trainer-0' };
+  const printed: number[] = [];
+  await sweep.logs(wanted, (lines) => {
+    appendFileSync(path.join(logs, 'trainer-0.log'), 'more\n');
+    if (printed.push(lines.length) === 2)
+      writeFileSync(resultFiles(out).jobMark, JSON.stringify({ ...found.mark, pid: null }));
+  });
+  assert.deepEqual(printed, [0, 1, 1]);
+  await assert.rejects(
+    sweep.logs({ ...wanted, trainer: '3' }, () => undefined),
+    { code: 'SourceNotFound' },
+  );
 });

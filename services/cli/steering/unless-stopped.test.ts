@@ -28,6 +28,15 @@ test('work ends with its result, or without one when the user stops it', async (
   assert.deepEqual([given, listeners()], [1, before]);
 });
 
+test('what work returns because it was stopped is no result', async () => {
+  const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
+  const work = async (): Promise<string> => {
+    process.emit('SIGINT', 'SIGINT');
+    return 'half of it';
+  };
+  assert.deepEqual([await unlessStopped(world, work), world.status()], [null, 130]);
+});
+
 test('the first signal asks, later ones insist, and nohup keeps a hang-up away', async () => {
   const before = listeners();
   let again = 0;

@@ -1,7 +1,7 @@
 // Sweeps on this machine, from their files to their last words. The trials are played.
 
 import assert from 'node:assert/strict';
-import { readFile, readlink } from 'node:fs/promises';
+import { readFile, readlink, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -14,7 +14,7 @@ import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.
 import type { RunOptions } from '../commands/run-options.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { isForSweep, sweepFolder, sweepHere } from './sweep-command.ts';
-import { readSweepRecord } from './sweep-folder.ts';
+import { readSweepRecord, writeTrialJob } from './sweep-folder.ts';
 import { type Outcome, playTrials, writeTrained } from './testing/played-trials.ts';
 import { aSweepFile, aTrial, rateField, storeSweep } from './testing/stored-sweep.ts';
 
@@ -141,6 +141,39 @@ test('a failure that is allowed stays, and a best trial that fails its test is n
   assert.deepEqual([numbers(), (await stored(out)).winner], [[2], null]);
 });
 
+test('of a sweep that failed only the failed trials begin again, and Ctrl-C stops the test of the best', async (context) => {
+  const outcomes: Outcome[] = [5, 'interrupted'];
+  const { folder, numbers, run } = await aMachine(context, () => outcomes.shift() as Outcome);
+  const trials = [aTrial(1, 0, { state: 'failed', standings: [] }), aTrial(2, 0.9)];
+  const named = { text: aTinyJob({ spec: { data: { source: 'example:digits' } } }), fileName: 'job.yaml' };
+  const { out } = await storeSweep(folder, { text: aSweepFile({ failuresMax: 0 }), named, trials });
+  const { status, events } = await run('not-read.yaml', { resume: 'out/rates' });
+  assert.deepEqual([status, numbers(), events.at(-2)], [130, [1, 2], { kind: 'sweepDecided', number: 2 }]);
+  assert.equal(parse(await readFile(sweepFiles(out).trialJob(1), 'utf8')).spec.data.source, 'example:digits');
+});
+
+test('a sweep begins anew where it is told to, or the one before has no trial or is decided', async (context) => {
+  const { folder, run, resume } = await aMachine(context, () => 'fails');
+  await writeFiles(folder, { 'rates.yaml': aSweepFile(), 'job.yaml': aTinyJob() });
+  const trials = [aTrial(1, 0.5)];
+  for (const [earlier, overwrite, code] of [
+    [{ trials }, false, 'OutputConflict'],
+    // These come as far as the model, which is not there.
+    [{ trials }, true, 'SourceNotFound'],
+    [{ trials: [] }, false, 'SourceNotFound'],
+    [{ trials, winner: 1 }, false, 'SourceNotFound'],
+  ] as const) {
+    await storeSweep(folder, earlier);
+    assert.equal((await run('rates.yaml', { overwrite })).end.code, code);
+  }
+  const out = path.join(folder, 'out', 'rates');
+  await rm(sweepFiles(out).record);
+  assert.equal(
+    (await resume()).end.message,
+    `${out} holds no sweep that could be taken up; begin it anew with --overwrite`,
+  );
+});
+
 test('a result that was not stored yet is taken as it is, also in a project that has moved', async (context) => {
   const { folder, numbers, resume } = await aMachine(context, () => 'fails');
   const trials = [aTrial(1, 0.9), aTrial(2, 0.5)];
@@ -195,6 +228,7 @@ test('a sweep is known by its file, its folder or its folds, and has its own fol
     ['job.yaml', { folds: 3 }, 'out/tiny-folds'],
     ['job.yaml', {}, null],
     ['none.yaml', {}, null],
+    [undefined, {}, null],
     ['rates.yaml', { resume: 'job.yaml' }, null],
   ] as const) {
     assert.equal(await isForSweep(world, file, { ...usual, ...options }), folder !== null);
@@ -213,4 +247,11 @@ test('the record of a later version is refused', async (context) => {
     code: 'VersionUnknown',
     message: /has version 2; this Thaw knows version 1$/,
   });
+});
+
+test('the comment above the job of a trial stays in one line, and a file holds no sweep', async (context) => {
+  const file = path.join(await temporaryFolder(context), 'job.yaml');
+  await writeTrialJob(file, 'The best of a\nfile', { kind: 'FineTuneJob' });
+  assert.equal(await readFile(file, 'utf8'), '# The best of a file\nkind: FineTuneJob\n');
+  assert.equal(await readSweepRecord(file), null);
 });

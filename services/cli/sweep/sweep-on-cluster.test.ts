@@ -7,6 +7,7 @@ import { it, type TestContext } from 'node:test';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { runCommand } from '../commands/run.ts';
 import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
+import { scriptedAnswers, scriptedPrograms } from '../testing/scripted-processes.ts';
 
 const file = 'kind: FineTuneSweep\nspec:\n  job: tiny.yaml\n  parameters: {train.seed: {values: [1, 2]}}\n';
 const resource = 'get finetunesweeps.thaw.dev rates';
@@ -42,4 +43,19 @@ it('a sweep that is over is replaced only when its user says so', async (context
   await run('--overwrite');
   const verbs = (await calls()).map(({ args }) => args[0]);
   assert.deepEqual(verbs.slice(-2), ['delete', 'apply']);
+});
+
+it('a program is told the name of the sweep, and how it is watched', async (context) => {
+  const { run, world } = await aCluster(context);
+  scriptedAnswers(context, { [resource]: '', apply: {} });
+  await run('--json');
+  const watchCommand = 'thaw status rates --kube --watch';
+  assert.deepEqual(JSON.parse(world.written()), { kind: 'sweepApplied', name: 'rates', watchCommand });
+});
+
+it('nothing is said to run after Ctrl-C', async (context) => {
+  const { run, world } = await aCluster(context);
+  const calls = scriptedPrograms(context, ({ child }) => [process.emit('SIGINT', 'SIGINT'), child.end(0)]);
+  await run();
+  assert.deepEqual([world.written(), world.status(), calls.length], ['', 130, 1]);
 });

@@ -142,12 +142,16 @@ test('a terminal has a line for each trial under way below those that are done, 
   const update = overTheWire({ status: { state: 'Training', progress } });
   const screens = [
     () => [1, 2].map((number) => view.of(trial(number)).update(update)),
-    () => view.ended(trial(1, { state: 'failed', failure: 'no' })),
+    () => [
+      view.of(trial(2)).update({ status: null, events: [] }),
+      view.ended(trial(1, { state: 'failed', failure: 'no' })),
+    ],
     () => [view.of(trial(2)).stopping('stopping'), view.of(trial(2)).update(update)],
   ].map((play) => {
     play();
     return screen.lines();
   });
+  assert.equal(process.listenerCount('SIGTSTP'), guards + 1);
   view.end({ kind: 'stopped' }, commands);
   const [first, second] = [1, 2].map((number) => `  trial ${number}: stage 1 of 2 "head", epoch 1…`);
   const done = '  1  failed: no  rate 0.1';
@@ -177,4 +181,33 @@ test('a program gets the rules first, and words for people beside its events', (
   const { kind, name, atOnce, trials, rungs, metric } = JSON.parse(out ?? '');
   assert.deepEqual([kind, name, atOnce, trials, rungs, metric], ['sweepBegun', 'rates', 2, 4, [1, 3], 'accuracy']);
   assert.equal(err, 'trial 3: warning: too hot\ntrial 4: stopping\n');
+});
+
+test('of trials that are judged by their loss the five with the least are listed', () => {
+  const trials = [0.5, 0.1, 0.6, 0.3, 0.2, 0.4].map((value, i) =>
+    trial(i + 1, { standings: [{ epochs: 1, value, loss: value }] }),
+  );
+  const ending = {
+    ...{ kind: 'succeeded', trial: trials[1], report: { test: { loss: 0.25, count: 4 } } },
+    record: { ...record, trials, shape: { metric: 'loss' } },
+  };
+  const { out = '' } = shown('plain', (view) => view.end(ending as never, commands));
+  assert.match(out, /^the best of 6 trials in 1:30: trial 2, test loss 0\.2500\n/);
+  assert.deepEqual(out.match(/(?<=^ {2})\d(?= {2}loss)/gm), ['2', '5', '4', '6', '1']);
+});
+
+test('where a fold has failed, the end tells of the others, and not of all answers', () => {
+  const tested = [0.25, 0.75].map((loss, i) => trial(i + 1, { state: 'trained', test: { loss } }));
+  const trials = [...tested, trial(3, { state: 'failed' })];
+  const ending = { kind: 'succeeded', trial: tested[0], report, record: { ...record, trials } };
+  assert.deepEqual(shown('plain', (view) => view.end(ending as never, commands)).out?.split('\n'), [
+    '2 of 3 trials tested in 1:30',
+    '',
+    'test   mean ± spread',
+    'loss   0.5000 ± 0.3536',
+    '',
+    'report       out/page',
+    'next: thaw predict',
+    '',
+  ]);
 });

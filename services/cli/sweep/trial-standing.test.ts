@@ -22,3 +22,8 @@ test('an epoch counts wherever it was trained, and once when it is judged again'
   const whole = progress(kept, more, more, { kind: 'stageEnded', stage: 1 });
   assert.deepEqual(whole, { standing: { epochs: 3, value: 0.8, loss: 1 }, isTrained: true });
 });
+
+test('a trial whose stages were all trained before has all their epochs', () => {
+  const last = { kind: 'stageReused', stage: 1, epochs: 3, lastEpoch: 4, bestEpoch: 3, ...figures(0.8) };
+  assert.deepEqual(progress(last), { standing: { epochs: 3, value: 0.8, loss: 1 }, isTrained: true });
+});

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
@@ -7,13 +7,18 @@ import { usableProcessors } from '../processes/processors.ts';
 import { roomFor } from './trial-room.ts';
 import { trialTimes } from './trial-times.ts';
 
-test('trainers divide the passes and the test of a trial, and its features follow from its samples', async (context) => {
+/** Returns a function that reckons the tiny job with other fields. */
+async function reckoning(context: TestContext) {
   const baseDir = await temporaryFolder(context);
   await writeTinyJob(baseDir, { images: { perClass: 10, classes: ['a', 'b'], size: 8 } });
-  const timesOf = async (spec: Fields) =>
+  return async (spec: Fields) =>
     trialTimes(
       await prepareJob({ jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir, cacheDirectory: baseDir }),
     );
+}
+
+test('trainers divide the passes and the test of a trial, and its features follow from its samples', async (context) => {
+  const timesOf = await reckoning(context);
   const [one, two] = [await timesOf({}), await timesOf({ trainers: { replicas: 2 } })];
   const [head, block] = one?.stages ?? [];
   assert.ok(one && head && block && head.passSeconds > block.passSeconds && head.trainSeconds > 0);
@@ -23,6 +28,37 @@ test('trainers divide the passes and the test of a trial, and its features follo
   const otherSplit = await timesOf({ data: { split: { train: 0.6, validation: 0.2, test: 0.2 } } });
   assert.notEqual(otherSplit?.stages[0]?.features, head.features);
   assert.equal(await timesOf({ trainers: { engine: 'wasm' } }), null);
+});
+
+test('folds share their features, and trials do not where they have trained the layers below them otherwise', async (context) => {
+  const timesOf = await reckoning(context);
+  const stagesOf = async (fold: string, learningRate: number) => {
+    const stages = [
+      { name: 'head', trainable: ['head/**'], epochs: 1 },
+      { name: 'all', trainable: ['**'], epochs: 1, learningRate },
+      { name: 'head-again', trainable: ['head/**'], epochs: 1 },
+    ];
+    const split = { train: undefined, validation: undefined, test: undefined, fold };
+    return (
+      (await timesOf({ data: { split, shards: 2 }, trainers: { max: 2 }, train: { schedule: { stages } } }))?.stages ??
+      []
+    );
+  };
+  const [one, other] = [await stagesOf('1/3', 0.1), await stagesOf('2/3', 0.2)];
+  assert.deepEqual(
+    one.map(({ features, passSeconds }, i) => [features === other[i]?.features, passSeconds > 0]),
+    [
+      [true, true],
+      [true, false],
+      [false, true],
+    ],
+  );
+});
+
+test('a trial begins only where all of its trainers have room', () => {
+  // The machine has room for seven and a half trainers.
+  const needs = { trainers: 2, processors: usableProcessors() / 7.5, memoryBytes: 1 };
+  assert.deepEqual([roomFor({ needs, order: [] }), roomFor({ needs, order: [] }, 1)], [3, 7]);
 });
 
 test('trials share the processors, but folds and trials of unknown needs have the machine alone', () => {
