@@ -15,7 +15,7 @@ it('hands parts on in their order whichever ends first, and holds one for each l
     const taken: string[] = [];
     let held = 0;
     const embed: Embed = (part) => {
-      assert.ok(++held <= loops);
+      assert.ok(++held <= loops && part.length > 0);
       return scheduler.schedule(Promise.resolve(part.map((file) => ({ kind: 'unreadable', reason: String(file) }))));
     };
     const work = inOrder(samples, partSize, async (part, embedded) => {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { it } from 'node:test';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
@@ -38,4 +39,21 @@ it('ends its work at Ctrl-C, with the status for that', async () => {
     return new Promise(() => undefined);
   });
   assert.deepEqual([isThrough, endings[0]?.aborted, world.status()], [false, true, 130]);
+});
+
+it('keeps the texts of lists in a folder that is gone afterwards, and leaves stdin for the network', async (context) => {
+  const cwd = await temporaryFolder(context);
+  await writeFiles(cwd, { 'my-example:a.jsonl': '{"id": "a", "text": "Listed."}\n' });
+  let folder = '';
+  await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'Piped.' }), async (work) => {
+    folder = work.scratch;
+    await areClips(work, ['-']);
+    const { files } = await listSamples(work, ['my-example:a.jsonl', '-'], { of: texts });
+    assert.deepEqual(await Promise.all(files.map((file) => entryOf(work, file, texts))), [
+      { id: 'a', text: 'Listed.' },
+      { id: '-', text: 'Piped.' },
+    ]);
+    assert.ok(existsSync(folder));
+  });
+  assert.ok(!existsSync(folder));
 });

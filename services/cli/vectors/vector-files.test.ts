@@ -1,27 +1,18 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import fc from 'fast-check';
+import { parquetWriteFile } from 'hyparquet-writer';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { about, type Rows, writeVectors } from './testing/stored-vectors.ts';
 import { openVectorSet, requirePlace, vectorWriter } from './vector-files.ts';
-import type { About, Entry } from './vector-set.ts';
+import { type Entry, parseAbout } from './vector-set.ts';
 
-const about: About = { version: 1, model: 'out', set: [], digest: 'sha256:1', samples: 'text', width: 3, folder: '.' };
-
-type Rows = readonly (readonly [Entry, Float32Array])[];
 const twoRows: Rows = [
   [{ id: 'a' }, Float32Array.of(1, 2, 3)],
   [{ id: 'b' }, Float32Array.of(4, 5, 6)],
 ];
-
-async function write(file: string, rows: Rows, changes: object = {}): Promise<void> {
-  const record = { ...about, width: rows[0]?.[1].length ?? 1, ...changes };
-  const writer = await vectorWriter(file, record, ['id', 'text', 'file', 'offset', 'bytes']);
-  for (const [entry, vector] of rows) writer.add([entry], [vector]);
-  await writer.finish();
-  writer.discard();
-}
 
 async function read(folder: string, name: string): Promise<Rows> {
   const set = await openVectorSet(folder, name);
@@ -49,7 +40,7 @@ for (const name of ['set.npy', 'set.parquet']) {
     );
     const vector = fc.float32Array({ minLength: 3, maxLength: 3, noNaN: true });
     const property = fc.asyncProperty(fc.array(fc.tuple(entry, vector), { minLength: 1 }), async (rows) => {
-      await write(path.join(folder, name), rows);
+      await writeVectors(path.join(folder, name), rows);
       assert.deepEqual(await read(folder, name), rows);
     });
     await fc.assert(property, { seed: 1, numRuns: 25 });
@@ -61,13 +52,13 @@ for (const name of ['set.npy', 'set.parquet']) {
       { id: String(row), text: 'é🦊'.repeat(2500) },
       new Float32Array(4000).fill(row),
     ]);
-    await write(path.join(folder, name), rows);
+    await writeVectors(path.join(folder, name), rows);
     assert.deepEqual(await read(folder, name), rows);
   });
 
   it(`${name}: leaves earlier vectors and nothing else when it is given up`, async (context) => {
     const folder = await temporaryFolder(context);
-    await write(path.join(folder, name), twoRows);
+    await writeVectors(path.join(folder, name), twoRows);
     const before = await readdir(folder);
     await requirePlace(folder, name);
     const writer = await vectorWriter(path.join(folder, name), about, ['id']);
@@ -82,9 +73,9 @@ for (const name of ['set.npy', 'set.parquet']) {
     await writeFile(file, 'mine');
     await assert.rejects(requirePlace(folder, name), { code: 'OutputConflict' });
     await assert.rejects(read(folder, name), { code: 'DataInvalid' });
-    await write(file, twoRows, { version: 2 });
+    await writeVectors(file, twoRows, { version: 2 });
     await assert.rejects(read(folder, name), { code: 'VersionUnknown' });
-    await write(file, twoRows);
+    await writeVectors(file, twoRows);
     await truncate(file, 140);
     await assert.rejects(read(folder, name), { code: 'DataInvalid' });
   });
@@ -93,7 +84,7 @@ for (const name of ['set.npy', 'set.parquet']) {
 it('writes the header of NumPy, and refuses ids or vectors of another run', async (context) => {
   const folder = await temporaryFolder(context);
   const [file, ids] = [path.join(folder, 'set.npy'), path.join(folder, 'set.ids.jsonl')];
-  await write(file, twoRows);
+  await writeVectors(file, twoRows);
   const bytes = await readFile(file);
   const header = "\x93NUMPY\x01\x00v\x00{'descr': '<f4', 'fortran_order': False, 'shape': (2, 3), }";
   assert.equal(bytes.toString('latin1', 0, 128), `${header.padEnd(127)}\n`);
@@ -103,16 +94,25 @@ it('writes the header of NumPy, and refuses ids or vectors of another run', asyn
   await assert.rejects(read(folder, 'set.npy'), /set\.ids\.jsonl: found other ids/);
   await rm(ids);
   await assert.rejects(read(folder, 'set.npy'), /set\.ids\.jsonl: found no such file/);
+  await writeFile(ids, '{}\n');
+  await assert.rejects(read(folder, 'set.npy'), /set\.ids\.jsonl: found a line without an id/);
+  await rm(ids);
+  await mkdir(ids);
+  await assert.rejects(read(folder, 'set.npy'), /set\.ids\.jsonl: found that it cannot be read \(EISDIR/);
+  await writeFile(file, bytes.toString('latin1').replace('(2, 3)', '(3, 2)'), 'latin1');
+  await assert.rejects(read(folder, 'set.npy'), /set\.npy: found 152 bytes that are not the 2 x 3 float32/);
 });
 
 it('says what is there in the place of vectors, or of their folder', async (context) => {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { 'set.csv': '', 'folder.npy/a': '', 'torn.npy': '', 'torn.about.json': '{' });
-  await writeFiles(folder, { 'bare.npy': '', 'bare.about.json': JSON.stringify(about) });
+  await writeFiles(folder, { 'bare.npy': '', 'folder.parquet/a': '', 'bare.about.json': JSON.stringify(about) });
   for (const [name, code, message] of [
     ['barr.npy', 'SourceNotFound', /^barr\.npy: does not exist; .*bare\.npy/],
     ['set.csv', 'DataInvalid', /^set\.csv: found another kind of file/],
     ['folder.npy', 'DataInvalid', /^folder\.npy: found no file/],
+    ['folder.parquet', 'DataInvalid', /^folder\.parquet: found no file/],
+    ['set.csv/a.npy', 'SourceNotFound', /^set\.csv\/a\.npy: ENOTDIR/],
     ['torn.npy', 'DataInvalid', /^torn\.about\.json: found what cannot be read/],
     ['bare.npy', 'DataInvalid', /^bare\.about\.json: found no count or no digests/],
   ] as const) {
@@ -120,4 +120,42 @@ it('says what is there in the place of vectors, or of their folder', async (cont
   }
   await assert.rejects(requirePlace(folder, 'set.csv/below/a.npy'), { code: 'StorageFailed' });
   await assert.rejects(vectorWriter(path.join(folder, 'set.csv/a.npy'), about, ['id']), { code: 'StorageFailed' });
+});
+
+it('replaces no file of others beside a matrix, and none is in the way of a Parquet file', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { 'a.ids.jsonl': '', 'b.about.json': '{}', 'c.par.about.json': '{}' });
+  await assert.rejects(requirePlace(folder, 'a.npy'), { code: 'OutputConflict', message: /found a\.ids\.jsonl,/ });
+  await assert.rejects(requirePlace(folder, 'b.NPY'), { code: 'OutputConflict', message: /found b\.about\.json,/ });
+  await requirePlace(folder, 'c.parquet');
+});
+
+it('refuses a Parquet file of another program, and one whose vectors are not as its record says', async (context) => {
+  const folder = await temporaryFolder(context);
+  parquetWriteFile({ filename: path.join(folder, 'other.parquet'), columnData: [{ name: 'id', data: ['a'] }] });
+  await assert.rejects(read(folder, 'other.parquet'), /other\.parquet: found no record of the network/);
+  // The long text fills a group of rows, so that the next row is the first of another one.
+  const long: Rows = [[{ id: 'long', text: 'a'.repeat(2 ** 19) }, Float32Array.of(7, 8, 9)], ...twoRows];
+  await writeVectors(path.join(folder, 'set.parquet'), [...long, [{ id: 'short' }, Float32Array.of(1)]]);
+  const set = await openVectorSet(folder, 'set.parquet');
+  assert.deepEqual(await set.vectorsAt([0]), [Float32Array.of(7, 8, 9)]);
+  await assert.rejects(set.vectorsAt([1]), /set\.parquet: found no 3 numbers in row 3;/);
+});
+
+it('names the field of a record that is not as it was written', () => {
+  const commit = 'a1'.repeat(20);
+  for (const samples of ['picture', 'clip', 'text']) {
+    assert.deepEqual(parseAbout({ ...about, samples, commit }, 'a.json'), { ...about, samples, commit });
+  }
+  for (const [field, value] of [
+    ['version', null],
+    ['version', {}],
+    ['width', { ...about, width: 0 }],
+    ['samples', { ...about, samples: 'sound' }],
+    ['commit', { ...about, commit: 'main' }],
+    ['set.0', { ...about, set: [1] }],
+  ] as const) {
+    const message = new RegExp(`^a\\.json: found no valid "${field}" in the record`);
+    assert.throws(() => parseAbout(value, 'a.json'), { code: 'DataInvalid', message });
+  }
 });

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { it } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { writeTinyEncoder } from '../../../test/support/fixtures/tiny-pairs.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { scriptedModels } from '../testing/scripted-processes.ts';
+import { embedSamples } from './embed-samples.ts';
+import { withScratch } from './named-samples.ts';
+import { openVectorSet } from './vector-files.ts';
+
+it('records how the vectors were made and where their paths begin, and says what it has written', async (context) => {
+  const cwd = await temporaryFolder(context);
+  await writeTinyEncoder(cwd, 'bert');
+  await writeFiles(cwd, { 'a.txt': 'One.', 'b.txt': 'Two.' });
+  const kept = { kind: 'embedded', vector: new Float32Array(8), isKept: true } as const;
+  scriptedModels(context, { embed: ({ samples }) => ({ embedded: samples.map(() => kept) }) });
+  const set = ['model.input.tokens=8'];
+  const embed = async (out: string, ...names: string[]) => {
+    const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
+    await withScratch(world, (work) => embedSamples(work, 'bert', names, { out, set, engine: 'cpu' }));
+    const { digest: _digest, ...about } = (await openVectorSet(cwd, out)).about;
+    return { about, said: (world.written() + world.complaints()).split('\n').slice(0, -1) };
+  };
+  const about = { version: 1, model: 'bert', set, samples: 'text', width: 8 };
+  assert.deepEqual(await embed('one.npy', 'a.txt', 'a typed text'), {
+    about: { ...about, folder: '.' },
+    said: [
+      '1 vector of 8 numbers in one.npy, its id in one.ids.jsonl',
+      'a typed text does not exist; a text itself comes by a pipe: echo "…" | thaw embed MODEL -',
+      '1 of 2 could not be read',
+      '1 of them was in the feature cache',
+      'next: thaw nearest one.npy "TEXT" --page nearest.html',
+    ],
+  });
+  assert.deepEqual(await embed('my sets/two.parquet', 'a.txt', 'b.txt'), {
+    about: { ...about, folder: '..' },
+    said: [
+      '2 vectors of 8 numbers in my sets/two.parquet',
+      '2 of them were in the feature cache',
+      `next: thaw nearest 'my sets/two.parquet' "TEXT" --page nearest.html`,
+    ],
+  });
+});

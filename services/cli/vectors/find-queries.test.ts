@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { it, type TestContext } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { writeTinyEncoder } from '../../../test/support/fixtures/tiny-pairs.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { scriptedModels } from '../testing/scripted-processes.ts';
+import { findQueries } from './find-queries.ts';
+import { withScratch } from './named-samples.ts';
+import { writeVectors } from './testing/stored-vectors.ts';
+import { openVectorSet } from './vector-files.ts';
+import { openVectorNetwork } from './vector-network.ts';
+import type { About, Entry } from './vector-set.ts';
+
+/** A folder with a set whose vectors are the numbers of their rows. `find` gives each query's id and vector. */
+async function aSet(context: TestContext, entries: readonly Entry[]) {
+  const cwd = await temporaryFolder(context);
+  const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
+  await writeVectors(
+    path.join(cwd, 'a.npy'),
+    entries.map((entry, row) => [entry, Float32Array.of(row)]),
+  );
+  const opened = await openVectorSet(cwd, 'a.npy');
+  const find = async (names: readonly string[], about: Partial<About> = {}, options: { model?: string } = {}) => {
+    const set = { ...opened, about: { ...opened.about, ...about }, name: 'a.npy', folder: cwd };
+    const found: unknown[] = [];
+    await withScratch(world, async (work) => {
+      const queries = await findQueries(work, set, names, { engine: 'cpu', ...options });
+      found.push(...queries.map(({ entry, vector }) => [entry.id, vector[0]]));
+    });
+    return found;
+  };
+  return { cwd, world, find };
+}
+
+it('takes the stored vector of a text that the set has in that file or under that id, and computes others', async (context) => {
+  const { cwd, world, find } = await aSet(context, [
+    { id: 'a', text: 'One.' },
+    { id: 'b', text: 'Two.' },
+    { id: 'c.txt' },
+  ]);
+  await writeTinyEncoder(cwd, 'bert');
+  await writeFiles(cwd, { 'c.txt': 'Three.', 'list.jsonl': '{"id":"b","text":"Two."}\n{"id":"a","text":"Other."}\n' });
+  const { digest } = await openVectorNetwork(world, 'bert', { folder: cwd, set: [], areClips: async () => false });
+  const computed = { kind: 'embedded', vector: Float32Array.of(-1), isKept: false } as const;
+  scriptedModels(context, { embed: ({ samples }) => ({ embedded: samples.map(() => computed) }) });
+  const typed = ['word', 'see a.txt', 'a.tar'];
+  assert.deepEqual(await find(['./c.txt', 'list.jsonl', ...typed], { model: 'bert', digest }), [
+    ['c.txt', 2],
+    ['b', 1],
+    ...['a', ...typed].map((id) => [id, -1]),
+  ]);
+  assert.equal(world.complaints(), '');
+});
+
+it('compares no vectors of two networks, and advises --model only for one that is gone', async (context) => {
+  const { cwd, find } = await aSet(context, [{ id: 'a', text: 'One.' }]);
+  await writeTinyEncoder(cwd, 'bert');
+  await assert.rejects(find(['word'], { model: 'bert' }), {
+    code: 'ModelInvalid',
+    message: /^a\.npy: found that bert has changed since it made these vectors; .*: embed the set again/,
+  });
+  await assert.rejects(find(['word'], {}, { model: 'bert' }), {
+    code: 'ModelInvalid',
+    message: /^--model: found that bert is another network than out, which made a\.npy;/,
+  });
+  await assert.rejects(find(['word'], { model: 'bert', set: ['train.seed=2'] }), { code: 'JobInvalid' });
+});
+
+for (const [samples, name, hint] of [
+  ['text', 'NOTES.TXT', ''],
+  ['picture', 'gone.png', ''],
+  ['picture', 'photos/gone', ''],
+  ['picture', 'photos/cta.png', '; did you mean photos/cat.png?'],
+  ['clip', 'jumping', '; its clips are found by a clip, not by words'],
+] as const) {
+  it(`says that ${name} is no query for a set of ${samples}s`, async (context) => {
+    const { cwd, world, find } = await aSet(context, [{ id: 'a' }]);
+    await writeFiles(cwd, { 'photos/cat.png': '' });
+    assert.deepEqual(await find([name], { samples }), []);
+    assert.equal(world.complaints(), `${name} is neither a file nor an id of a.npy${hint}\n1 of 1 could not be read\n`);
+  });
+}

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { it } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { withScratch } from './named-samples.ts';
+import { showNearest } from './show-nearest.ts';
+import { writeVectors } from './testing/stored-vectors.ts';
+
+it('shows a text that is its own id once, and replaces its own page but no other', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const whole = '🦊'.repeat(2000);
+  await writeVectors(path.join(cwd, 'a.npy'), [
+    [{ id: 'One.', text: 'One.' }, Float32Array.of(1, 0)],
+    [{ id: 'b', text: whole }, Float32Array.of(0, 1)],
+  ]);
+  await writeFiles(cwd, { 'mine.html': '<main>' });
+  const show = async (page: string, json: boolean) => {
+    const world = capturedWorld({ cwd, cacheDirectory: cwd });
+    await withScratch(world, (work) => showNearest(work, 'a.npy', ['One.'], { engine: 'cpu', top: 1, json, page }));
+    return world.written();
+  };
+  assert.match(await show('near.html', false), /^One\.\n {3}0\.000 {2}b {2}🦊/);
+  assert.deepEqual(JSON.parse(await show('near.html', true)), {
+    query: 'One.',
+    nearest: [{ id: 'b', similarity: 0, text: whole }],
+  });
+  assert.ok((await readFile(path.join(cwd, 'near.html'), 'utf8')).includes(`>${whole}<`));
+  await assert.rejects(show('mine.html', false), { code: 'OutputConflict' });
+});

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { mkdir } from 'node:fs/promises';
+import path from 'node:path';
+import { it, type TestContext } from 'node:test';
+import { inputShapeOf } from '@thaw/common/model/grid.ts';
+import { writeClipNetwork, writePictureNetwork } from '../../../test/support/fixtures/clip-networks.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
+import { writeTinyEncoder } from '../../../test/support/fixtures/tiny-pairs.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { openVectorNetwork } from './vector-network.ts';
+
+async function aFolder(context: TestContext) {
+  const folder = await temporaryFolder(context);
+  const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
+  const open = (model: string, set: readonly string[] = [], areClips = false) =>
+    openVectorNetwork(world, model, { folder, set, areClips: async () => areClips });
+  return { folder, world, open };
+}
+
+const preset = 'model.input.preset=unit';
+
+it('takes the vector of a picture or a clip at the cut, as the mean of its places where it has some', async (context) => {
+  const { folder, open } = await aFolder(context);
+  await writeTinyModel(path.join(folder, 'net'));
+  const mean = 'head/global_average_pooling';
+  const digests = new Set<string>();
+  const cases = [
+    [[], false, 'imageClassification', [24, 24, 3], mean, 16],
+    [['model.input.size=12'], false, 'imageClassification', [12, 12, 3], mean, 16],
+    [['model.cut=block1_relu'], false, 'imageClassification', [24, 24, 3], mean, 8],
+    [['model.cut=avg_pool'], false, 'imageClassification', [24, 24, 3], 'backbone/avg_pool', 16],
+    [['model.input.frames=2'], true, 'videoClassification', [2, 24, 24, 3], mean, 16],
+  ] as const;
+  for (const [set, areClips, ...expected] of cases) {
+    const { task, graph, place, width, digest } = await open('net', [preset, ...set], areClips);
+    assert.deepEqual([task, inputShapeOf(graph), place.layer, width], expected);
+    assert.deepEqual([graph.output, place.pooling, place.isNormalised], [place.layer, 'mean', false]);
+    digests.add(digest);
+  }
+  assert.equal(digests.size, cases.length);
+});
+
+it('takes samples for clips where the network was made for them, and passes on what it warns of', async (context) => {
+  const { folder, world, open } = await aFolder(context);
+  await writeClipNetwork(path.join(folder, 'clips'), 'VideoMAE');
+  assert.equal((await open('clips')).task, 'videoClassification');
+  await writePictureNetwork(path.join(folder, 'vit'));
+  await writeFiles(folder, { 'vit/preprocessor_config.json': '{"size": 32, "resample": 2}' });
+  await open('vit');
+  assert.match(world.complaints(), /^warning: .* scaled bilinear; Thaw scales them bicubic$/m);
+});
+
+it('reads texts in rows of 16 tokens or more, up to a limit where that is below the places of the network', async (context) => {
+  const { folder, open } = await aFolder(context);
+  await writeTinyEncoder(folder, 'bert');
+  for (const [wanted, expected] of [
+    [8, { tokens: 8, tokensMax: 8 }],
+    [51, { tokens: 16, tokensMax: 51 }],
+    [52, { tokens: 16 }],
+  ] as const) {
+    const { task, preprocessing, width } = await open('bert', [`model.input.tokens=${wanted}`]);
+    const { tokenizer: _tokenizer, ...settings } = preprocessing as Record<string, unknown>;
+    assert.deepEqual([task, width, settings], ['textClassification', 8, expected]);
+  }
+});
+
+it('names fields as --set takes them, and the hub only for what may be a name of it', async (context) => {
+  const { folder, open } = await aFolder(context);
+  await writeTinyModel(path.join(folder, 'net'));
+  await mkdir(path.join(folder, 'empty'));
+  for (const [model, set, message] of [
+    ['net', [], /^--set model\.input: found no preset(?!.*spec\.)/s],
+    ['net', [preset, 'model.cut=none'], /^--set model\.cut: /],
+    ['empty', [], /^(?!spec\.|--set|model\.source)/],
+    ['builtin:none', [], /^(?!spec\.|--set|model\.source|.*does not exist)/],
+    ['timm/resnet18', [], /is named hf:timm\/resnet18$/],
+    ['out/digits', [], /^out\/digits: does not exist; .*a1_in1k$/],
+    ['empty/digits', [], /^empty\/digits: does not exist; .*a1_in1k$/],
+  ] as const) {
+    await assert.rejects(open(model, set), { message });
+  }
+});
