@@ -18,3 +18,17 @@ test('shows a language without spaces as it comes, two columns for a character',
   assert.equal(flowingText(80).add('東'.repeat(13)), '東'.repeat(13));
   assert.equal(flowed('東'.repeat(20), 30), `${'東'.repeat(15)}\n${'東'.repeat(5)}\n`);
 });
+
+for (const [what, text, expected] of [
+  ['a tab reaches to the next eighth column', 'abc\tde f', 'abc\tde\nf\n'],
+  ['blanks at the end of a line break nothing', 'one two    \nthree', 'one two\nthree\n'],
+  ['an indented word stays on its line', '      seven', '      seven\n'],
+  ['words behind a long one are whole again', 'abcdefghijkl one three', 'abcdefghij\nkl one\nthree\n'],
+] as const) {
+  test(what, () => assert.equal(flowed(text, 10), expected));
+}
+
+test('a word waits until it has 24 columns', () => {
+  const flow = flowingText(80);
+  assert.deepEqual([flow.add('a'.repeat(23)), flow.add('b')], ['', `${'a'.repeat(23)}b`]);
+});

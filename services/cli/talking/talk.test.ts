@@ -8,26 +8,35 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { talk } from './talk.ts';
 
 /** Types keys at each new prompt, and Ctrl-D after them, to a model that says each question again in capitals. */
-async function talked(typed: readonly string[], system?: string) {
+async function talked(typed: readonly string[], system?: string, columns = 80) {
   const stdin = new PassThrough();
   const world = { ...capturedWorld({ cwd: '.', cacheDirectory: '.' }), stdin };
   const left = [...typed];
-  Object.assign(world.stderr, { isTTY: true, hasColors: () => false });
+  Object.assign(world.stderr, { isTTY: true, hasColors: () => false, columns });
+  Object.assign(world.stdout, { isTTY: true, columns });
   world.stderr.on('data', (shown) => {
     if (String(shown).includes('[?2004h')) setImmediate(() => stdin.write(left.shift() ?? '\x04'));
   });
   const asked: string[][] = [];
+  const seeds: number[] = [];
   const generate: Inference['generate'] = async (request, tell) => {
     const said = (request.text as readonly Turn[]).map(({ content }) => content);
     asked.push(said);
+    seeds.push(request.seed);
+    if (said.at(-1) === 'huge') throw new ThawError('OutOfMemory', 'the process was ended');
     if (said.at(-1) === 'long') throw new ThawError('DataInvalid', 'found too much');
     if (said.at(-1) === 'full') tell({ kind: 'turnsForgotten', turns: 2, places: 48 });
-    const text = String(said.at(-1)).toUpperCase();
+    const text = said.at(-1) === 'hush' ? ' ' : String(said.at(-1)).toUpperCase();
     tell({ kind: 'written', text });
-    return { text, tokens: 9, givenTokens: 0, sparedTokens: 0, isEnded: text !== 'ON', seconds: 0 };
+    if (text === 'STOP IT') {
+      process.emit('SIGINT', 'SIGINT');
+      tell({ kind: 'written', text: ' AT ONCE' });
+    }
+    const isEnded = !['ON', 'EDGE', 'STOP IT'].includes(text);
+    return { text, tokens: text === 'EDGE' ? 4 : 9, givenTokens: 0, sparedTokens: 0, isEnded, seconds: 0 };
   };
   await talk(world, { generate }, { name: 'echo', system, tokens: 9, temperature: 0, topP: 1, seed: 1 });
-  return { asked, world };
+  return { asked, seeds, world };
 }
 
 test('asks with all turns so far, behind the words of the system', async () => {
@@ -52,3 +61,25 @@ test('goes on without a question that was refused and turns that were forgotten,
   ]);
   assert.match(world.complaints(), /found too much.*forgets the first 2 turns.*cut off after 9 tokens: --tokens/s);
 });
+
+test('draws each answer with the next seed, and forgets a question that got none', async () => {
+  const { asked, seeds } = await talked(['hush\r', 'a\r']);
+  assert.deepEqual([asked, seeds], [[['hush'], ['a']], [1, 2]]); // biome-ignore format: a table
+});
+
+test('Ctrl-C ends an answer where it is, and only one that the model has cut off gets a remark', async () => {
+  const listeners = process.listenerCount('SIGINT');
+  const { world } = await talked(['stop it\r', 'edge\r']);
+  assert.equal(world.written(), 'STOP\nEDGE\n');
+  assert.deepEqual(world.complaints().match(/cut off.*/g), ['cut off after 4 tokens: the model sees no more']);
+  assert.equal(process.listenerCount('SIGINT'), listeners);
+});
+
+test('breaks answers and remarks at the width of the terminal', async () => {
+  const { world } = await talked(['one two three four five\r'], undefined, 20);
+  assert.equal(world.written(), 'ONE TWO THREE FOUR\nFIVE\n');
+  assert.match(world.complaints(), /^echo listens\. Ctrl-C\nstops an answer,\n/);
+});
+
+test('ends with what has ended the process of the model', () =>
+  assert.rejects(talked(['huge\r']), { code: 'OutOfMemory' }));

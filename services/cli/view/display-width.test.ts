@@ -83,6 +83,8 @@ it('pads by cells', () => {
 it('wraps at spaces, breaks only what is longer than a line, and loses nothing', () => {
   assert.deepEqual(wrapText('one two three', 7), ['one two', 'three']);
   assert.deepEqual(wrapText('a sha256:123456', 8), ['a', 'sha256:1', '23456']);
+  assert.deepEqual(wrapText('a 1234 56789012', 4), ['a', '1234', '5678', '9012']);
+  assert.deepEqual(wrapText('模', 1), ['…']);
   fc.assert(
     fc.property(anyText, fc.integer({ min: 2, max: 30 }), (text, width) => {
       const lines = wrapText(text, width);

@@ -126,6 +126,17 @@ for (const [what, changes, added] of [
   ['why a run is served', { serving: { isServed: true, reason: 'it is better' } }, ['served       it is better']],
   ['why a run is not served', { serving: { isServed: false, reason: 'it is worse' } }, ['not served   it is worse']],
   ['advice without a command', { advice: { reason: 'train longer' } }, ['better: train longer']],
+  ['no features where there is no cache', { featureCache: undefined }, []],
+  [
+    'look-alikes where nine of ten samples were compared',
+    {
+      samples: { train: 80, validation: 10, test: 10 },
+      nearDuplicates: { compared: { train: 70, validation: 10, test: 10 }, found: { validation: 2, test: 1 } },
+    },
+    [
+      'look-alikes  1 picture of test and 2 of validation look like one of an earlier set, listed in out/digits/report.json under nearDuplicates',
+    ],
+  ],
 ] as const) {
   it(`tells of ${what}`, () => {
     const usual = textLines(succeeded);
@@ -161,5 +172,27 @@ it('gives what is known of a result on a cluster whose report cannot be read, as
     'weights      sha256:9',
     'Its report could not be read from here: forbidden',
     'next: thaw results',
+  ]);
+});
+
+it('says in how many views each sample was tested', () => {
+  const lines = textLines({ ...succeeded, report: { ...report, testViews: { clips: 1, crops: 3 } } });
+  assert.match(lines.join('\n'), /^test .*, 30 samples, each in 3 crops$/m);
+});
+
+it('has the table of stages where it just fits, and on a terminal that does not tell its width', () => {
+  const header = 'stage       epochs  steps  best validation   seconds';
+  const hasTable = (columns: number): boolean => {
+    const { stream, writes } = fakeTerminal({ columns: 200, rows: 40 });
+    writeEnding(succeeded, { stdout: Object.assign(stream, { columns }), stderr: stream });
+    return writes.join('').includes(header);
+  };
+  assert.deepEqual([header.length - 1, header.length, 0].map(hasTable), [false, true, true]);
+});
+
+it('names the commands for a job that goes on without its view', () => {
+  assert.deepEqual(textLines({ kind: 'left', name: 'digits', next: [{ what: 'watch', command: 'thaw status' }] }), [
+    'digits goes on without this view',
+    'watch        thaw status',
   ]);
 });

@@ -175,3 +175,11 @@ it('ends the name of every metric where its figures end', () => {
     assert.deepEqual([ends.length, ends], [2, figures], name);
   }
 });
+
+it('names the loss alone where there is no other figure', () => {
+  const view = initialViewState({ monotonic: 0, wall: run.began });
+  const event = evaluated(0, { loss: 0.2, count: 500 }) as Evaluated;
+  const [heading = '', row = ''] = [headingOf, historyOf].map((make) => textOf(make(event, view)));
+  assert.match(heading, /^ +loss +time$/);
+  assert.match(row, /validation 0\.2000 *$/);
+});

@@ -74,3 +74,11 @@ it('names the live page in the first event alone, unless it takes a command to s
   assert.deepEqual(pagesOf({ url: 'http://a/' }), ['http://a/', undefined]);
   assert.deepEqual(pagesOf({ url: 'http://a/', command: 'kubectl port-forward' }), [undefined, undefined]);
 });
+
+it('has the checks of the exports in its last line, and tells people that it stops', () => {
+  const { view, stdout, stderr } = aView();
+  const checks = [{ format: 'gguf', program: 'llama.cpp', outcome: 'unchecked', reason: 'it is missing' }] as const;
+  view.stopping('stopping');
+  view.end({ kind: 'succeeded', out: 'out', report: run.report, predictCommand: '', checked: { checks, command: '' } });
+  assert.deepEqual([JSON.parse(stdout.writes.join('')).checks, stderr.writes], [checks, ['stopping\n']]);
+});

@@ -59,6 +59,27 @@ it('has as many lines at every moment of a stage, so that it does not jump', () 
   for (const { state, now } of Object.values(stages)) assert.equal(liveBlock(state, 80, now).length, 6);
 });
 
+it('advises on trainers where there is room, and needs no progress to say what is done', () => {
+  const { state, now } = moments['training a later stage'];
+  const linesWith = (changes: object, width: number): string[] =>
+    liveBlock({ ...state, status: { ...state.status, ...changes } as never }, width, now).map((spans) =>
+      paint(spans, false),
+    );
+  const advised = { trainersAsked: 2, advice: { trainers: 1, limit: 'exchange' } };
+  const usual = linesWith({ advice: null }, 120).at(-1);
+  assert.equal(linesWith(advised, 120).at(-1), `${usual}  1 trainer would do as well; limit: exchange`);
+  assert.equal(linesWith(advised, 60).at(-1), usual);
+  assert.deepEqual(linesWith({ progress: null }, 80).slice(1, -1), ['training']);
+});
+
+it('gives five lines at most to what is being started', () => {
+  const lines = liveBlock({ ...start, starting: 'a b c d e f g h i j k l m n o p' }, 3, 0);
+  assert.deepEqual(
+    lines.slice(1, -1).map((spans) => paint(spans, false)),
+    ['a b', 'c d', 'e f', 'g h', 'i j'],
+  );
+});
+
 const anyName = fc.string({ unit: 'grapheme', maxLength: 60 });
 const anyNumber = fc.oneof(fc.double(), fc.nat(), fc.constantFrom(0, 1, 1e300, -5, Number.NaN));
 const anyCount = fc.nat({ max: 2_000_000_000 });

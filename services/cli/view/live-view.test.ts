@@ -160,3 +160,11 @@ it('shows what is being started and where the page is, ten times a second until 
   assert.match(shown, /^live page: http:\/\/127\.0\.0\.1:7003\/\n.*starting 2 trainers/s);
   assert.equal(screen.lines().at(-1), 'nothing was kept');
 });
+
+it('takes a terminal that does not tell its width for one of 80 columns', () => {
+  const { view, terminal } = aView();
+  terminal.resize(0);
+  view.warn(`${'a'.repeat(70)} b`);
+  view.end(cancelled);
+  assert.deepEqual(terminal.screen.lines().slice(0, 2), [`warning: ${'a'.repeat(70)}`, 'b']);
+});

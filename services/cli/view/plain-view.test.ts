@@ -72,3 +72,10 @@ it('writes a line of progress after ten seconds of silence, no sooner', () => {
     '   0:35  stage 1 of 2 "head", epoch 1 of at most 3, step 350/400, training, 2/2 trainers',
   ]);
 });
+
+it('writes no progress before there is a status, nor of a run that is over', () => {
+  const { at, text } = aView();
+  at(20_000).update({ status: null, events: [] });
+  for (const state of ['Succeeded', 'Failed', 'Cancelled']) at(20_000).update(overTheWire({ status: { state } }));
+  assert.equal(text(), '');
+});

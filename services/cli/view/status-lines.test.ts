@@ -80,3 +80,41 @@ test('a sweep that has tested all trials tells of them together, and not of the 
   const sweep = { name: 'a', running: false, state: 'Succeeded', tested: 'accuracy 80.0 % ± 5.0 %', test: { loss: 1 } };
   assert.deepEqual(linesOf(sweep, {}), ['a succeeded', 'test        accuracy 80.0 % ± 5.0 %, over all trials']);
 });
+
+test('a run on a cluster says what its object knows, and leaves out what is not measured yet', () => {
+  const known = { stageName: 'head', epochInStage: 0, step: 0, ratio: 0, metrics: {}, remainingSeconds: 0 };
+  const progress = { ...known, now: 'features 15%', advice: 'more would help' };
+  const facts = { name: 'digits', running: true, state: 'Training', trainersReady: 1, trainersWanted: 1, progress };
+  assert.deepEqual(linesOf(facts, {}), [
+    'digits training',
+    'stage       "head"',
+    'epoch       1, step 0',
+    'now         features 15%',
+    'progress    0.0 %',
+    'trainers    1 of 1 ready',
+    '            more would help',
+  ]);
+  assert.deepEqual(linesOf({ ...facts, running: false, state: 'Cancelled' }, {}), ['digits cancelled']);
+  assert.equal(factText({ ...facts, state: 'Pending', trainersWanted: 0 }), 'digits pending, 1/0 trainers');
+});
+
+test('a reason is said once, and weights only of a run that is over', () => {
+  const waiting = {
+    name: 'a',
+    running: true,
+    state: 'Pending',
+    code: 'Pending',
+    message: 'no room',
+    weightsDigest: 'sha256:9',
+  };
+  assert.deepEqual(linesOf(waiting, {}), ['a pending: [Pending] no room']);
+  assert.deepEqual(linesOf(waiting, { doing: 'waiting: no room' }), ['a waiting: no room']);
+});
+
+test('the state is plain while a run is under way, and then good or a warning', () => {
+  const styleOf = (running: boolean, state: string) => statusLines({ name: 'a', running, state }, {})[0]?.[1]?.style;
+  assert.deepEqual(
+    [styleOf(true, 'Training'), styleOf(false, 'Succeeded'), styleOf(false, 'Failed')],
+    ['plain', 'good', 'warning'],
+  );
+});

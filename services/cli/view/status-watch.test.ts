@@ -29,3 +29,42 @@ test('a terminal shows the newest status alone, with long texts below each other
   watch.end();
   assert.deepEqual(shown(), []);
 });
+
+test('a log gets a line for each other state, reason, count and stage', () => {
+  const { stream, writes } = fakeTerminal({ columns: 80, rows: 24, isTTY: false });
+  const watch = createStatusWatch(stream, {});
+  const turns = [{ state: 'Pending' }, { code: 'Unschedulable' }, { tried: '1/3' }, { trainersWanted: 2 }];
+  for (const facts of [...turns, { progress: { stage: 1 } }, { progress: { stageName: 'head' } }]) {
+    for (const one of [{}, facts]) watch.update({ line: 'turn', lines: [], facts: one } as never);
+  }
+  assert.equal(writes.length, 12);
+});
+
+for (const [what, columns, text, expected] of [
+  ['keeps a text that just fits in its line', 25, 'one two four', ['trainers    one two four']],
+  [
+    'wraps a text within the room beside the labels',
+    25,
+    'one two four five six seven',
+    ['trainers    one two four', '            five six', '            seven'],
+  ],
+  ['cuts a text where there is hardly room beside its label', 24, 'one two four', ['trainers    one two fo…']],
+] as const) {
+  test(`a terminal ${what}`, () => {
+    const { stream, screen } = fakeTerminal({ columns, rows: 24 });
+    const watch = createStatusWatch(stream, {});
+    watch.update({ line: 'x', lines: [[span('trainers'.padEnd(12)), span(text)], [span('end')]], facts: {} } as never);
+    const shown = screen.lines();
+    watch.end();
+    assert.deepEqual(shown, [...expected, 'end']);
+  });
+}
+
+test('a terminal that was given back is not drawn on again', () => {
+  const { stream, writes } = fakeTerminal({ columns: 80, rows: 24 });
+  const guards = process.listenerCount('SIGTSTP');
+  const watch = createStatusWatch(stream, {});
+  watch.end();
+  watch.update({ line: 'x', lines: [[span('late')]], facts: {} } as never);
+  assert.deepEqual([writes, process.listenerCount('SIGTSTP')], [[], guards]);
+});

@@ -23,6 +23,7 @@ it('cuts across spans', () => {
   const spans = [span('stage ', 'bold'), span('模型 epoch')];
   assert.equal(textOf(cutLine(spans, 9)), 'stage 模…');
   assert.equal(textOf(cutLine(spans, 6)), 'stage…');
+  assert.deepEqual(cutLine(spans, 16), spans);
 });
 
 it('takes the first variant that fits, and cuts the last', () => {

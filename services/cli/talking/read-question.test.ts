@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { PassThrough } from 'node:stream';
+import { test } from 'node:test';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { questionReader } from './read-question.ts';
+
+const [controlC, controlD, left, up] = ['\x03', '\x04', '\x1b[D', '\x1b[A'];
+const pasted = (text: string): string => `\x1b[200~${text}\x1b[201~`;
+
+/** A terminal on which keys are typed, each time after the question is asked for. */
+function aTerminal() {
+  const { stderr, complaints: shown } = capturedWorld({ cwd: '.', cacheDirectory: '.' });
+  const stdin = new PassThrough();
+  const next = questionReader({ stdin, stderr: Object.assign(stderr, { isTTY: true }) });
+  const type = (keys: string): Promise<string | null> => {
+    const question = next();
+    stdin.write(keys);
+    return question;
+  };
+  return { type, shown, stdin };
+}
+
+for (const [what, keys, question] of [
+  ['blanks around a question and lines without one are dropped', '  \r\r a \r', 'a'],
+  ['a backslash within a line is a letter', 'a\\b\r', 'a\\b'],
+  ['a backslash at the end of a pasted line is a letter', `${pasted('a\\\rb')}\r`, 'a\\\nb'],
+  ['a line that goes on is not sent', `a\\\r${controlD}`, null],
+  ['a pasted line is not sent', `${pasted('a\r')}${controlD}`, null],
+  ['a line of blanks is not sent', ` \r${controlD}`, null],
+  ['Ctrl-C drops the whole line, wherever the cursor is', `wrong${left}${left}${controlC}a\r`, 'a'],
+  ['Ctrl-C drops the lines before an empty one', `wrong\\\r${controlC}a\r`, 'a'],
+  ['Ctrl-C ends the conversation where nothing is typed', controlC, null],
+] as const) {
+  test(what, async () => assert.equal(await aTerminal().type(keys), question));
+}
+
+test('what is typed ahead begins the next question, and earlier ones can be called back', async () => {
+  const { type } = aTerminal();
+  assert.deepEqual([await type('a\rb'), await type('c\r'), await type(`${up}${up}\r`)], ['a', 'bc', 'a']);
+});
+
+test('the prompt says whether a question goes on, and the terminal is left as it was found', async () => {
+  const { type, shown, stdin } = aTerminal();
+  await type(`a\\\r${controlC}b\r`);
+  assert.deepEqual([...new Set(shown().match(/[>.] /g))], ['> ', '. ']);
+  assert.equal(shown().match(/[>.] /g)?.at(-1), '> ');
+  assert.ok(shown().endsWith('\x1b[?2004l'));
+  await type(controlD);
+  assert.ok(shown().endsWith('\x1b[?2004l\n'));
+  assert.equal(stdin.listenerCount('keypress'), 0);
+});
