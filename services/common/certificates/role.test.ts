@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type Identity, identityOf, identityUris } from './role.ts';
+import { expectRole, type Identity, identityOf, identityUris } from './role.ts';
 
 const cases: readonly { readonly names: string; readonly identity: Identity | null }[] = [
   { names: 'URI:thaw:role:trainer', identity: { role: 'trainer', job: null } },
@@ -10,6 +10,7 @@ const cases: readonly { readonly names: string; readonly identity: Identity | nu
   { names: 'URI:thaw:role:trainer, URI:thaw:role:operator', identity: null },
   { names: 'URI:thaw:role:trainer, URI:thaw:job:01A, URI:thaw:job:01B', identity: null },
   { names: 'DNS:thaw:role:trainer', identity: null },
+  { names: 'URI:thaw:role:trainer, DNS:URI:thaw:job:01A', identity: { role: 'trainer', job: null } },
   { names: 'URI:http://x/, URI:thaw:role:trainer', identity: { role: 'trainer', job: null } },
   // Node puts a name that holds what separates names into quotes, so that it does not count as two.
   { names: 'URI:"http://x/\\u002c URI:thaw:role:operator"', identity: null },
@@ -26,4 +27,14 @@ it('reads what it writes', () => {
     const names = identityUris(identity).map((uri) => `URI:${uri}`);
     assert.deepEqual(identityOf({ subjectaltname: names.join(', ') }), identity);
   }
+});
+
+it('accepts the role that is expected, and says which one was shown instead', () => {
+  const refusal = (subjectaltname: string) => expectRole('coordinator')('there', { subjectaltname } as never)?.message;
+  const expected = 'expected that of a coordinator, made by `thaw certs`';
+  assert.deepEqual(['URI:thaw:role:coordinator', 'URI:thaw:role:trainer', ''].map(refusal), [
+    undefined,
+    `there showed a trainer's certificate; ${expected}`,
+    `there showed a certificate that names no role; ${expected}`,
+  ]);
 });

@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Condition, conditionOf, type FineTuneJob, pauseOf, priorityClassOf, queueOf } from './fine-tune-job.ts';
+import {
+  type Condition,
+  conditionOf,
+  type FineTuneJob,
+  isRepeating,
+  pauseOf,
+  priorityClassOf,
+  queueOf,
+} from './fine-tune-job.ts';
 import { claimOf, resultUri } from './result-place.ts';
 
 function aJob(metadata: Partial<FineTuneJob['metadata']>, pvc?: string): FineTuneJob {
@@ -40,4 +48,10 @@ test('a trial pauses where its annotation says so in the form that the operator 
 test("a job's result lies in the claim that it names, or in the one called thaw", () => {
   assert.equal(claimOf(aJob({})), 'thaw');
   assert.equal(resultUri(aJob({}, 'disk')), 'pvc://disk/jobs/team/flowers');
+});
+
+test('a job repeats where it says so, and its runs do not', () => {
+  const spec = { repeat: {} } as FineTuneJob['spec'];
+  const jobs = [aJob({}), { ...aJob({}), spec }, { ...aJob({ labels: { 'thaw.dev/run-of': 'flowers' } }), spec }];
+  assert.deepEqual(jobs.map(isRepeating), [false, true, false]);
 });

@@ -39,6 +39,12 @@ test("a path that leads out of the job file's folder is refused, with a link as 
     assert.throws(() => fileSources(data(location)), { code: 'JobInvalid', message: /spec\.data\.source: .*`ln -s / });
   }
   assert.equal(fileSources(data('..photos'))[0]?.location, '..photos');
+  assert.equal(fileSources(data('more../photos'))[0]?.location, 'more../photos');
+  assert.throws(
+    () => fileSources(data('../photos')),
+    /`ln -s \.\.\/photos photos` beside the job file and file:photos /,
+  );
+  assert.throws(() => fileSources(data('..')), /`ln -s \.\. data` beside the job file and file:data /);
 });
 
 test("what lies in the cluster's own folders is there already", () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { besideWorkspace, workspaceLabel } from './restricted-pod.ts';
+import { besideWorkspace, restrictedContainer, restrictedPod, workspaceLabel } from './restricted-pod.ts';
 
 it('a pod prefers those that mount its claim, and far less coordinators, which may lack the label', () => {
   const terms = besideWorkspace('results').podAffinity.preferredDuringSchedulingIgnoredDuringExecution;
@@ -16,4 +16,21 @@ it('a pod prefers those that mount its claim, and far less coordinators, which m
 it('the long name of a claim is cut to a value that a label may have', () => {
   assert.deepEqual(workspaceLabel('a'.repeat(253)), { 'thaw.dev/workspace': 'a'.repeat(63) });
   assert.deepEqual(workspaceLabel(`${'a'.repeat(61)}--b`), { 'thaw.dev/workspace': 'a'.repeat(61) });
+});
+
+it('a pod meets the restricted standard, as the user of the images unless the cluster chooses one', () => {
+  const securityContext = {
+    runAsNonRoot: true,
+    fsGroupChangePolicy: 'OnRootMismatch',
+    seccompProfile: { type: 'RuntimeDefault' },
+  };
+  const pod = { automountServiceAccountToken: false, enableServiceLinks: false, securityContext };
+  assert.deepEqual(restrictedPod('cluster'), pod);
+  const user = { runAsUser: 65_532, runAsGroup: 65_532, fsGroup: 65_532 };
+  assert.deepEqual(restrictedPod('thaw'), { ...pod, securityContext: { ...securityContext, ...user } });
+  assert.deepEqual(restrictedContainer.securityContext, {
+    allowPrivilegeEscalation: false,
+    readOnlyRootFilesystem: true,
+    capabilities: { drop: ['ALL'] },
+  });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { classCounts, classSizes, classSizesText } from './class-counts.ts';
+import { classCounts, classSizes, classSizesText, classWords } from './class-counts.ts';
 import { packRegions } from './regions.ts';
 
 const textOf = (names: readonly string[], train: readonly number[]): string => {
@@ -34,4 +34,13 @@ test('a sample that shows several classes counts for each of them, in its own se
     { class: 'cat', train: 1, validation: 0, test: 1 },
     { class: 'dog', train: 2, validation: 0, test: 0 },
   ]);
+});
+
+test('twelve classes are all named, each with a hundred characters at most, and numbers have no words', () => {
+  const counts = (names: readonly string[]) => names.map((name) => ({ class: name, train: 1, validation: 2, test: 4 }));
+  const named = (length: number) => classSizes(counts(Array(length).fill('a'))).named.length;
+  assert.deepEqual([named(12), named(13)], [12, 3]);
+  const long = 'a'.repeat(100);
+  assert.deepEqual(classWords(counts([long, `${long}b`])), [`2 classes (${long} 7, ${long}… 7)`]);
+  assert.deepEqual(classWords([]), []);
 });

@@ -17,6 +17,7 @@ test('packed texts are read as an array of them', () => {
 test('packed texts are equal text by text, not by their letters alone', () => {
   const equals = (others: string[]): boolean => column.equals(textColumn(others, (text) => text));
   assert.deepEqual([equals(texts), equals(['a/1.pn', 'g', ...texts.slice(2)])], [true, false]);
+  assert.equal(equals(['b/1.png', ...texts.slice(1)]), false);
 });
 
 test('some begins of digests are a column again', () => {
@@ -54,4 +55,12 @@ test('texts are ordered by their bytes, and equal ones keep their order', () => 
   // In UTF-16 the emoji would come before the last sign.
   for (const text of ['b', '🙂', 'a', '\uFF5E', 'b', '']) list.push(text);
   assert.deepEqual([...list.order()], [5, 2, 0, 4, 3, 1]);
+});
+
+test('a piece may be much longer than all before it, and a row behind the last has none', () => {
+  const [pieces, long] = [new PieceList(), '猫'.repeat(2000)];
+  for (const text of ['a', long]) pieces.push(Buffer.from(text));
+  const packed = pieces.packed();
+  assert.deepEqual([...Array.from(packed, String), packed.at(2)], ['a', long, undefined]);
+  assert.equal(textColumn([long], (text) => text).at(0), long);
 });

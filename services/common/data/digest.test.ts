@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { canonicalJson, digestOf, digestOfJson } from './digest.ts';
+import { canonicalJson, digestOf, digestOfJson, fileNameOf } from './digest.ts';
 
 test('a digest is the published SHA-256', () => {
   assert.equal(digestOf(''), 'sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855');
@@ -21,3 +21,9 @@ test('the canonical text says the same value', () => {
     }),
   );
 });
+
+test('the canonical text has its keys in rising order, which stored digests depend on', () => {
+  assert.equal(canonicalJson({ b: [2, 1], a: { d: null, c: 1 }, B: 0 }), '{"B":0,"a":{"c":1,"d":null},"b":[2,1]}');
+});
+
+test('the name of a file has no colon', () => assert.equal(fileNameOf('sha256:ab'), 'sha256-ab'));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { stepsPerEpoch } from '../schedule/steps.ts';
-import { epochOrder, microBatchRows } from './epoch-order.ts';
+import { epochOrder, microBatchRows, viewOf, viewStream } from './epoch-order.ts';
 
 test('an epoch takes every sample of a shard once, in steps whose sizes differ by at most one', () => {
   const sizes = fc.record({ length: fc.integer({ min: 1, max: 300 }), microBatch: fc.integer({ min: 1, max: 40 }) });
@@ -32,4 +32,19 @@ test('order depends on seed, epoch and shard', () => {
   );
   assert.equal(new Set(orders).size, orders.length);
   assert.equal(epochOrder(base).join(), orders[0]);
+});
+
+test('epochs take the views in turns, and a view varies by seed, number and sample', () => {
+  assert.deepEqual(
+    [0, 1, 2, 3, 4].map((epoch) => viewOf(epoch, 3)),
+    [0, 1, 2, 0, 1],
+  );
+  const streams = [
+    viewStream(1, 0, 'a'),
+    viewStream(1, 0, 'a'),
+    viewStream(2, 0, 'a'),
+    viewStream(1, 1, 'a'),
+    viewStream(1, 0, 'b'),
+  ];
+  assert.equal(new Set(streams.map((stream) => stream.uniform())).size, 4);
 });

@@ -38,6 +38,7 @@ test('a file that cannot be read, or whose content nobody knows, is asked again'
     assert.equal(await asked(lengths, content, 'unreadable'), 'unreadable');
     assert.equal(await asked(lengths, content, 2), 2);
   }
+  assert.equal(await asked(lengths, undefined, 3), 3);
   await written(1);
 });
 

@@ -22,6 +22,8 @@ test('lines are appended in their order, below a folder that is made for them', 
   new KeptLines(file).add('d');
   await written(8);
   assert.deepEqual(await lines.read(), ['a', 'b', 'c', 'd', '']);
+  for (const line of ['e', 'f']) await lines.add(line);
+  assert.deepEqual((await lines.read()).slice(4), ['e', 'f', '']);
 });
 
 test('a run of earlier rules reads by them and by all that were changed later, a new run by none', () => {

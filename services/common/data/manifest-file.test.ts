@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PieceList } from './columns.ts';
+import { digestOf } from './digest.ts';
 import type { DataManifest, SampleColumns } from './manifest.ts';
-import { fileIdentityOf, identityOf } from './manifest.ts';
+import { columnsOf, fileIdentityOf, fileNameOf, identityOf, stretchOf, stretchTimes } from './manifest.ts';
 import { readManifest, writeManifest } from './manifest-file.ts';
 
 const listed = { ids: ['a', 'bé'], paths: ['x/a.png', '/b.png'], labels: [1, 0], byteLengths: [2 ** 33, 5] };
@@ -75,4 +76,22 @@ test('stretches of one file are two samples that read the same, and pieces of an
   const different = (of: typeof identityOf, columns: SampleColumns) => new Set([of(columns, 0), of(columns, 1)]).size;
   assert.deepEqual([different(identityOf, ofOneFile), different(fileIdentityOf, ofOneFile)], [2, 1]);
   assert.equal(different(fileIdentityOf, { ...ofOneFile, offsets }), 2);
+});
+
+test('a sample is known by its content, or by its look together with its name', () => {
+  assert.deepEqual([identityOf({ ...listed, contents }, 1), identityOf(listed, 1)], [contents[1], undefined]);
+  assert.equal(identityOf(stretched, 1), digestOf(`${contents[1]} bé`).slice('sha256:'.length, -32));
+  assert.deepEqual([fileNameOf(listed, 0), fileNameOf(stretched, 0)], ['x/a.png', 'x/a.png:512']);
+});
+
+test('a stretch comes back from its milliseconds, also one that ends with its file', () => {
+  const given = [{ start: 0.5, end: 2 }, { start: 3 }];
+  const stretches = Uint32Array.from(given.flatMap(stretchTimes));
+  assert.deepEqual([stretchOf({ stretches }, 0), stretchOf({ stretches }, 1), stretchOf({}, 0)], [...given, undefined]);
+});
+
+test('paths that are the ids are stored once, and a set that the job lacks is named', () => {
+  const { retention: _retention, ...sets } = readManifest(writeManifest(manifest)).sets;
+  assert.equal(sets.validation.paths, sets.validation.ids);
+  assert.throws(() => columnsOf({ sets }, 'retention'), /the job has no set "retention"/);
 });

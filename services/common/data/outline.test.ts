@@ -6,6 +6,7 @@ import {
   commonPixels,
   countsOf,
   eachPiece,
+  edgesOf,
   isInOutline,
   type Outline,
   outlineOf,
@@ -98,4 +99,20 @@ test('objects come back from their packed form with their outlines or points', (
     const regions = { kind: 'boxes', width, height, boxes } as const;
     assert.deepEqual(unpackRegions(packRegions(regions)), regions);
   }
+});
+
+test('a window takes the pixels that its edges lie in, and a place on the upper edge is inside', () => {
+  const outline = outlineWithin([1.5, 0.5, 2.5, 2], height, () => true);
+  assert.deepEqual([outline.borders, edgesOf(outline)], [[5, 7, 10, 12], [1, 0, 3, 2]]); // biome-ignore format: a table
+  assert.ok(isInOutline(outline, 1, 0));
+  assert.deepEqual(
+    [edgesOf({ height, borders: [7, 8, 10, 14, 16, 17] }), edgesOf({ height, borders: [] })],
+    [[1, 0, 4, 4], null],
+  );
+});
+
+test('run lengths are written as pycocotools writes them', () => {
+  // 40 is 8 + 32, and from the fourth count on the differences are -2 and 16, whose highest bit needs another character.
+  const [counts, text] = [[3, 40, 5, 38, 21], '3X15N`0'];
+  assert.deepEqual([runsText(counts), runsIn(text)], [text, counts]);
 });

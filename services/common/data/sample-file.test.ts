@@ -1,17 +1,20 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readlink, rm, truncate, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { readsAtOnce } from './reads-at-once.ts';
 import {
   lookOfSample,
+  openedPlace,
   readSampleFile,
   readSamplePieces,
   requireContent,
   requireFileContent,
   requireOpenable,
+  type SampleFile,
+  sampleFile,
 } from './sample-file.ts';
 
 let folder = '';
@@ -66,4 +69,55 @@ test('more samples are read at once while all of them are small', () => {
   assert.equal(readsAtOnce(limits, [8 * mebibyte, 1]), 9);
   assert.equal(readsAtOnce(limits, [1, 8 * mebibyte + 1]), 2);
   assert.deepEqual([readsAtOnce({}, []), readsAtOnce({ atOnce: 3 }, [1])], [4, 3]);
+});
+
+async function piecesOf(sample: SampleFile, between = async (): Promise<void> => undefined): Promise<string[]> {
+  const pieces: string[] = [];
+  for await (const piece of readSamplePieces(sample, { offset: 0, pieceBytes: 2 })) {
+    if (pieces.push(String(piece)) > 9) break;
+    await between();
+  }
+  return pieces;
+}
+
+test('pieces end with their sample, and a file that is shorter or becomes so has changed', async () => {
+  assert.deepEqual(await piecesOf({ file, bytes: 3, content: undefined, offset: 4 }), ['tw', 'o']);
+  await assert.rejects(piecesOf({ file, bytes: 12, content: undefined }), /found 13 bytes; expected the 12/);
+  const shrinking = { file: path.join(folder, 'b.txt'), bytes: 6, content: undefined };
+  await writeFile(shrinking.file, 'abcdef');
+  await assert.rejects(
+    piecesOf(shrinking, () => truncate(shrinking.file, 3)),
+    /found 3 bytes; expected the 6/,
+  );
+});
+
+test('no file stays open', async () => {
+  const sample = { file, bytes: 3, content: undefined, offset: 4 };
+  await readSampleFile(sample);
+  await piecesOf(sample);
+  const open = (await readdir('/proc/self/fd')).map((one) => readlink(`/proc/self/fd/${one}`).catch(() => ''));
+  assert.ok(!(await Promise.all(open)).includes(file));
+});
+
+test('a file that is too large is a bad sample, whether its length was listed or not', async () => {
+  const huge = path.join(folder, 'huge');
+  await writeFile(huge, '');
+  await truncate(huge, 2 ** 31);
+  for (const sample of [
+    { file, bytes: 2 ** 31 },
+    { file: huge, bytes: undefined },
+  ]) {
+    await assert.rejects(readSampleFile({ ...sample, content: undefined }), {
+      message: /^the file has more than 2 GiB/,
+    });
+  }
+});
+
+test('the file of a sample is that of its row, from the root of the data', () => {
+  const none = { ids: [], paths: [], labels: [], byteLengths: [] };
+  const train = { ...none, paths: ['a.tar', 'b.tar'], byteLengths: [3, 5], contents: ['aa', 'bb'], offsets: [7, 9] };
+  const sample = sampleFile({ sets: { train, validation: none, test: none } }, '/data', { set: 'train', index: 1 });
+  assert.deepEqual(sample, { file: '/data/b.tar', bytes: 5, content: 'bb', offset: 9 });
+  assert.deepEqual(openedPlace(sample), { file: '/data/b.tar', bytes: 5, offset: 9 });
+  assert.equal(openedPlace({ ...sample, offset: undefined }), '/data/b.tar');
 });

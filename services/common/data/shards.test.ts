@@ -40,6 +40,10 @@ test('samples without classes are dealt in turns, in the order of the digests of
   const train = aSet([0.5, 7, 2, 2, 9]);
   const [a, b, c, d, e] = byDigest(train.ids);
   assert.deepEqual(dealt(train, 2), [[a, c, e], [b, d]]); // biome-ignore format: a table
+  // Only samples that are stretches and have regions too are dealt by their files.
+  for (const more of [{ regions: new PieceList().packed() }, { stretches: [] }]) {
+    assert.deepEqual(dealt({ ...train, ...more }, 2), dealt(train, 2));
+  }
 });
 
 test('parts of a long video stay together, and shards are filled one after the other', () => {

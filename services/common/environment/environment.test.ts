@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
+import os from 'node:os';
 import { test } from 'node:test';
+import { withoutPauses } from '../../cli/testing/scripted-processes.ts';
 import { listenAddress, listenOn } from './http-listen.ts';
+import { listenPatiently } from './listen-patiently.ts';
 import { foreignHost } from './local-host.ts';
 import { mlflowEnvironment, withoutMlflow } from './mlflow-environment.ts';
 
@@ -13,7 +16,10 @@ test('without an address a free port of the loopback interface is taken', () => 
 test('an address needs a port up to 65535, and may name a host or an IPv6 address in brackets', () => {
   for (const good of ['localhost:65535', '[::1]:0', '10.0.0.1:80']) assert.equal(listenAddress('A', good, ''), good);
   for (const bad of ['localhost', 'localhost:65536', '::1:80', 'http://a:80', 'a b:80', 'a:']) {
-    assert.throws(() => listenAddress('A', bad, 'localhost:1'), { code: 'SetupMissing' }, bad);
+    assert.throws(() => listenAddress('A', bad, 'localhost:1'), {
+      code: 'SetupMissing',
+      message: `A: found "${bad}"; expected host:port, such as localhost:1, port 0 to 65535`,
+    });
   }
 });
 
@@ -24,12 +30,40 @@ test('a server says the port that it got', async (t) => {
   assert.equal((server.address() as { port: number }).port, port);
 });
 
+test('a port that is in use is tried for five seconds, and another failure only once', async (t) => {
+  const pauses = withoutPauses(t);
+  const [first, second] = [createServer(), createServer()];
+  t.after(() => first.close());
+  const listen = `127.0.0.1:${await listenOn(first, '127.0.0.1:0', 'metrics')}`;
+  const listeners = second.listenerCount('listening');
+  await assert.rejects(listenOn(second, listen, 'the page'), {
+    code: 'SetupMissing',
+    message: new RegExp(`^cannot serve the page on ${listen}: listen EADDRINUSE`),
+  });
+  await assert.rejects(
+    listenPatiently(() => Promise.reject(new Error('listen EACCES'))),
+    /EACCES/,
+  );
+  assert.deepEqual(pauses, Array(19).fill(250));
+  assert.deepEqual([first.listenerCount('error'), second.listenerCount('listening')], [0, listeners]);
+});
+
+test('a server does not keep its process alive', async (t) => {
+  const server = createServer();
+  t.after(() => server.close());
+  const unref = t.mock.method(server, 'unref');
+  await listenOn(server, '127.0.0.1:0', 'metrics');
+  assert.equal(unref.mock.callCount(), 1);
+});
+
 test('only who names this machine as the host is answered on its loopback interface', () => {
   for (const own of ['localhost', 'localhost:80', '127.0.0.1:7003', '[::1]:7003'])
     assert.equal(foreignHost(own), null, own);
   for (const other of [undefined, '', 'example.org', '10.0.0.1:80', 'localhost.example.org']) {
     assert.match(foreignHost(other) ?? '', /expected localhost/, other);
   }
+  assert.match(foreignHost('example.org:80') ?? '', /^found the host example\.org:80;/);
+  assert.match(foreignHost(undefined) ?? '', /^found the host of no name;/);
 });
 
 test("runs are shown in MLflow where its variables name an address, and other processes don't get them", () => {
@@ -43,8 +77,8 @@ test("runs are shown in MLflow where its variables name an address, and other pr
     MLFLOW_TRACKING_TOKEN: ' ',
     HOME: '/home/ada',
   };
-  const { credentialsFile: _, ...read } = mlflowEnvironment(env) ?? assert.fail('found no environment');
-  assert.deepEqual(read, {
+  assert.deepEqual(mlflowEnvironment(env), {
+    credentialsFile: `${os.homedir()}/.mlflow/credentials`,
     trackingUri: 'http://tracking',
     experimentName: 'name',
     experimentId: '7',
@@ -54,5 +88,6 @@ test("runs are shown in MLflow where its variables name an address, and other pr
     token: undefined,
   });
   assert.equal(mlflowEnvironment({ ...env, MLFLOW_TRACKING_URI: ' ' }), null);
-  assert.deepEqual(withoutMlflow(env), { HOME: '/home/ada' });
+  assert.deepEqual(withoutMlflow({ ...env, MY_MLFLOW_NOTE: 'a' }), { HOME: '/home/ada', MY_MLFLOW_NOTE: 'a' });
+  assert.equal(mlflowEnvironment({ ...env, MLFLOW_TRACKING_TOKEN: 'mine' })?.token, 'mine');
 });

@@ -25,6 +25,12 @@ for (const [what, env, expected] of [
   ],
   ['places', { HF_TOKEN_PATH: '/t', HF_HUB_CACHE: '~/c' }, { tokenFile: '/t', clientCache: `${os.homedir()}/c` }],
   ['that nobody is asked', { HF_HUB_OFFLINE: 'True' }, { isOffline: true }],
+  ['older names', { TRANSFORMERS_OFFLINE: 'yes', HUGGINGFACE_HUB_CACHE: '/c' }, { isOffline: true, clientCache: '/c' }],
+  [
+    'both names of the token',
+    { HUGGING_FACE_HUB_TOKEN: 'old', HF_TOKEN: 'new', HF_HUB_OFFLINE: 'ON' },
+    { token: 'new', isOffline: true },
+  ],
   ['that the login is not used', { HF_HUB_DISABLE_IMPLICIT_TOKEN: '1' }, { tokenFile: undefined }],
 ] as const) {
   test(`the environment says of the hub: ${what}`, () => {

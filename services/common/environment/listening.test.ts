@@ -10,6 +10,7 @@ const cases: readonly { readonly listen: string; readonly isSafe: boolean }[] = 
   { listen: '0.0.0.0:7000', isSafe: false },
   { listen: '[::]:7000', isSafe: false },
   { listen: '10.0.0.5:7000', isSafe: false },
+  { listen: '10.127.0.5:7000', isSafe: false },
   { listen: '127.example.com:7000', isSafe: false },
   { listen: 'localhost.example.com:7000', isSafe: false },
   { listen: ':7000', isSafe: false },
@@ -23,3 +24,8 @@ for (const { listen, isSafe } of cases) {
     requireSafeListening({ listen, hasCertificates: false, isPlaintextAllowed: true });
   });
 }
+
+it('names the address that it refuses', () => {
+  const open = { listen: '0.0.0.0:7000', hasCertificates: false, isPlaintextAllowed: false };
+  assert.throws(() => requireSafeListening(open), { message: /^found 0\.0\.0\.0:7000 to listen on,/ });
+});

@@ -19,3 +19,5 @@ test('the npm package brings the pages that messages name, and those that the RE
     [],
   );
 });
+
+test('a checkout names a page by its place in it', () => assert.equal(manualPage('recipes.md'), 'docs/recipes.md'));

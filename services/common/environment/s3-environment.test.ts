@@ -35,5 +35,5 @@ test('processes that ask S3 for nothing get none of its variables', () => {
     AWS_ENDPOINT_URL_S3: 'http://a',
     AWS_PROFILE: 'a',
   };
-  assert.deepEqual(withoutS3({ PATH: '/bin', ...aws }), { PATH: '/bin' });
+  assert.deepEqual(withoutS3({ PATH: '/bin', MY_AWS_NOTE: 'a', ...aws }), { PATH: '/bin', MY_AWS_NOTE: 'a' });
 });

@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { digestOf } from './digest.ts';
+import { findingsFolder, KeptFindings } from './kept-findings.ts';
+
+test('a finding is made once for its facts and its scope, and again where its line was cut off', async (context) => {
+  const cacheDirectory = path.join(await temporaryFolder(context), 'new');
+  const opened = (scope: object = {}) => new KeptFindings({ cacheDirectory, name: 'a', scope });
+  let made = 0;
+  const find = (findings: KeptFindings, file: string) => findings.once({ file }, () => digestOf(String(++made)));
+  const first = opened();
+  assert.deepEqual(
+    [find(first, 'x'), find(first, 'x'), find(first, 'y'), find(opened(), 'y'), find(opened({ engine: 1 }), 'x')],
+    ['1', '1', '2', '2', '3'].map(digestOf),
+  );
+  const file = path.join(cacheDirectory, findingsFolder, 'a');
+  await writeFile(file, (await readFile(file)).subarray(0, -2));
+  assert.deepEqual([find(opened(), 'x'), find(opened({ engine: 1 }), 'x')], ['1', '4'].map(digestOf));
+});
