@@ -1,5 +1,6 @@
 // Reads every sample of a job's data before a run does, and finds those that are missing, unreadable, or there twice.
 
+import { badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
 import {
   type DataManifest,
@@ -89,8 +90,8 @@ export async function checkData(
   ];
   const samples = found.listed.length + missing.length;
   const overOf = (of: TooManyBad['of'], bad: number, all: number): TooManyBad[] => {
-    const { maxBadSamples } = spec.data;
-    return bad > maxBadSamples * all ? [{ of, bad, samples: all, allowed: Math.floor(maxBadSamples * all) }] : [];
+    const allowed = badSamplesAllowed(spec.data.maxBadSamples, all);
+    return bad > allowed ? [{ of, bad, samples: all, allowed }] : [];
   };
   const ofMoments = momentCount > 0 && { moments: { listed: momentCount, unusable: misplaced } };
   const overList = [

@@ -3,6 +3,7 @@
 // same samples cut by the same rules are found there again.
 
 import path from 'node:path';
+import { allowedText, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { type DataManifest, type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
@@ -205,9 +206,9 @@ interface Enough {
 }
 
 function requireEnough(bad: readonly string[], { set, all, badMax, noun }: Enough): void {
-  if (bad.length <= badMax * all) return;
+  if (bad.length <= badSamplesAllowed(badMax, all)) return;
   const found = `${bad.length} of ${all} ${set} ${noun}s cannot be read: ${listed(bad)}`;
-  const expected = `expected at most ${Number((100 * badMax).toPrecision(3))} %, which is data.maxBadSamples; \`thaw data check\` lists all`;
+  const expected = `expected at most ${allowedText(badMax)}, which is data.maxBadSamples; \`thaw data check\` lists all`;
   throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${expected}`);
 }
 

@@ -1,5 +1,6 @@
 // Counts unreadable samples and lists the first ones. Above the job's limit, the job fails and names them.
 
+import { allowedText, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import { type SetName, setNames } from '@thaw/common/data/manifest.ts';
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import { fail } from '../membership/failing.ts';
@@ -31,7 +32,9 @@ export function countBadSamples(state: JobState, now: number, samples: BadSample
     samples: named,
     ...(more > 0 && { more }),
   });
-  const over = setNames.find((set) => (counts[set] ?? 0) > state.plan.maxBadSamples * (state.plan.samples[set] ?? 0));
+  const over = setNames.find(
+    (set) => (counts[set] ?? 0) > badSamplesAllowed(state.plan.maxBadSamples, state.plan.samples[set] ?? 0),
+  );
   if (!over) return { state: counted, effects: [] };
   return fail(counted, now, { code: 'TooManyBadSamples', message: overLimit(counted, over) });
 }
@@ -52,9 +55,8 @@ function overLimit({ plan, badSamples }: JobState, split: SetName): string {
   const lines = ofSplit.slice(0, badSamplesInMessage).map(({ id, reason }) => `  ${id}: ${reason}`);
   const count = badSamples.counts[split] ?? 0;
   const more = count > lines.length ? [`  and ${count - lines.length} more`] : [];
-  const percent = Number((100 * plan.maxBadSamples).toPrecision(3));
   return [
-    `${count} of ${plan.samples[split]} ${split} samples are unreadable; data.maxBadSamples allows ${percent} %:`,
+    `${count} of ${plan.samples[split]} ${split} samples are unreadable; data.maxBadSamples allows ${allowedText(plan.maxBadSamples)}:`,
     ...lines,
     ...more,
   ].join('\n');

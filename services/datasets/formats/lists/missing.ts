@@ -2,6 +2,7 @@
 // web. Others have rows without a label, or answers that are not where the list says. A few of these are left out with
 // a warning.
 
+import { allowedText, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
@@ -79,7 +80,7 @@ export function requireNoGaps({ lacking }: Pick<SampleList, 'lacking'>, file: st
 export function requireFewMissing(samples: LeftOut, { missingMax = 0 }: Limit): void {
   const left = samples.missing.length + samples.lacking.length;
   const all = samples.length + left;
-  if (left <= missingMax * all) return;
+  if (left <= badSamplesAllowed(missingMax, all)) return;
   const code = samples.missing.length > 0 ? 'SourceNotFound' : 'DataInvalid';
   throw new ThawError(code, `spec.data.source: ${missingText(samples)}; ${atMost(missingMax, left / all)}`);
 }
@@ -104,7 +105,7 @@ export function allowing(part: number): string {
 }
 
 function atMost(part: number, found: number): string {
-  const limit = `expected at most ${Number((100 * part).toPrecision(3))} % of them, which is data.maxBadSamples`;
+  const limit = `expected at most ${allowedText(part)} of them, which is data.maxBadSamples`;
   return `${limit}; \`--set ${allowing(found)}\` leaves them out, and \`thaw data check\` names all`;
 }
 
@@ -137,7 +138,8 @@ export function misplacedWarnings(
   const named = firstOf(misplaced.map(({ id, reason }) => (kind === 'replies' ? id : `${id} ${reason}`)));
   const wrong = misplaced.length === 1 ? what : what.replace(/^has/, 'have');
   const found = `${misplaced.length} of ${plural(all[kind], noun)} ${wrong}`;
-  if (misplaced.length <= missingMax * all[kind]) return [`${found}, and such ${left} are left out: ${named}`];
+  if (misplaced.length <= badSamplesAllowed(missingMax, all[kind]))
+    return [`${found}, and such ${left} are left out: ${named}`];
   const part = misplaced.length / all[kind];
   throw new ThawError('DataInvalid', `spec.data.source: ${found}: ${named}; ${atMost(missingMax, part)}`);
 }

@@ -1,5 +1,6 @@
 // Samples that the job left out: those that could not be read, and those of a list whose files or values are missing.
 
+import { allowedText } from '@thaw/common/data/bad-sample-limit.ts';
 import { countText, groupedText } from '../../../number-text.ts';
 import { note, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
@@ -22,7 +23,7 @@ export function badSamplesSection({ report, job }: PageData): Section {
   const sentences = [
     ...(unreadable > 0 ? [`${countText(unreadable, 'sample')} left out: ${bySet.join(', ')}.`] : []),
     ...(missing > 0 ? [`${countText(missing, 'listed sample')} not there, or with a row that lacks a value.`] : []),
-    `The job allows ${job.data.maxBadSamples * 100} % of a set.`,
+    `The job allows ${allowedText(job.data.maxBadSamples)} of a set.`,
     ...(rows.length < unreadable + missing ? [`The first ${rows.length} are listed.`] : []),
   ];
   return {
