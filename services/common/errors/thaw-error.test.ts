@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { it } from 'node:test';
-import { ThawError, toThawError } from './thaw-error.ts';
+import { assertNever, invariant, ThawError, toThawError } from './thaw-error.ts';
 
 const messageOf = (text: string): string => new ThawError('DataInvalid', text).message;
 
@@ -9,6 +9,14 @@ it('keeps begin and end of a message that repeats something huge', () => {
   const message = messageOf(`s.csv:3: found "${'x'.repeat(20e6)}"; expected a file`);
   assert.match(message, /^s\.csv:3: found "x+ … \(1999\d+ characters left out\) … x+"; expected a file$/);
   assert.ok(message.length < 5000);
+});
+
+it('leaves a line of 4000 characters whole, and says how many a longer one has lost', () => {
+  const [begin, end] = ['a'.repeat(2000), 'z'.repeat(2000)];
+  assert.equal(
+    messageOf(`${begin}${end}\n${begin}1234567${end}`),
+    `${begin}${end}\n${begin} … (7 characters left out) … ${end}`,
+  );
 });
 
 it('bounds many lines too, and leaves others as they are', () => {
@@ -31,4 +39,22 @@ it('is worth another try where the cause may pass', () => {
     codes.map((code) => new ThawError(code, '').retryable),
     [true, false],
   );
+});
+
+it('wraps what was thrown with the code that is asked for, and keeps it as the cause', () => {
+  for (const thrown of [new RangeError('too far'), 'too far']) {
+    const { name, message, cause, data } = toThawError(thrown, 'ModelInvalid');
+    assert.deepEqual([name, message, cause, data], ['ThawError(ModelInvalid)', 'too far', thrown, {}]);
+  }
+  const known = new ThawError('DataInvalid', 'torn');
+  assert.equal(toThawError(known, 'ModelInvalid'), known);
+  assert.equal('cause' in known, false);
+});
+
+it('names a forged case and a broken invariant as defects', () => {
+  assert.throws(() => assertNever({ kind: 'odd' } as never, 'layer'), {
+    code: 'Internal',
+    message: 'unexpected layer: {"kind":"odd"}',
+  });
+  assert.throws(() => invariant(false, 'steps rise'), { code: 'Internal', message: 'invariant broken: steps rise' });
 });

@@ -6,12 +6,13 @@ import { withRetries } from './with-retries.ts';
 
 test('what fails by chance is tried three times in all, and the last reason is said', async () => {
   let attempts = 0;
-  const failing = (error: () => Error) => async () => {
+  const failing = (error: () => unknown) => async () => {
     attempts += 1;
     throw error();
   };
   const blame = { code: 'SourceNotFound', what: 'a.png cannot be read' } as const;
-  const [plain, named, full] = await Promise.all([
+  let stumbles = 2;
+  const [plain, named, full, text, late] = await Promise.all([
     withRetries(
       blame,
       failing(() => new Error(' stumbled ')),
@@ -24,8 +25,14 @@ test('what fails by chance is tried three times in all, and the last reason is s
       blame,
       failing(() => new Error('Cannot allocate memory')),
     ).catch((thrown: ThawError) => thrown),
+    withRetries(
+      blame,
+      failing(() => 'refused'),
+    ).catch((thrown: ThawError) => thrown),
+    withRetries(blame, async () => (stumbles-- > 0 ? Promise.reject(new Error('stumbled')) : 'read')),
   ]);
-  assert.equal(attempts, 9);
+  assert.equal(attempts, 12);
+  assert.deepEqual([text.message, text.cause, late], ['a.png cannot be read (3 attempts): refused', 'refused', 'read']);
   assert.deepEqual([plain.code, named.code, full.code], ['SourceNotFound', 'DataInvalid', 'OutOfMemory']);
   assert.match(plain.message, /a\.png cannot be read \(3 attempts\): stumbled$/);
 });

@@ -50,6 +50,7 @@ it('keeps the eight samples of the highest rank of a part', () => {
   );
   assert.equal(keptProblem(kept, 12), null);
   assert.match(keptProblem(kept, 11) ?? '', /^a sample that can be none: .*"sample":11/);
+  assert.match(keptProblem([{ sample: 0, rank: Number.NaN, about: {} }], 12) ?? '', /^a sample that can be none/);
   assert.equal(keptProblem([...kept, ...kept], 12), '16 samples; expected at most 8');
 });
 
@@ -57,4 +58,17 @@ it('refuses sums that are no exact integers any more', () => {
   const half = { sums: { loss: 2 ** 52 }, counts: {}, kept: {} };
   assert.equal(addTotals([half]).sums.loss, 2 ** 52);
   assert.throws(() => addTotals([half, half]), /the sum 9007199254740992 of loss is beyond exact integers/);
+});
+
+it('rounds each amount to the nearest unit, and has no cell for a count of nothing', () => {
+  const tally = newTally();
+  for (const units of [0.75, 0.75, 2.25]) tally.add('loss', units * 2 ** -24);
+  tally.count('hits', 10, 3);
+  tally.count('hits', 9);
+  tally.count('hits', 4, 0);
+  assert.deepEqual(tally.totals(), {
+    sums: { loss: 4 },
+    counts: { hits: { cells: [9, 10], counts: [1, 3] } },
+    kept: {},
+  });
 });

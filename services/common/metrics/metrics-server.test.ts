@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { Gauge } from 'prom-client';
+import { Gauge, Registry } from 'prom-client';
 import { createRegistry, startMetricsServer } from './metrics-server.ts';
 
 const listen = '127.0.0.1:0';
@@ -43,6 +43,29 @@ it("has Node's own figures under the standard names and as thaw_…", async () =
     released,
     standard.map((name) => `thaw_${name}`),
   );
+});
+
+it('a scrape gets the text form of Prometheus, with the labels of the process on its figures', async (context) => {
+  const registry = createRegistry({ job: 'digits' });
+  new Gauge({ name: 'thaw_test', help: 'A gauge.', registers: [registry] }).set(3);
+  const server = await startMetricsServer({ registry, listen });
+  context.after(() => server.close());
+  const response = await fetch(`http://${server.address}/metrics`);
+  assert.equal(response.headers.get('content-type'), 'text/plain; version=0.0.4; charset=utf-8');
+  assert.match(await response.text(), /^thaw_test\{job="digits"\} 3$/m);
+});
+
+it('a scrape that hangs does not keep the server from closing', { timeout: 60_000 }, async () => {
+  const registry = new Registry();
+  const isAsked = new Promise<void>((asked) => {
+    const collect = () => new Promise<void>(() => asked());
+    new Gauge({ name: 'thaw_slow', help: 'A gauge that never answers.', registers: [registry], collect });
+  });
+  const server = await startMetricsServer({ registry, listen });
+  const isCutOff = assert.rejects(fetch(`http://${server.address}/metrics`), /fetch failed/);
+  await isAsked;
+  await server.close();
+  await isCutOff;
 });
 
 it('is ready as long as it is healthy where nothing else is said', async () => {

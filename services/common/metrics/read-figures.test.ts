@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Registry } from 'prom-client';
-import { readGauges, readLabelledCounter } from './read-figures.ts';
+import { readCounters, readGauges, readLabelledCounter, readLabelledGauge } from './read-figures.ts';
 
 it('a figure that is not known is left out, then and when it is forgotten again', async () => {
   const registry = new Registry();
@@ -15,4 +15,15 @@ it('a figure that is not known is left out, then and when it is forgotten again'
   assert.deepEqual(await told(), ['loss 0', 'lost{who="a"} 2']);
   loss = null;
   assert.deepEqual(await told(), ['lost{who="a"} 2'], 'and what is counted elsewhere is not counted twice');
+});
+
+it('each scrape has the labels and the counts of its own moment', async () => {
+  const registry = new Registry();
+  let [who, steps] = ['a', 2];
+  readLabelledGauge(registry, { name: 'busy', help: 'Who.', labelNames: ['who'], read: () => [[{ who }, 1]] });
+  readCounters(registry)('steps', 'Steps.', () => steps);
+  const told = async () => (await registry.metrics()).match(/^\w.*$/gm);
+  assert.deepEqual(await told(), ['busy{who="a"} 1', 'steps 2']);
+  [who, steps] = ['b', 5];
+  assert.deepEqual(await told(), ['busy{who="b"} 1', 'steps 5']);
 });
