@@ -12,7 +12,7 @@ test('a chat model learns few rows in more epochs, and a language model does not
     assert.equal(others.length, 0);
     return length;
   };
-  for (const [rows, epochs] of [[20, 10], [160, 5], [5000, 3]] as const) // biome-ignore format: a table
+  for (const [rows, epochs] of [[20, 10], [150, 6], [160, 5], [5000, 3]] as const) // biome-ignore format: a table
     assert.deepEqual(epochsOf('chat', rows), { kind: 'epochs', epochs }, `${rows} rows`);
   assert.deepEqual(epochsOf('languageModeling', 20), { kind: 'epochs', epochs: 3 });
   const said = 'train: {schedule: {preset: full, epochs: 2}}';

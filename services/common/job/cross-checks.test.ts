@@ -28,6 +28,17 @@ const refused: readonly (readonly [what: string, changes: Fields, message: strin
     split({ fold: '4/3' }),
     'spec.data.split.fold: found 4/3; expected a fold from 1/3 to 3/3',
   ],
+  ['a third of two folds', split({ fold: '3/2' }), 'spec.data.split.fold: found 3/2; expected a fold from 1/2 to 2/2'],
+  [
+    'a fold before the first',
+    split({ fold: '0/3' }),
+    'spec.data.split.fold: found "0/3"; expected the number of a fold and that of all, such as 2/5',
+  ],
+  [
+    'what exceeds no limit',
+    { spec: { retention: { source: 'file:old', onExceed: 'rollback' } } },
+    'spec.retention.onExceed: found rollback without maxDrop; expected maxDrop beside it',
+  ],
   [
     'a fold beside folders',
     split({ ...fractionsGone, folders, fold: '1/3' }),
@@ -53,10 +64,15 @@ const refused: readonly (readonly [what: string, changes: Fields, message: strin
     { spec: { model: { adapters: { source: 'file:a', rank: 4 } } } },
     'spec.model.adapters.rank: found rank beside file:a, which has its own; expected one of the two',
   ],
+  ...['ulmfit', 'last-blocks', 'auto'].map((preset): (typeof refused)[number] => [
+    `the preset ${preset}, which thaws blocks, beside adapters`,
+    adapted({ stages: undefined, preset }),
+    `spec.train.schedule.preset: found ${preset}, which thaws blocks, beside model.adapters; expected linear-probe, lp-ft, fastai or full, which train the adapters, or stages of your own`,
+  ]),
   [
-    'a preset that thaws blocks beside adapters',
-    adapted({ stages: undefined, preset: 'ulmfit' }),
-    'spec.train.schedule.preset: found ulmfit, which thaws blocks, beside model.adapters; expected linear-probe, lp-ft, fastai or full, which train the adapters, or stages of your own',
+    'nothing but ranked blocks beside adapters',
+    adapted({ stages: [head, { ...head, name: 'more', trainable: ['ranked(2)'] }] }),
+    'spec.train.schedule.stages[1].trainable[0]: found ranked(2), which thaws blocks; expected adapters, or a job without model.adapters',
   ],
   [
     'ranked blocks beside adapters',
@@ -212,6 +228,11 @@ const refused: readonly (readonly [what: string, changes: Fields, message: strin
     'spec.train.schedule.stages[0].advanceOn.mode: found min for accuracy; expected max, because a larger accuracy is better',
   ],
   [
+    'a loss that should rise',
+    stages({ ...head, advanceOn: { metric: 'loss', mode: 'max' } }),
+    'spec.train.schedule.stages[0].advanceOn.mode: found max for loss; expected min, because a smaller loss is better',
+  ],
+  [
     'restoring before anything was stored',
     stages({ ...head, onEnter: 'restoreBest' }),
     'spec.train.schedule.stages[0].onEnter: found restoreBest in the first stage; expected continue, because there is no stage before it',
@@ -242,13 +263,35 @@ const refused: readonly (readonly [what: string, changes: Fields, message: strin
     'spec.model.input.range: found 1 to -1; expected the value of byte 0, then a larger one for byte 255',
   ],
   ['a deviation of zero', input({ std: [1, 0, 1] }), 'spec.model.input.std[1]: found 0; expected more than 0'],
+  ...Object.entries({
+    vgg16: 'weights: {source: example:vgg16-imagenet} for pretrained ones that are fetched, ',
+    resnet50: 'source: hf:timm/resnet50.a1_in1k for pretrained ones that are fetched, ',
+    mobilenetV2: 'source: example:nsfwjs-mobilenet-v2 for pretrained ones that are fetched, ',
+    vgg19: '',
+  }).map(([name, advice]): (typeof refused)[number] => [
+    `builtin:${name} without weights`,
+    builtin(name, { weights: undefined }),
+    `spec.model: found builtin:${name} without weights; expected weights: {source: file:PATH} with a Keras, safetensors or ` +
+      `tfjs file, ${advice}or weights: {none: {}} to start from random ones`,
+  ]),
   [
-    'a builtin without weights',
-    builtin('vgg16', { weights: undefined }),
-    'spec.model: found builtin:vgg16 without weights; expected weights: {source: file:PATH} with a Keras, safetensors or ' +
-      'tfjs file, weights: {source: example:vgg16-imagenet} for pretrained ones that are fetched, or weights: {none: {}} ' +
-      'to start from random ones',
+    'a builtin that is like none',
+    builtin('transformer'),
+    'spec.model.source: found "builtin:transformer"; expected builtin:vgg16, builtin:vgg19, builtin:resnet50, ' +
+      'builtin:inceptionV3, builtin:mobilenetV2, builtin:efficientnetB0',
   ],
+  ...Object.entries({ range: [0, 1], std: [1, 1, 1], channels: 'bgr' }).map(
+    ([key, value]): (typeof refused)[number] => [
+      `preset and ${key}`,
+      input({ preset: 'unit', [key]: value }),
+      'spec.model.input.preset: found a preset beside range, mean, std or channels; expected one way',
+    ],
+  ),
+  ...['height', 'width'].map((side): (typeof refused)[number] => [
+    `a ${side} too small for a builtin`,
+    builtin('vgg16', { input: { height: 32, width: 32, [side]: 31 } }),
+    `spec.model.input.${side}: found 31; expected at least 32, the smallest picture of builtin:vgg16`,
+  ]),
   [
     'two kinds of weights',
     builtin('vgg16', { weights: { none: {}, source: 'file:vgg16.h5' } }),
@@ -291,10 +334,20 @@ for (const [what, changes, message] of refused) {
   });
 }
 
+test('a job that repeats beside folds is pointed at by its key', () => {
+  const text = 'task: regression\nmodel: a\ndata: {source: b, split: {fold: 1/3}}\nrepeat: {schedule: "@daily"}';
+  assert.throws(() => parseJobFile(text, 'job.yaml'), { message: /^job\.yaml:4:1: spec\.repeat: / });
+});
+
 const accepted: readonly (readonly [what: string, changes: Fields])[] = [
   ['fractions whose sum is rounded', split({ train: 0.7, validation: 0.2, test: 0.1 })],
   ['the last of two folds', split({ fold: '2/2' })],
   ['a stage that leaves open that it trains adapters', adapted({ stages: [{ name: 'all', epochs: 1 }] })],
+  ['a preset that trains adapters', adapted({ stages: undefined, preset: 'lp-ft' })],
+  ['a loss that should fall', stages({ ...head, advanceOn: { metric: 'loss', mode: 'min' } })],
+  ['a curve that warms up itself', stages({ ...head, curve: 'oneCycle' })],
+  ['one view without augment', { spec: { data: { views: 1 } } }],
+  ['a min of as many trainers as shards', trainers({ min: 8, replicas: 8, max: 8 })],
   ['folders alone', split({ ...fractionsGone, folders })],
   ['as many trainers as shards', trainers({ replicas: 8, max: 8 })],
   ['a crop of one size, after a flip', augment({ flip: {} }, { crop: { area: [0.5, 0.5] } })],

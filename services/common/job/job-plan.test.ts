@@ -19,5 +19,7 @@ test('the last epoch of a stage has the steps that are left', () => {
 });
 
 test('Inception takes pictures from 75 places on, the other builtin networks from 32', () => {
+  for (const name of ['vgg19', 'resnet50', 'mobilenetV2', 'efficientnetB0'])
+    assert.equal(smallestPicture(`builtin:${name}`), 32, name);
   assert.deepEqual(['builtin:inceptionV3', 'builtin:vgg16', 'vgg16'].map(smallestPicture), [75, 32, undefined]);
 });

@@ -15,6 +15,21 @@ const cases: readonly (readonly [changes: Fields, message: string])[] = [
     }),
     'spec.data.split.folders.test: source https://host/c is not supported yet',
   ],
+  [spec({ data: { source: 'builtin:vgg16' } }), 'spec.data.source: source builtin:vgg16 is not supported yet'],
+  [
+    spec({
+      data: {
+        source: 's3://all',
+        split: { ...noFractions, folders: { train: 'file:a', validation: 'file:b', test: 'file:c' } },
+      },
+    }),
+    'spec.data.split.folders: folders beside source s3://all is not supported yet',
+  ],
+  [spec({ output: { uri: 's3://bucket/file:a' } }), 'spec.output.uri: output s3://bucket/file:a is not supported yet'],
+  ...['builtin:old', 'hf:owner/old', 'http://host/old'].map(
+    (source) =>
+      [spec({ retention: { source } }), `spec.retention.source: source ${source} is not supported yet`] as const,
+  ),
   [spec({ data: { format: 'kinetics' } }), 'spec.data.format: format kinetics is not supported yet'],
   [spec({ output: { uri: 's3://bucket' } }), 'spec.output.uri: output s3://bucket is not supported yet'],
   [spec({ retention: { source: 's3://old' } }), 'spec.retention.source: source s3://old is not supported yet'],

@@ -68,6 +68,43 @@ const cases: readonly (readonly [what: string, from: string, to: string, message
     'job.yaml:14:5: spec.train.optimiser: found the unknown key "optimiser"; did you mean "optimizer"?',
   ],
   [
+    'a misspelt key without a default, once',
+    'source: file:images',
+    'sorce: file:images',
+    'job.yaml:12:5: spec.data.sorce: found the unknown key "sorce"; did you mean "source"?',
+  ],
+  [
+    'a misspelt key beside the right one with a wrong value',
+    '  data:\n',
+    '  data:\n    shards: 0\n    shrads: 4\n',
+    'job.yaml:12:13: spec.data.shards: found 0; expected at least 1\n' +
+      'job.yaml:13:5: spec.data.shrads: found the unknown key "shrads"; did you mean "shards"?',
+  ],
+  [
+    'a number for one of some words',
+    'epochs: 2',
+    'epochs: 2\n          onWorse: 5',
+    'job.yaml:20:20: spec.train.schedule.stages[0].onWorse: found 5; expected keep, rollback',
+  ],
+  [
+    'a word for true or false',
+    'units: 8',
+    'units: 8, useBias: no',
+    'job.yaml:10:36: spec.model.head[1].dense.useBias: found "no"; expected true or false',
+  ],
+  [
+    'a text that is too long',
+    '[head/**]',
+    `[${'x'.repeat(1025)}]`,
+    'job.yaml:18:23: spec.train.schedule.stages[0].trainable[0]: found 1025 characters; expected at most 1024',
+  ],
+  [
+    'the longest text that is shown whole',
+    'units: 8',
+    `units: ${'x'.repeat(200)}`,
+    `job.yaml:10:24: spec.model.head[1].dense.units: found "${'x'.repeat(200)}"; expected a number`,
+  ],
+  [
     'a misspelt choice',
     'adam:',
     'adma:',

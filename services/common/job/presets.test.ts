@@ -119,3 +119,33 @@ test('a stage that thaws blocks ends where the loss of classes hardly falls any 
   assert.deepEqual(least(true), [0, 0.005, 0.005]);
   assert.deepEqual(least(false), [0, 0, 0], 'numbers may be of any size');
 });
+
+test('a network with few blocks gets no stage for blocks that it lacks', () => {
+  for (const [preset, blocks, names] of [
+    ['last-blocks', 0, ['head']],
+    ['last-blocks', 1, ['head', 'last-block']],
+    ['auto', 1, ['head', 'ranked-1']],
+    ['auto', 6, ['head', 'ranked-1', 'ranked-2', 'ranked-3']],
+  ] as const) {
+    const stages = presetStages(preset, { epochs: undefined, learningRate: 1, blocks, hasHead: true });
+    assert.deepEqual(
+      stages.map(({ name }) => name),
+      names,
+    );
+  }
+});
+
+test('the stage that trains adapters is named after them', () => {
+  const options = { epochs: undefined, learningRate: 1, blocks: 6, hasHead: true, hasAdapters: true };
+  const namesOf = (preset: Preset) => presetStages(preset, options).map(({ name }) => name);
+  assert.deepEqual([namesOf('linear-probe'), namesOf('lp-ft')], [['adapters'], ['head', 'adapters']]);
+});
+
+test("a language model learns at 0.3 of a stage's rate, and ends sooner only where the stage may end early", () => {
+  const lastOf = (preset: Preset) => {
+    const stage = presetStages(preset, { epochs: undefined, learningRate: 10, blocks: 2, hasHead: false }).at(-1);
+    return [stage?.learningRate, stage?.epochs, stage?.advanceOn];
+  };
+  assert.deepEqual(lastOf('last-blocks'), [0.3, 3, { metric: 'loss', patience: 1, minDelta: 0.01 }]);
+  assert.deepEqual(lastOf('ulmfit'), [3, 1, undefined]);
+});

@@ -129,6 +129,7 @@ for (const [hasTensorflow, trainers, expected] of [
   [true, {}, 'tensorflow'],
   [false, {}, 'wasm'],
   [false, { gpus: 1 }, 'tensorflow'],
+  [false, { products: 'bfloat16' }, 'tensorflow'],
   [true, { threads: 2 }, 'tensorflow'],
 ] as const) {
   const where = `${hasTensorflow ? 'with' : 'without'} TensorFlow and ${JSON.stringify(trainers)}`;
@@ -177,6 +178,7 @@ test('a job drops within the backbone as its source says, or at one rate, and a 
   assert.deepEqual(dropout({ source: {} }, own), { embedded: 0.1, branches: 0.3 });
   assert.deepEqual(dropout({ rate: 0.2 }, own), { embedded: 0.2, attention: 0.2 });
   assert.equal(dropout({ source: {} }, { attention: 0 }), undefined);
+  assert.equal(dropout({ source: {} }), undefined);
   assert.throws(() => dropout({ rate: 0.2 }), {
     code: 'JobInvalid',
     message: /^job\.yaml:\d+:\d+: spec\.model\.dropout\.rate: found 0\.2 for a network without places for it; expected/,
@@ -218,4 +220,74 @@ test('a step has no more samples than a block of the network, unless the job say
     const { spec } = parseJobFile(`task: ${task}\nmodel: hf:a/b\ndata: c\ntrain: ${train}`, 'job.yaml').job;
     assert.equal(resolveStages(spec, { blocks: 6, blockSize })[0]?.microBatch, microBatch);
   }
+});
+
+test('a stage has each of its settings under the right name', () => {
+  const same = { name: 'a', curve: 'cosine', layerDecay: 0.8, batchNorm: 'adapt', optimizerState: 'reset' };
+  const more = { learningRate: 0.5, onWorse: 'rollback', l2sp: 0.25, microBatch: 6 };
+  const stages = [{ ...same, ...more, trainable: ['head/**'], steps: 9, warmup: 2, ema: 0.9 }];
+  const optimizer = { adam: undefined, momentum: { learningRate: 0.1, momentum: 0.7 } };
+  assert.deepEqual(resolvedTinyJob({ spec: { train: { optimizer, schedule: { stages } } } }).stages, [
+    {
+      ...same,
+      ...more,
+      select: ['head/**'],
+      length: { kind: 'steps', steps: 9 },
+      advanceOn: null,
+      optimizer: { kind: 'momentum', momentum: 0.7, nesterov: false },
+      onEnter: 'continue',
+      warmupSteps: 2,
+      emaDecay: 0.9,
+    },
+  ]);
+});
+
+test('a job without an optimizer learns with Adam, at the rate that suits its network or else at 0.001', () => {
+  for (const [usualRate, expected] of [
+    [undefined, 1e-3],
+    [1e-4, 1e-4],
+  ]) {
+    const [stage] = resolvedTinyJob({ spec: { train: { optimizer: undefined } } }, { facts: { usualRate } }).stages;
+    assert.deepEqual([stage?.optimizer.kind, stage?.learningRate], ['adam', expected]);
+  }
+});
+
+test('a chat model whose rows are not read yet may take ten epochs', () => {
+  const { spec } = parseJobFile('task: chat\nmodel: hf:a/b\ndata: c\n', 'job.yaml').job;
+  assert.deepEqual(resolveStages(spec, { blocks: 6 })[0]?.length, { kind: 'epochs', epochs: 10 });
+});
+
+test("the network's usual features and head hold at its default cut, where the job names none", () => {
+  const facts = { usualFeatures: { grid: 2, precision: 'float16' }, usualHead: [{ flatten: {} }] } as const;
+  const stored = (features: object) => ({ kind: 'storedFeatures', ...features });
+  for (const [model, layers] of [
+    [{}, [stored(facts.usualFeatures), { kind: 'flatten' }]],
+    [{ cut: 'block2_relu' }, [{ kind: 'globalAveragePooling' }]],
+    [{ features: { precision: 'float32' }, head: [{ globalMaxPooling: {} }] }, [{ kind: 'globalMaxPooling' }]],
+    [{ features: { grid: 3, precision: 'float32' }, head: [] }, [stored({ grid: 3, precision: 'float32' })]],
+    [{ features: {}, head: [] }, [stored({ precision: 'float16' })]],
+  ] as const) {
+    const { head } = resolvedTinyJob({ spec: { model: { head: undefined, ...model } } }, { facts }).model;
+    assert.deepEqual(head.slice(0, -1), layers, JSON.stringify(model));
+  }
+});
+
+test('adapters have a rank of 8 and an alpha of twice their rank, on the layers that suit the network', () => {
+  const adaptersOf = (adapters: object) => resolvedTinyJob({ spec: { model: { adapters } } }).model.adapters;
+  assert.deepEqual(adaptersOf({}), { rank: 8, alpha: 16, layers: ['backbone/**'] });
+  assert.deepEqual(adaptersOf({ rank: 3, layers: ['last(1)'] }), { rank: 3, alpha: 6, layers: ['last(1)'] });
+});
+
+test('a cache has what the job says of it, with its sizes in bytes', () => {
+  const cacheOf = (cache: object) => resolvedTinyJob({ spec: { trainers: { cache } } }).trainers.cache;
+  assert.deepEqual(cacheOf({ memory: '2Mi', disk: '3Gi' }), { memoryBytes: 2 * 2 ** 20, diskBytes: 3 * 2 ** 30 });
+  const others = { shared: 'file:features', alsoFor: [['last(1)']] };
+  assert.deepEqual(cacheOf(others), others);
+});
+
+test('samples of a job that repeats keep their sets', () => {
+  const split = { train: 0.7, validation: 0.2, test: 0.1, group: 'patient' };
+  const job = resolvedTinyJob({ spec: { data: { split }, repeat: { schedule: '@daily' } } });
+  assert.deepEqual(job.data.split, { kind: 'hash', ...split, isStable: true });
+  assert.deepEqual(job.repeat, { serve: 'ifBetter', keep: 7 });
 });

@@ -12,6 +12,12 @@ test('a field is set at its path, whose objects are made where they lack, and th
   assert.equal(job.spec.train.seed, 1);
 });
 
+test('a field replaces whatever is no object on its way, and its name may have spaces around it', () => {
+  for (const train of [null, [5], 'text']) {
+    assert.deepEqual(set({ spec: { train } }, ' train.seed = 2'), { spec: { train: { seed: 2 } } });
+  }
+});
+
 test('values are YAML, and may have an equals sign', () => {
   const { spec } = set({}, 'a=[1, b]', 'b=true', 'c=x=y', 'd=') as { spec: object };
   assert.deepEqual(spec, { a: [1, 'b'], b: true, c: 'x=y', d: null });
@@ -39,5 +45,8 @@ test('epochs are those of the only stage, or of the preset, which is the usual o
   assert.deepEqual(set(withSchedule({ preset: 'full' }), 'epochs=5'), withSchedule({ preset: 'full', epochs: 5 }));
   const stages = [{ name: 'a', epochs: 1 }];
   assert.deepEqual(set(withSchedule({ stages }), 'epochs=5'), withSchedule({ stages: [{ name: 'a', epochs: 5 }] }));
-  assert.throws(() => set(withSchedule({ stages: [...stages, ...stages] }), 'epochs=5'), /the job has 2 stages/);
+  assert.throws(() => set(withSchedule({ stages: [...stages, ...stages] }), 'epochs=5'), {
+    code: 'JobInvalid',
+    message: '--epochs 5: the job has 2 stages; expected those of one, such as --set train.schedule.stages[0].epochs=5',
+  });
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ThawError } from '../errors/thaw-error.ts';
 import { parseJobFile } from './parse.ts';
-import { nameOf } from './short-form.ts';
+import { completedJob, nameOf } from './short-form.ts';
 
 const whole = parseJobFile(
   `apiVersion: thaw.dev/v1alpha1
@@ -36,11 +36,37 @@ test('a short job is the long one, with the name of its file', () => {
   assert.deepEqual(parseJobFile(`metadata: {name: pets}\n${short}`, 'other.yml').given, whole);
 });
 
+test('what cannot be completed stays as it is, so that it is refused as it was written', () => {
+  const top = { apiVersion: 'thaw.dev/v1alpha1', kind: 'FineTuneJob', metadata: { name: 'pets' } };
+  for (const given of [
+    { hello: 1 },
+    { spec: [1] },
+    { spec: { task: 'regression' }, data: 'photos' },
+    { spec: { model: null, data: { source: '' } } },
+    { spec: { data: { split: { folders: ['a'] } } } },
+    { spec: { data: { split: { folders: { train: 5 } } } } },
+    { metadata: 'pets' },
+    { metadata: null },
+  ]) {
+    assert.deepEqual(completedJob(given, 'pets.yaml').value, { ...top, ...given });
+  }
+  for (const given of [null, 'text', [1]]) assert.equal(completedJob(given, 'pets.yaml').value, given);
+});
+
+test('only the fields of spec stand further out in a short file', () => {
+  const [bare, long] = [completedJob({ task: 'chat' }, 'a'), completedJob({ spec: { task: 'chat' } }, 'a')];
+  assert.deepEqual(bare.place(['spec', 'task']), ['task']);
+  assert.deepEqual(bare.place(['metadata', 'name']), ['metadata', 'name']);
+  assert.deepEqual(long.place(['spec', 'task']), ['spec', 'task']);
+});
+
 test('a name that Kubernetes would not take is made one', () => {
   for (const [file, name] of [
     ['/a/Mes photos été.yaml', 'mes-photos-ete'],
     ['_x_.YML', 'x'],
     ['犬.yaml', 'job'],
+    ['pets.v2.json', 'pets.v2'],
+    [`${'a'.repeat(62)}-b.yaml`, 'a'.repeat(62)],
     [`${'a'.repeat(90)}.yaml`, 'a'.repeat(63)],
   ] as const)
     assert.equal(nameOf(file), name);
@@ -80,6 +106,9 @@ test('--set takes sources as a job file does, and keeps what else the file says 
 });
 
 test('a wrong --set is named as it was typed', () => {
+  assert.match(refusal(short, ['train.seed=1', 'train.seed=-1']), /^--set train\.seed=-1: spec\.train\.seed: found -1/);
+  assert.match(refusal(short, ['train={seed: -1}']), /^--set train=\{seed: -1\}: spec\.train\.seed: found -1/);
+  assert.match(refusal(short, ['trian.seed=2', 'train.l2=0']), /^--set trian\.seed=2: spec\.trian: /);
   assert.match(refusal(short, ['train.sed=2']), /^--set train\.sed=2: spec\.train\.sed: found the unknown key "sed"/);
   assert.match(refusal(short, ['trian.seed=2']), /^--set trian\.seed=2: spec\.trian: found the unknown key "trian"/);
   assert.match(refusal(`${short}trian: {seed: 1}\n`, ['trian.seed=2']), /^pets\.yaml:4:1: spec\.trian: found/);

@@ -37,6 +37,7 @@ test('variations and weights of classes are refused where labels are none', () =
   const found = (task: string) => problemsOf(task, { ...plain, train: mixed }).map((text) => text.split(':')[0]);
   assert.deepEqual(found('imageClassification'), []);
   assert.deepEqual(found('regression'), []);
+  assert.deepEqual(found('imageTagging'), []);
   assert.deepEqual(found('semanticSegmentation'), ['train.cutmix']);
   assert.deepEqual(found('objectDetection'), ['train.cutmix', 'train.mixup']);
   const weighed = {
@@ -87,4 +88,6 @@ test('a head that answers at places keeps them, and only tags have a column of l
   const data = { ...spec.data, columns: { labels: 'tags' } };
   assert.deepEqual(found('imageTagging', { data }), []);
   assert.deepEqual(found('imageClassification', { data }), ['data.columns.labels: found labels']);
+  const separated = { ...spec.data, columns: { separator: '|' } };
+  assert.deepEqual(found('regression', { data: separated }), ['data.columns.separator: found separator']);
 });

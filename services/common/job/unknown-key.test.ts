@@ -15,3 +15,14 @@ test('where nothing is near, the known keys are listed', () => {
   assert.equal(keyMeant('lr', ['spec', 'train', 'optimizer', 'adam']), 'learningRate');
   assert.equal(keyMeant('lr', ['spec', 'train']), undefined);
 });
+
+test('a key is looked for level by level, and all objects of the first level that has it are named', () => {
+  const optimizers = ['sgd', 'momentum', 'adam', 'adamw', 'rmsprop'].map((name) => `optimizer.${name}`).join(', ');
+  assert.equal(hintFor('lr', ['spec', 'train']), `expected "learningRate" in ${optimizers}`);
+  assert.equal(hintFor('batch', []), 'expected "microBatch" in spec.train');
+});
+
+test('keys are known in the items of a list, and none below what is no object', () => {
+  assert.equal(keyMeant('lr', ['spec', 'train', 'schedule', 'stages', 1]), 'learningRate');
+  assert.equal(hintFor('lr', ['spec', 'train', 'seed', 'deep', 'deeper']), 'expected no key here');
+});

@@ -13,11 +13,16 @@ test('a place is that of the value, of the key where that is wrong, or of the de
   assert.equal(place(['spec', 'list', 1, 'a'], false), 'job.yaml:4:10');
   assert.equal(place(['spec', 'list', 1, 'a'], true), 'job.yaml:4:7');
   assert.equal(place(['spec', 'other', 'deep'], false), 'job.yaml:2:3');
+  assert.equal(place(['spec', 'other'], true), 'job.yaml:2:3');
+  assert.equal(place(['spec', 'list', 1], false), 'job.yaml:4:7');
+  assert.equal(place(['spec', 'list', 2], false), 'job.yaml:3:5');
+  assert.equal(read('# about it\na: 1\n').place(['b'], false), 'job.yaml:2:1');
 });
 
 test('a line of dashes at the end begins no second job, another job does', () => {
   assert.deepEqual(read('---\na: 1\n---\n').value, { a: 1 });
   assert.throws(() => read('a: 1\n---\nb: 2\n'), /job\.yaml:\d:1: found a second document/);
+  assert.throws(() => read('a: 1\n---\nwords\n'), /job\.yaml:2:1: found a second document/);
   assert.throws(() => read('# nothing\n'), /job\.yaml:1:1: found an empty file; expected a job/);
 });
 
@@ -28,6 +33,12 @@ test('what is wrong is said in words, at its place', () => {
     ['a:\n\tb: 1\n', /found a tab; expected spaces/],
     ['a: @b\n', /job\.yaml:1:4: found a text that starts with "@"; expected quotes/],
     ['a: 1\nb: 2\na: 3\n', /job\.yaml:3:1: found a key a second time/],
+    ['a: *b\nc: {d: 1}\n', /job\.yaml:1:4: found \*b/],
+    ['1: a\n"1": b\n', /job\.yaml:2:1: found a key a second time/],
+    ['a: {b: 1\nc: 2\n', /job\.yaml:2:1: found no closing "\}"/],
+    ['a: "b\n', /Missing closing "quote/],
+    ['a: !big 1\nb: @c\n', /job\.yaml:1:4: Unresolved tag/],
+    [']\n', /job\.yaml:1:1: Unexpected flow-seq-end/],
     ['a: *b\nc: &b 1\n', /job\.yaml:1:4: found \*b; expected an anchor &b before it/],
   ];
   for (const [text, message] of cases) assert.throws(() => read(text), { code: 'JobInvalid', message }, text);

@@ -1,0 +1,8 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { allFolds, foldOf } from './fold.ts';
+
+test('folds are counted from 1, and written before the number of all', () => {
+  assert.deepEqual(allFolds(3), ['1/3', '2/3', '3/3']);
+  assert.deepEqual(foldOf('2/10'), { number: 2, of: 10 });
+});
