@@ -20,3 +20,20 @@ test('in parts it gives the same as at once', async () => {
   const most = tf.max(tf.abs(tf.sub(whole, inParts))).dataSync()[0] as number;
   assert.ok(most < 1e-6, `${most} apart`);
 });
+
+test('a part has as many places as the limit has room for, and at least one', async () => {
+  await tf.setBackend('cpu');
+  const x = tf.zeros([1, heads, places, 4]);
+  const placesAtOnce = (most: number): number[] => {
+    const found: number[] = [];
+    const softmax = (scores: tf.Tensor) => {
+      found.push(scores.shape[2] as number);
+      return tf.softmax(scores);
+    };
+    mixedInParts({ ...tf, softmax } as typeof tf, { scaled: x, keys: x, values: x }, most);
+    return found;
+  };
+  assert.deepEqual(placesAtOnce(heads * places * places), [places]);
+  assert.deepEqual(placesAtOnce(heads * places * 6 - 1), [5, 5, 2]);
+  assert.deepEqual(placesAtOnce(1), Array(places).fill(1));
+});

@@ -56,6 +56,17 @@ const shapes: readonly (readonly [kind: string, Config, inputs: readonly number[
   ['Concatenate', {}, [image, [8, 6, 3]], [8, 6, 7]],
   ['Concatenate', { axis: 1 }, [clip, [2, 8, 6, 4]], [7, 8, 6, 4]],
   ['Dense', { units: 7 }, [[6, 4]], [6, 7]],
+  ['Conv2D', { filters: 6, kernel_size: 3, groups: 2, strides: [2, 1] }, [image], [3, 4, 6]],
+  ['Permute', { dims: [3, 1, 2] }, [image], [4, 8, 6]],
+  ['Roll', { shift: [1, -2, 3] }, [image], image],
+  ['Clip', { min: 1, max: 1 }, [image], image],
+  ['Dropout', { rate: 0 }, [image], image],
+  ['Softmax', { axis: [3] }, [image], image],
+  ['Take', { axis: 1, indices: [5, 0, 5] }, [image], [8, 3, 4]],
+  ['Reduction', { operation: 'mean', axes: [0, 2] }, [image], [1, 6, 1]],
+  ['MatrixProduct', {}, [image, [8, 4, 3]], [8, 6, 3]],
+  ['MatrixProduct', { transposed: true }, [image, [8, 3, 4]], [8, 6, 3]],
+  ['JoinWindows', { windows: 3 }, [[5, 1, 1, 4]], [1, 15, 4]],
 ];
 
 test('layers have the shapes that TensorFlow gives them', () => {
@@ -106,6 +117,31 @@ test('defaults are written out for Keras, whose versions differ in them', () => 
   assert.deepEqual(keras('MaxPooling2D', { pool_size: 3 }).strides, [3, 3]);
 });
 
+test('Keras is told every setting of its own layers that changes what they compute, and no other', () => {
+  const last = { data_format: 'channels_last' };
+  const sliding = { kernel_size: [3, 2], strides: [2, 1], padding: 'same', dilation_rate: [1, 4], ...last };
+  const convolving = { ...sliding, activation: 'relu', use_bias: false };
+  const own: Readonly<Record<string, Config>> = {
+    Conv2D: { ...convolving, filters: 6, groups: 2 },
+    DepthwiseConv2D: { ...convolving, depth_multiplier: 2 },
+    SeparableConv2D: { ...convolving, filters: 6, depth_multiplier: 2 },
+    Dense: { units: 5, activation: 'tanh', use_bias: false },
+    BatchNormalization: { axis: -1, momentum: 0.9, epsilon: 1e-5, center: false, scale: true },
+    LayerNormalization: { axis: -1, epsilon: 1e-5, center: true, scale: true },
+    Normalization: { axis: -1, mean: [1, 2], variance: [3, 4] },
+    Rescaling: { scale: 2, offset: -1 },
+    ReLU: { max_value: 6, negative_slope: 0.1, threshold: 0.5 },
+    AveragePooling2D: { pool_size: [3, 2], strides: [2, 1], padding: 'same', ...last },
+    GlobalMaxPooling2D: { keepdims: true, ...last },
+    Dropout: { rate: 0.2, noise_shape: [null, 1], seed: null },
+    Concatenate: { axis: 1 },
+  };
+  for (const [kind, config] of Object.entries(own)) {
+    const layer = layerOf(kind, { ...config, trainable: false });
+    assert.deepEqual(kindOf(layer).keras(layer), config, kind);
+  }
+});
+
 test('a window that is padded has as many positions as its strides leave, with more padding at the end', () => {
   assert.equal(slidingLength(7, 3, { stride: 2, padding: 'same' }), 4);
   assert.equal(slidingLength(8, 3, { stride: 2, padding: 'valid' }), 3);
@@ -127,6 +163,16 @@ test('layers that vary pictures only in training are passed over, one that also 
     false,
     false,
   ]);
+});
+
+test('every variation and noise of Keras that predicts nothing is passed over', () => {
+  const random = `Brightness ColorDegeneration ColorJitter Contrast ElasticTransform Erasing Flip GaussianBlur Grayscale
+    Height Hue Invert Perspective Posterization Rotation Saturation Sharpness Shear Translation Width Zoom`;
+  const others = `RandAugment AugMix MixUp CutMix Solarization GaussianNoise GaussianDropout AlphaDropout
+    SpatialDropout2D ActivityRegularization`;
+  for (const kind of [...random.split(/\s+/).map((name) => `Random${name}`), ...others.split(/\s+/)]) {
+    assert.ok(isOnlyInTraining(kind), kind);
+  }
 });
 
 test('layers of texts and of single operations write down every setting that they compute with, and no other', () => {

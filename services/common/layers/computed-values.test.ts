@@ -1,0 +1,125 @@
+// Layers in settings that the small networks of the parity tests do not have, with values that follow by hand.
+
+import assert from 'node:assert/strict';
+import { before, test } from 'node:test';
+import * as tf from '@tensorflow/tfjs-core';
+import '@tensorflow/tfjs-backend-cpu';
+import type { Layer } from '../model/graph.ts';
+import { assertNear } from '../testing/assert-near.ts';
+import { convolution } from './convolution.ts';
+import { withoutTime } from './frames.ts';
+import type { Call, Settings } from './layer-kind.ts';
+import { kindOf } from './layers.ts';
+
+before(() => tf.setBackend('cpu'));
+
+interface Given extends Partial<Pick<Call, 'mask' | 'moments'>> {
+  readonly weights?: Readonly<Record<string, tf.Tensor>>;
+  readonly dropout?: Layer['dropout'];
+}
+
+function computed(kind: string, config: Settings, inputs: readonly tf.Tensor[], given: Given = {}): tf.Tensor {
+  const { weights = {}, mask = null, moments = null, dropout } = given;
+  const named = { path: 'layer', kind, config, inputs: [], weights: [], ...(dropout && { dropout }) };
+  const shapes = inputs.map(({ shape }) => shape.slice(1));
+  const layer = { ...named, outputShape: kindOf(named).outputShape(named, shapes) };
+  const weight = (name: string) => weights[name] as tf.Tensor;
+  const output = kindOf(layer).run?.(tf, { layer, inputs, weight, value: weight, mask, moments }) as tf.Tensor;
+  assert.deepEqual(output.shape.slice(1), layer.outputShape);
+  return output;
+}
+
+/** The numbers from 1 on, in this shape. */
+const counted = (...shape: number[]): tf.Tensor => tf.reshape(tf.range(1, tf.util.sizeFromShape(shape) + 1), shape);
+
+const moved: readonly (readonly [what: string, kind: string, Settings, shape: number[], expected: number[]])[] = [
+  ['a roll leaves an axis without a shift', 'Roll', { shift: [0, 1] }, [1, 2, 3], [3, 1, 2, 6, 4, 5]],
+  ['a roll by more than an axis goes round', 'Roll', { shift: [-3, 3] }, [1, 2, 3], [4, 5, 6, 1, 2, 3]],
+  ['a clip is padded in time alone', 'ZeroPadding3D', { padding: [[1, 2], 0, 0] }, [1, 2, 1, 1, 1], [0, 1, 2, 0, 0]],
+  ['pooling skips frames', 'MaxPooling3D', { pool_size: 1, strides: [2, 1, 1] }, [1, 3, 1, 2, 1], [1, 2, 5, 6]],
+];
+
+for (const [what, kind, config, shape, expected] of moved) {
+  test(what, () => assertNear(computed(kind, config, [counted(...shape)]).dataSync(), expected));
+}
+
+test('windows that follow each other become one sample, each normalised by itself', () => {
+  const windows = tf.tensor([1, 3, 9, 5, 7, 2, 0, 8], [4, 2]);
+  const joined = computed('JoinWindows', { windows: 2 }, [windows]);
+  assert.deepEqual(joined.shape, [2, 1, 2, 2]);
+  assertNear(joined.dataSync(), [-1, 1, 1, -1, 1, -1, -1, 1]);
+});
+
+test("a normalisation goes by the batch's moments where they are measured, else by its moving ones", () => {
+  const weights = { gamma: tf.scalar(2), beta: tf.scalar(1), moving_mean: tf.scalar(3), moving_variance: tf.scalar(3) };
+  const by = (moments: Call['moments']) =>
+    computed('BatchNormalization', { epsilon: 1 }, [tf.tensor([[11]])], { weights, moments }).dataSync();
+  assertNear(by(null), [(2 * (11 - 3)) / 2 + 1]);
+  assertNear(
+    by(() => ({ mean: tf.scalar(5), variance: tf.scalar(15) })),
+    [(2 * (11 - 5)) / 4 + 1],
+  );
+});
+
+test('a convolution gives the same with and without gradients', () => {
+  const [one, wide, high] = [[1, 1], [1, 2], [2, 1]] as const; // biome-ignore format: height and width
+  const cases = [[one, one], [wide, one], [high, one], [one, wide], [one, high]] as const; // biome-ignore format: a table
+  for (const [size, strides] of cases) {
+    const layer = { path: 'layer', kind: 'Conv2D', config: { filters: 3, kernel_size: size, strides } };
+    const product = { layer, x: counted(2, 3, 4, 2), kernel: counted(...size, 2, 3) };
+    const by = (isTaped: boolean) => convolution.affine?.multiply(tf, { ...product, isTaped }).arraySync();
+    assert.deepEqual(by(true), by(false), `${size} by ${strides}`);
+  }
+});
+
+test('a kernel loses its time only where it is the same in all frames', () => {
+  const kernel = (shape: number[], ...values: number[]) => ({ shape, data: Float32Array.from(values) });
+  assert.deepEqual(withoutTime(kernel([3, 1, 1, 1, 2], 1, 2, 1, 2, 1, 2)), kernel([1, 1, 1, 2], 1, 2));
+  for (const other of [kernel([3, 1, 1, 1, 2], 1, 2, 1, 2, 1, 3), kernel([2, 1, 1, 2], 1, 2, 1, 2)]) {
+    assert.equal(withoutTime(other), other);
+  }
+});
+
+test('places of a window do not see those that were rolled there, along either axis', () => {
+  const [alike, weights] = [tf.zeros([1, 1, 4, 1]), { distances: tf.zeros([9, 1]) }];
+  const seen = (wrapped: readonly number[]) => {
+    const config = { heads: 1, window: 2, windows: 1, wrapped };
+    return computed('WindowAttention', config, [alike, alike, counted(1, 1, 4, 1)], { weights }).dataSync();
+  };
+  assertNear(seen([0, 0]), [2.5, 2.5, 2.5, 2.5]);
+  assertNear(seen([1, 0]), [1.5, 1.5, 3.5, 3.5]);
+  assertNear(seen([0, 1]), [2, 3, 2, 3]);
+});
+
+/**
+ * Turns a head of 16 numbers as V-JEPA 2 does: four numbers by each of frame, row and column, with the frequencies 1 and
+ * 1 / 100 in turn. The last four stay.
+ */
+function turnedHead(head: readonly number[], at: readonly number[]): number[] {
+  return head.map((value, i) => {
+    const angle = (at[Math.floor(i / 4)] ?? 0) * (i % 2 === 0 ? 1 : 0.01);
+    const partner = i % 2 === 0 ? -(head[i + 1] as number) : (head[i - 1] as number);
+    return value * Math.cos(angle) + partner * Math.sin(angle);
+  });
+}
+
+test('each head attends to the patches of a clip by where they lie, and in training by its mask', () => {
+  const places = [0, 1].flatMap((frame) => [0, 1].flatMap((row) => [0, 1, 2].map((column) => [frame, row, column])));
+  const vectors = places.map((_, place) => Array.from({ length: 32 }, (_, i) => Math.sin(i * i + 3 * place)));
+  const expected = places.flatMap((_, place) =>
+    [0, 16].map((from) => {
+      const heads = vectors.map((vector, i) => turnedHead(vector.slice(from, from + 16), places[i] as number[]));
+      const query = heads[place] as number[];
+      const shares = heads.map((key) => Math.exp(tf.util.sum(key.map((one, i) => one * (query[i] as number))) / 4));
+      return tf.util.sum(shares.map((share, value) => share * value)) / tf.util.sum(shares);
+    }),
+  );
+  const inputs = [tf.tensor([vectors]), tf.tensor([vectors]), tf.tensor([places.map((_, value) => [value, value])])];
+  const attended = (given: Given) => computed('Attention', { heads: 2, grid: [2, 2, 3] }, inputs, given).dataSync();
+  const mask = () => tf.scalar(2);
+  assertNear(attended({ mask }), expected);
+  assertNear(
+    attended({ mask, dropout: { rate: 0.5 } }),
+    expected.map((value) => 2 * value),
+  );
+});
