@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { outlineWithin } from '../data/outline.ts';
-import { movedBoxes } from './moved-labels.ts';
+import { edgesBack, movedBoxes, movedMask } from './moved-labels.ts';
 import { unmovedPlaces } from './placement.ts';
 
 const skeleton = { names: ['nose', 'left', 'right'], mirrored: [0, 2, 1], sigmas: [1, 1, 1], links: [] };
@@ -53,4 +53,57 @@ test('an outline is mirrored and stretched with its box', () => {
     moved?.outline,
     outlineWithin([5, 2, 9, 8], 12, (x, y) => x === 8 || y >= 6),
   );
+});
+
+const row = { width: 10, height: 8, map: unmovedPlaces };
+
+test('a box is cut at the edges of the row, and is no object with less than a quarter left', () => {
+  const cases = [
+    [[9, 2, 13, 5], [9, 2, 10, 5]],
+    [[2, 7, 5, 11], [2, 7, 5, 8]],
+    [[-2, -3, 2, 3], [0, 0, 2, 3]],
+    [[9.5, 2, 13.5, 5], undefined],
+    [[2, 7.5, 5, 11.5], undefined],
+    [[12, 12, 14, 14], undefined],
+    [[3, 3, 3, 6], undefined],
+  ] as const; // biome-ignore format: a table
+  for (const [edges, kept] of cases) {
+    assert.deepEqual(movedBoxes([{ ...box, edges }], row).boxes[0]?.edges, kept, `${edges}`);
+  }
+});
+
+test('a point on an edge of the row stays labelled, and one beyond any edge does not', () => {
+  const places = [[0, 0], [10, 8], [-0.5, 4], [4, -0.5], [10.5, 4], [4, 8.5]] as const; // biome-ignore format: a table
+  const pose = { area: 1, points: places.map(([x, y]) => [x, y, 2] as const) };
+  const points = movedBoxes([{ ...box, pose }], row).boxes[0]?.pose?.points;
+  assert.deepEqual(
+    points?.map(([, , sureness]) => sureness),
+    [2, 2, 0, 0, 0, 0],
+  );
+});
+
+test('a mirror along the diagonal swaps the points of a pair, and a quarter turn does not', () => {
+  assert.deepEqual(movedPose({ xx: 0, xy: 1, yx: 1, yy: 0 })?.points[2], [2, 5, 1]);
+  assert.deepEqual(movedPose({ xx: 0, xy: -1, yx: 1, yy: 0, left: 10 })?.points[1], [8, 5, 1]);
+});
+
+test('points keep their order in a mirror where no skeleton tells their sides', () => {
+  const [moved] = movedBoxes([posed], { ...row, map: { ...unmovedPlaces, xx: -1, left: 10 } }).boxes;
+  assert.deepEqual(moved?.pose?.points[1], [5, 2, 1]);
+});
+
+test('an outline is turned and enlarged with its box, whose edges lead back to the sample', () => {
+  const outline = outlineWithin(box.edges, 6, (x, y) => x === 1 || y === 3);
+  const placement = { width: 12, height: 14, map: { xx: 0, xy: -2, yx: 2, yy: 0, left: 12, top: 1 } };
+  const edges = [4, 3, 10, 11] as const;
+  assert.deepEqual(movedBoxes([{ ...box, outline }], placement).boxes, [
+    { ...box, edges, outline: outlineWithin(edges, 14, (x, y) => x < 6 || y < 5) },
+  ]);
+  assert.deepEqual(edgesBack(edges, placement), box.edges);
+});
+
+test('places of the row that lie outside of a mask get the filling', () => {
+  const mask = { kind: 'mask', width: 3, height: 2, classes: Uint8Array.of(1, 2, 3, 4, 5, 6) } as const;
+  const { classes } = movedMask(mask, { width: 5, height: 4, map: { ...unmovedPlaces, left: 1, top: 1 } }, 9);
+  assert.deepEqual(classes.join('').match(/.{5}/g), ['99999', '91239', '94569', '99999']);
 });

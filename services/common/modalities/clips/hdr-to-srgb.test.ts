@@ -3,6 +3,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { ffmpeg } from '../../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { assertNear } from '../../testing/assert-near.ts';
 import { decodeClip } from './decode-clip.ts';
 import { type HdrTransfer, hdrToSrgb } from './hdr-to-srgb.ts';
 
@@ -47,5 +48,44 @@ test('what is lighter in HDR stays lighter', () => {
     const levels = greys.filter((_, i) => i % 3 === 0);
     assert.deepEqual(levels, levels.toSorted());
     assert.deepEqual([levels[0], levels[255]], [0, 255]);
+  }
+});
+
+/** The signal that makes a screen show this light, in candela per square metre, as ITU-R BT.2100 defines it. */
+const signalOf: Readonly<Record<HdrTransfer, (light: number, luminance: number) => number>> = {
+  smpte2084(light) {
+    const power = (light / 10_000) ** 0.1593017578125;
+    return ((0.8359375 + 18.8515625 * power) / (1 + 18.6875 * power)) ** 78.84375;
+  },
+  'arib-std-b67'(light, luminance) {
+    const scene = (light / 1000) * (luminance / 1000) ** (-0.2 / 1.2);
+    return scene <= 1 / 12 ? Math.sqrt(3 * scene) : 0.17883277 * Math.log(12 * scene - 0.28466892) + 0.55991073;
+  },
+};
+
+/** An sRGB colour in HDR, with white at 203 candela per square metre and the primaries of BT.2020 (ITU-R BT.2087). */
+function filmed(colour: readonly number[], transfer: HdrTransfer): Uint8Array {
+  const [r = 0, g = 0, b = 0] = colour.map((level) => 203 * ((level / 255 + 0.055) / 1.055) ** 2.4);
+  const wide = [
+    0.6274 * r + 0.3293 * g + 0.0433 * b,
+    0.0691 * r + 0.9195 * g + 0.0114 * b,
+    0.0164 * r + 0.088 * g + 0.8956 * b,
+  ];
+  const luminance = 0.2126 * r + 0.7152 * g + 0.0722 * b;
+  return Uint8Array.from(wide, (light) => Math.round(255 * signalOf[transfer](light, luminance)));
+}
+
+test('colours that are darker than paper come back as they were filmed', () => {
+  for (const transfer of ['arib-std-b67', 'smpte2084'] as const) {
+    for (const colour of [
+      [200, 120, 90],
+      [110, 160, 210],
+      [120, 200, 100],
+      [60, 60, 60],
+    ]) {
+      const pixel = filmed(colour, transfer);
+      hdrToSrgb(pixel, transfer);
+      assertNear(pixel, colour, 0.03);
+    }
   }
 });

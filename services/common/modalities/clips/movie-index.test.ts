@@ -22,11 +22,12 @@ const table = (type: string, ...rows: number[][]): Buffer => box(type, words(0, 
  * A film of six pictures with 10 to 15 bytes. Two last a second and four last half a second, the first and the fourth
  * are key pictures, and they lie in chunks of one, one, two and two. A long film has numbers of 64 bits.
  */
-function aFilm(isLong: boolean): Buffer {
+function aFilm(isLong: boolean, { codecs = ['avc1'], handler = 'vide' } = {}): Buffer {
+  const settings = box('avcC', Buffer.of(1, 0, 0, 0, 0xfd));
   const chunks = [100, 200, 300, 400];
   const samples = box(
     'stbl',
-    box('stsd', words(0, 1), box('avc1', Buffer.alloc(78), box('avcC', Buffer.of(1, 0, 0, 0, 0xfd)))),
+    box('stsd', words(0, codecs.length), ...codecs.map((codec) => box(codec, Buffer.alloc(78), settings))),
     table('stts', [2, 10], [4, 5]),
     table('stss', [1], [4]),
     table('stsc', [1, 1, 1], [3, 2, 1]),
@@ -34,7 +35,7 @@ function aFilm(isLong: boolean): Buffer {
     isLong ? table('co64', ...chunks.map((at) => [1, at])) : table('stco', ...chunks.map((at) => [at])),
   );
   const header = box('mdhd', isLong ? words(1 << 24, 0, 0, 0, 0, 10) : words(0, 0, 0, 10));
-  return box('trak', box('mdia', header, box('hdlr', words(0, 0), Buffer.from('vide')), box('minf', samples)));
+  return box('trak', box('mdia', header, box('hdlr', words(0, 0), Buffer.from(handler)), box('minf', samples)));
 }
 
 for (const isLong of [false, true]) {
@@ -55,5 +56,27 @@ test('the index is found behind a box whose length has 64 bits, and a length tha
   const film = aFilm(false);
   assert.deepEqual(await reading(Buffer.concat([box('ftyp'), large, box('moov', film)]), findMovie), film);
   assert.equal(await reading(large, findMovie), null);
-  await assert.rejects(reading(words(7, 0, 0, 0), findMovie), RangeError);
+  await assert.rejects(reading(words(7, 0, 0, 0), findMovie), new RangeError('found a box of 7 bytes'));
+});
+
+test('the index ends with its box, and a huge one is not read', async () => {
+  const film = aFilm(false);
+  assert.deepEqual(await reading(Buffer.concat([box('moov', film), box('mdat', words(1, 2, 3))]), findMovie), film);
+  assert.equal(await reading(Buffer.concat([words(2 ** 24 + 1), Buffer.from('moov'), film]), findMovie), null);
+});
+
+test('a track is known where it is the only film, and has one description in H.264', () => {
+  const [film, sound] = [aFilm(false), aFilm(false, { handler: 'soun' })];
+  const untilTheEnd = Buffer.concat([words(0), film.subarray(4)]);
+  for (const [what, tracks, isKnown] of [
+    ['behind sound', [sound, film], true],
+    ['in a last box that says no length', [sound, untilTheEnd], true],
+    ['with its settings among the pictures', [aFilm(false, { codecs: ['avc3'] })], true],
+    ['sound alone', [sound], false],
+    ['two films', [film, film], false],
+    ['two descriptions', [aFilm(false, { codecs: ['avc1', 'avc3'] })], false],
+    ['HEVC', [aFilm(false, { codecs: ['hvc1'] })], false],
+  ] as const) {
+    assert.equal(videoTrack(Buffer.concat(tracks)) !== null, isKnown, what);
+  }
 });

@@ -11,6 +11,7 @@ import { temporaryFolder } from '../../../../test/support/fixtures/temporary-fol
 import { ffmpegProgram } from '../../environment/ffmpeg-program.ts';
 import type { ClipFrames } from './clip-frames.ts';
 import { decodeClip } from './decode-clip.ts';
+import { isReached, standsStill } from './pictures-at.ts';
 
 const wanted: ClipFrames = { height: 12, width: 16, resize: 'squash', frames: 8, framesPerSecond: 12.5 };
 const frameBytes = wanted.height * wanted.width * 3;
@@ -58,6 +59,19 @@ for (const [what, name, options] of kinds) {
     }
   });
 }
+
+test('a moment is reached by a picture that is no later, which stands still where the next is over half a second away', () => {
+  const place = { film: 0, first: 2, frames: 8 };
+  for (const [told, reached, still] of [
+    [[], false, false],
+    [[2.04, 2.04], false, false],
+    [[2, 3], true, false],
+    [[1, 2.5], true, false],
+    [[1, 2.54], true, true],
+  ] as const) {
+    assert.deepEqual([isReached(place, told), standsStill(place, told)], [reached, still], `${told}`);
+  }
+});
 
 interface ShownFrame {
   /** Seconds. */

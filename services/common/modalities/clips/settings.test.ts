@@ -27,7 +27,7 @@ test('frames are as the job says, else as the network was made, else as its sour
 });
 
 test('a network that takes neither clips nor pictures is refused', () => {
-  for (const shape of [[16], [6, 8, 1], [2, ...ofClips]]) {
+  for (const shape of [[16], [8, 3], [6, 8, 1], [2, ...ofClips]]) {
     const message = new RegExp(`takes an input of shape \\[${shape}\\]; expected \\[frames`);
     assert.throws(() => clips.settle(said({}), model(shape)), { code: 'ModelInvalid', message });
   }
@@ -38,10 +38,35 @@ test('a network that takes neither clips nor pictures is refused', () => {
 });
 
 test('a job decides the shape of a clip where it names a size', () => {
+  for (const input of [{ height: 6 }, { width: 8 }]) assert.equal(clips.wantedShape(input), undefined);
   assert.deepEqual(
     [{ frames: 4 }, { size: 8 }, { frames: 4, height: 6, width: 8 }].map((input) => clips.wantedShape(input)),
     [undefined, [16, 8, 8, 3], ofClips],
   );
+});
+
+test('variations of a clip keep their order, and a network that scales its pixels once more is warned of', () => {
+  const augment = [{ flip: { axis: 'vertical' } }, { moment: {} }] as const;
+  const settled = clips.settle({ ...said({}), augment }, model(ofClips));
+  assert.deepEqual(settled.augment, [{ kind: 'flip', axis: 'vertical' }, { kind: 'moment' }]);
+  assert.deepEqual(settled.warnings, []);
+  const graph = layerChain(ofClips, ['first', 'Rescaling', { scale: 1 / 255 }]);
+  assert.match(clips.settle(said({}), { ...model(ofClips), graph }).warnings.join(), /again in its layer first/);
+});
+
+test('kept rows of clips are told apart by every setting that changes their bytes, and by no other', async () => {
+  const { settings } = clips.settle(said({ resize: 'crop' }), model(ofClips));
+  const keyOf = async (more: object) => (await clips.open({ settings: { ...settings, ...more }, augment: [] })).key;
+  const others = [{ height: 7 }, { width: 7 }, { resize: 'pad' }, { cropFraction: 0.9 }, { frames: 5 }];
+  for (const more of [...others, { framesPerSecond: 5 }])
+    assert.notEqual(await keyOf(more), await keyOf({}), JSON.stringify(more));
+  assert.equal(await keyOf({ ...pixelPresets.caffe, cropFraction: 1 }), await keyOf({}));
+});
+
+test('files of the usual containers are taken for videos', () => {
+  for (const ending of 'mp4 m4v mov avi mkv webm mpg mpeg ts mts wmv flv ogv 3gp'.split(' ')) {
+    assert.ok(clips.extensions.has(`.${ending}`), ending);
+  }
 });
 
 test('a long video is seen in windows that last as long as a clip, whose settings are the same for any number of them', () => {

@@ -5,6 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { smallVideo } from '../../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { ffmpegProgram } from '../../environment/ffmpeg-program.ts';
+import type { ThawError } from '../../errors/thaw-error.ts';
 import { BadSample } from '../bad-sample.ts';
 import { DecodingShell } from './decoding-shell.ts';
 import { decodingLimits } from './decoding-shells.ts';
@@ -51,6 +52,14 @@ for (const [what, status, expected, isOfFile] of [
   ['a decoder that was killed is short of memory', 137, /most likely because memory was short/, false],
   ['a decoder that cannot be started is no fault of a video', 126, /^ffmpeg ended with status 126: /, false],
   ['a decoder that crashes makes its video a bad sample', 139, /^its decoder has crashed$/, true],
+  ['a decoder that gives up has crashed too', 134, /^its decoder has crashed$/, true],
+  ['a decoder that is not there is no fault of a video', 127, /^ffmpeg ended with status 127: words$/, false],
+  [
+    'a decoder that is interrupted has used up its time',
+    255,
+    /^to decode it takes more than 120 s of a processor$/,
+    true,
+  ],
 ] as const) {
   test(what, async (context) => {
     const { shell } = await shellIn(context, '/bin/sh');
@@ -61,3 +70,37 @@ for (const [what, status, expected, isOfFile] of [
     });
   });
 }
+
+test('what the machine lacks is told by the words of the decoder, and a killed one needs none', async (context) => {
+  const { shell } = await shellIn(context, '/bin/sh');
+  const failing = (words: string) => shell.run(['-c', `echo '[error] ${words}' >&2; exit 1`]);
+  for (const [words, errno] of [
+    ['No space left on device', 'ENOSPC'],
+    ['Disk quota exceeded', 'EDQUOT'],
+    ['Read-only file system', 'EROFS'],
+    ['Too many open files', 'EMFILE'],
+  ] as const) {
+    await assert.rejects(failing(words), (thrown: ThawError) => thrown.data.errno === errno);
+  }
+  await assert.rejects(failing('Resource temporarily unavailable'), {
+    message: 'ffmpeg ended with status 1: Resource temporarily unavailable',
+  });
+  await assert.rejects(shell.run(['-c', 'exit 137']), { code: 'OutOfMemory' });
+  assert.deepEqual(await failing('odd'), { output: Buffer.alloc(0), endedWell: false, said: '[error] odd\n' });
+});
+
+test('a decoder runs within its limits of processor time and memory', async (context) => {
+  const { shell } = await shellIn(context, '/bin/sh');
+  const { output } = await shell.run(['-c', 'ulimit -S -t; ulimit -v']);
+  assert.equal(output.toString(), `120\n${3 * 2 ** 20}\n`);
+});
+
+test('a decoder that never ends is ended with its shell, which runs nothing after that', async (context) => {
+  const { shell } = await shellIn(context, '/bin/sh');
+  await assert.rejects(shell.run(['-c', 'exec sleep 600'], 0.001), (thrown: Error) => {
+    assert.equal(thrown.message, 'its decoder did not end within 0.001 s');
+    return thrown instanceof BadSample;
+  });
+  assert.equal(shell.isUsable, false);
+  await assert.rejects(shell.run(['-c', 'exit 0']), isNoBadSample);
+});

@@ -34,3 +34,8 @@ test('a run that fails, and a shell that cannot be had, leave the work to others
   const nowhere = new GatheredWork<number, number>(shells(1, false), async (_shell, requests) => requests);
   assert.deepEqual(await Promise.all([1, 2].map((one) => nowhere.ask(one))), [null, null]);
 });
+
+test('a request that a run does not answer is left to be done alone, and the others are not', async () => {
+  const work = new GatheredWork<number, number>(shells(1), async () => [0, null]);
+  assert.deepEqual(await Promise.all([1, 2, 3].map((one) => work.ask(one))), [0, null, null]);
+});

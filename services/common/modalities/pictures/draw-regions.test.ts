@@ -62,9 +62,18 @@ test('a caption may have any signs', async () => {
   assert.equal(at(60, 49), colourOf(3));
 });
 
+test('a box is named by its caption, else by its class, in at most 40 characters', async () => {
+  const blank = sharp({ create: { width: 500, height: 24, channels: 3, background: black } });
+  const picture = await blank.png().toBuffer();
+  const named = (name: string, more: Partial<Marked> = {}) =>
+    drawnPicture(picture, [{ regions: ofBoxes(box), ...more }], ['', '', '', name]);
+  const forty = 'i'.repeat(40);
+  assert.equal(Buffer.compare(await named(forty), await named('dog', { captions: [`${forty}WW`] })), 0);
+});
+
 test('points have the colour of their side and lines between them, unless they are unsure', async () => {
   const points = [[200, 30, 1], [300, 30, 0.2], [400, 30, 1], [500, 30, 0.19]] as const; // biome-ignore format: a table
-  const skeleton = { names: [], sigmas: [], mirrored: [0, 2, 1, 3], links: [[0, 1], [2, 3]] as const }; // biome-ignore format: a table
+  const skeleton = { names: [], sigmas: [], mirrored: [0, 2, 1, 3], links: [[0, 1], [2, 3], [3, 2]] as const }; // biome-ignore format: a table
   const regions = ofBoxes({ ...box, pose: { area: 1, points } });
   const at = await drawn({ regions, skeleton });
   assert.deepEqual(

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { resizingText } from './resizing-text.ts';
+import { pictureCalls, resizingText } from './resizing-text.ts';
 import { pixelPresets } from './settings.ts';
 
 const size = { ...pixelPresets.unit, height: 90, width: 120 };
@@ -23,3 +23,15 @@ for (const [resize, cropFraction, pil, keras] of [
     if (keras) assert.ok(text.includes(keras), text);
   });
 }
+
+test('sharp is told the width first, and to take the middle only of a crop to a fraction', () => {
+  const callsOf = (resize: 'squash' | 'crop' | 'pad', cropFraction?: number) =>
+    pictureCalls({ ...size, resize, cropFraction });
+  assert.equal(callsOf('squash', 0.87).sharp, ".resize(120, 90, { fit: 'fill', kernel: 'cubic' })");
+  assert.equal(callsOf('pad').sharp, ".resize(120, 90, { fit: 'contain', kernel: 'cubic' })");
+  assert.equal(callsOf('crop').sharp, ".resize(120, 90, { fit: 'cover', kernel: 'cubic' })");
+  assert.deepEqual(callsOf('crop', 0.87), {
+    pil: 'ImageOps.fit(image, (137, 103), Image.BICUBIC).crop((9, 7, 129, 97))',
+    sharp: ".resize(137, 103, { fit: 'cover', kernel: 'cubic' }).extract({ left: 9, top: 7, width: 120, height: 90 })",
+  });
+});

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { network } from '@thaw/networks/builtin/network.ts';
 import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
+import { layerChain } from '../../testing/layer-chain.ts';
 import type { ModelFacts } from '../modality.ts';
 import type { PictureInput } from './input-fields.ts';
 import {
@@ -49,6 +50,31 @@ test('a range maps the bytes, then mean and deviation apply to it', () => {
   assert.equal(settings.channelOrder, 'bgr');
   assertNear(valuesOf(settings, 0), [-0.75, -1, -1]);
   assertNear(valuesOf(settings, 255), [0.25, 1, 1]);
+});
+
+test('each of range, mean, deviation and channels alone replaces all that the model carries', () => {
+  const bytes = { height: 24, width: 24, resize: 'squash', ...own, scale: 1 };
+  for (const [input, changed] of [
+    [{ range: [-51, 0] }, { scale: 0.2, mean: [51, 51, 51] }],
+    [{ mean: [1, 2, 3] }, { mean: [1, 2, 3] }],
+    [{ std: [4, 5, 6] }, { std: [4, 5, 6] }],
+    [{ channels: 'bgr' }, { channelOrder: 'bgr' }],
+  ] satisfies [PictureInput, object][]) {
+    assert.deepEqual(settingsOf(input, { stated: own }), { ...bytes, ...changed });
+  }
+});
+
+test('a model takes pictures where its input has a height, a width and three channels', () => {
+  const { height, width } = settingsOf({ preset: 'unit' }, { graph: layerChain([6, 8, 3]) });
+  assert.deepEqual([height, width], [6, 8]);
+  for (const shape of [
+    [6, 8, 1],
+    [6, 8, 3, 3],
+    [0, 8, 3],
+    [6, 0, 3],
+  ]) {
+    assert.throws(() => settingsOf({ preset: 'unit' }, { graph: layerChain(shape) }), { code: 'ModelInvalid' });
+  }
 });
 
 test('a model that carries its preparation needs none, and the job may set another', () => {
@@ -102,6 +128,10 @@ test('without a known preparation the job is refused, naming the likely preset',
     ['file:models/vgg16', '{preset: caffe}'],
     ['file:models/MobileNetV2', '{preset: tf}'],
     ['file:models/timm-vit', '{preset: torch}'],
+    ['file:models/ResNet50', '{preset: caffe}'],
+    ['file:models/inception_v3', '{preset: tf}'],
+    ['file:models/xception', '{preset: tf}'],
+    ['file:models/from-torch', '{preset: torch}'],
     ['file:models/unheard-of', 'Look it up where the model comes from'],
   ] as const) {
     assert.throws(

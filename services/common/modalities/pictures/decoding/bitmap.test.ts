@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type BitmapKind, bitmapFile } from '../../../../../test/support/fixtures/bitmap-file.ts';
 import { BadSample } from '../../bad-sample.ts';
-import { readBitmap } from './bitmap.ts';
+import { isBitmap, readBitmap } from './bitmap.ts';
 
 const [red, blue] = [
   [0, 0, 255],
@@ -31,8 +31,16 @@ for (const [what, kind] of redOverBlue) {
 
 const plain: BitmapKind = { bits: 24, rows: [blue, red] };
 const refused: readonly [what: string, file: Buffer, reason: RegExp][] = [
-  ['a file that is cut short', bitmapFile(plain).subarray(0, -1), /cut short/],
-  ['a header that is cut short', bitmapFile(plain).subarray(0, 20), /cut short/],
+  ['a file that is cut short', bitmapFile(plain).subarray(0, -1), /has 61 of its 62 bytes: it is cut short/],
+  ['a header that is cut short', bitmapFile(plain).subarray(0, 20), /of 20 bytes is cut short/],
+  ['a long header that is cut short', bitmapFile(plain).subarray(0, 53), /header of the BMP is damaged/],
+  ['a header of no known length', bitmapFile(plain).fill(39, 14, 15), /header of the BMP is damaged/],
+  ['no width', bitmapFile({ ...plain, width: 0 }), /0 x 2 pixels; expected 1 to 100000000$/],
+  ['masks for 24 bits', bitmapFile({ ...plain, compression: 3 }), /compression number 3; expected none/],
+  ['half bytes in runs', bitmapFile({ ...plain, bits: 4, compression: 2 }), /RLE4/],
+  ['a JPEG within', bitmapFile({ ...plain, bits: 32, compression: 4 }), /compression JPEG/],
+  ['a PNG within', bitmapFile({ ...plain, bits: 16, compression: 5 }), /compression PNG/],
+  ['a colour that ends behind the file', bitmapFile({ bits: 8, between: [0, 0], rows: [[1]] }), /no colour number 1/],
   ['a number of bits that there is not', bitmapFile({ ...plain, bits: 7 }), /7 bits/],
   ['compression', bitmapFile({ ...plain, bits: 8, compression: 1 }), /RLE8/],
   ['no height', bitmapFile({ ...plain, height: 0 }), /1 x 0/],
@@ -65,4 +73,36 @@ test('reads pixels that stand side by side: in half bytes, in three bytes, and b
   ]) {
     assert.deepEqual([...readBitmap(bitmapFile({ ...kind, width: 2 })).pixels], [1, 2, 3, 4, 5, 6], `${kind.bits}`);
   }
+});
+
+test('reads rows that are longer than four bytes', () => {
+  const redsOf = (kind: BitmapKind) =>
+    readBitmap(bitmapFile(kind))
+      .pixels.filter((_, i) => i % 3 === 0)
+      .join(' ');
+  const between = [0, 1, 2].flatMap((level) => [0, 0, level, 0]);
+  const bytes = [[0, 0, 0, 1, 2], [2, 1, 0, 0, 1]]; // biome-ignore format: two rows
+  assert.equal(redsOf({ bits: 8, width: 5, between, rows: bytes }), '2 1 0 0 1 0 0 0 1 2');
+  assert.equal(redsOf({ bits: 4, width: 9, between, rows: [[0x01, 0x20, 0x11, 0x02, 0x10]] }), '0 1 2 0 1 1 0 2 1');
+  // The five bits of red are 31, 0 and 16 above, and 0, 1 and 31 below.
+  const words = [[0, 0, 0, 0x04, 0, 0x7c], [0, 0x7c, 0, 0, 0, 0x40]]; // biome-ignore format: two rows
+  assert.equal(redsOf({ bits: 16, width: 3, rows: words }), '255 0 132 0 8 255');
+});
+
+test('a colour has the bits of its mask, and is dark without one', () => {
+  const [redMask, greenMask, blueMask] = [[0, 0x0f, 0, 0], [0, 0, 0, 0], [0x03, 0, 0, 0]]; // biome-ignore format: a table
+  const file = bitmapFile({
+    bits: 16,
+    compression: 6,
+    between: [...redMask, ...greenMask, ...blueMask],
+    rows: [[0xfe, 0x05]],
+  });
+  assert.deepEqual([...readBitmap(file).pixels], [85, 0, 170]);
+});
+
+test('a bitmap is known by both of its first letters', () => {
+  assert.deepEqual(
+    ['BM', 'BA', 'MM', ''].map((text) => isBitmap(Buffer.from(text))),
+    [true, false, false, false],
+  );
 });

@@ -7,7 +7,7 @@ import { tinyImage } from '../../../../../test/support/fixtures/tiny-images.ts';
 import { digestOf } from '../../../data/digest.ts';
 import { keyedStream } from '../../../random/stream.ts';
 import { BadSample } from '../../bad-sample.ts';
-import { decodePicture, type PictureGeometry, throwBadSample } from './decode-picture.ts';
+import { decodePicture, type PictureGeometry, rawPixels, throwBadSample } from './decode-picture.ts';
 
 const square: PictureGeometry = { height: 4, width: 4, resize: 'squash' };
 
@@ -155,6 +155,31 @@ test('crop keeps a part of the centre where the model was trained so', async () 
     assertNear(colourAt(pixels, big, x, y), green, 25);
 });
 
+test('a crop of a fraction lies in the middle, or at an end of the longer side, to the pixel', async () => {
+  // 8 x 4 pixels are 0.7 of 11 x 5, rounded down, so that none of these pictures is scaled.
+  const geometry: PictureGeometry = { width: 8, height: 4, resize: 'crop', cropFraction: 0.7 };
+  for (const [width, height, end, left, top] of [
+    [15, 5, undefined, 4, 1],
+    [15, 5, 0, 0, 1],
+    [15, 5, 1, 7, 1],
+    [11, 9, 0, 2, 0],
+    [11, 9, 1, 2, 5],
+  ] as const) {
+    const placed = picture(width, height, (x, y) => [10 * x, 10 * y, 0]);
+    const expected = picture(8, 4, (x, y) => [10 * (left + x), 10 * (top + y), 0]);
+    const found = await decodePicture(await placed.png().toBuffer(), geometry, end);
+    assert.deepEqual(found, await expected.raw().toBuffer(), `${width} x ${height} at ${end}`);
+  }
+});
+
+test('one channel is spread over three, and other channels or sizes are refused', async () => {
+  const geometry: PictureGeometry = { height: 1, width: 2, resize: 'squash' };
+  const grey = (width: number) => picture(width, 1, (x) => [10 + x]).toColourspace('b-w');
+  assert.deepEqual([...(await rawPixels(grey(2), geometry))], [10, 10, 10, 11, 11, 11]);
+  await assert.rejects(rawPixels(grey(6), geometry), { message: 'decoded to 6 x 1 x 1' });
+  await assert.rejects(rawPixels(halves(4, 2), geometry), { message: 'decoded to 4 x 2 x 3' });
+});
+
 test('pad shows the whole picture between black bars', async () => {
   const geometry: PictureGeometry = { height: 8, width: 8, resize: 'pad' };
   const pixels = await decodePicture(await halves(16, 8).png().toBuffer(), geometry);
@@ -228,7 +253,11 @@ const bad: readonly (readonly [what: string, bytes: () => Promise<Uint8Array> | 
   ['half a PNG', async () => (await noise('png')).subarray(0, 3000), /png|read/i],
   ['half a JPEG', async () => (await noise('jpeg')).subarray(0, 600), /jpeg|premature|read/i],
   ['the first bytes of a JPEG', async () => (await noise('jpeg')).subarray(0, 20), /./],
-  ['a picture of 400 million pixels', () => hugePng(20_000, 20_000), /pixel limit/],
+  [
+    'a picture of 400 million pixels',
+    () => hugePng(25_000, 16_000),
+    /^25000 x 16000 pixels are over the pixel limit of 100000000/,
+  ],
   ['a broken PNG', async () => (await noise('png')).fill(0, 2000, 2600), /./],
 ];
 
@@ -279,6 +308,25 @@ for (const [what, decode, reason] of notOfTheBytes) {
     });
   });
 }
+
+test("a decoder's complaint makes a bad sample by its first line, unless the machine lacked something", () => {
+  const decoders = 'VipsJpeg: vipspng: pngload webp gifload tiff heif svgload source: icc_ vips_colourspace:'.split(
+    ' ',
+  );
+  for (const decoder of [...decoders, 'VipsForeignLoad', 'Input image', 'heif: Memory allocation error: Security']) {
+    assert.throws(
+      () => throwBadSample(new Error(`\n${decoder} failed\nagain`)),
+      (thrown) => thrown instanceof BadSample && thrown.message === `${decoder} failed`,
+    );
+  }
+  for (const lack of ['out of memory', 'Cannot allocate', 'unable to create thread', 'Too many open files']) {
+    const error = new Error(`pngload: ${lack}`);
+    assert.throws(
+      () => throwBadSample(error),
+      (thrown) => thrown === error,
+    );
+  }
+});
 
 const decodeElsewhere = `
 import { decodePicture } from ${JSON.stringify(new URL('./decode-picture.ts', import.meta.url).href)};

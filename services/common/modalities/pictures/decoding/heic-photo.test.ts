@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import sharp from 'sharp';
+import sharp, { type Metadata } from 'sharp';
 import { heicPhoto } from '../../../../../test/support/fixtures/heic-photo.ts';
 import { temporaryFolder } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { BadSample } from '../../bad-sample.ts';
 import { decodePicture } from './decode-picture.ts';
-import { heicAsPng } from './heic-photo.ts';
+import { heicAsPng, isHeic } from './heic-photo.ts';
 
 const shape = { height: 6, width: 6, resize: 'squash' } as const;
 
@@ -43,7 +43,18 @@ test('a photo keeps its colour profile, and is refused where it would not come o
     [{ pages: 2 }, /it holds several pictures/],
     [{ hasAlpha: true }, /it is transparent/],
     [{ height: 3 }, /it comes out with 4 x 2 pixels, and has 4 x 3/],
+    [{ width: 5 }, /it comes out with 4 x 2 pixels, and has 5 x 2/],
   ] as const) {
     await assert.rejects(heicAsPng(photo, { ...header, ...changes }), why);
   }
+});
+
+test('a photo with the narrow levels of television is refused', async () => {
+  const frame = Buffer.from(`YUV4MPEG2 W4 H2 F1:1 C420 XCOLORRANGE=LIMITED\nFRAME\n${'x'.repeat(12)}`);
+  await assert.rejects(heicAsPng(frame, { width: 4, height: 2 } as Metadata), /its levels are not those of a phone/);
+});
+
+test('AVIF, which has the same container, is left to the image library', () => {
+  const headers = ['hevc', 'av1'].map((compression) => ({ format: 'heif', compression }) as Metadata);
+  assert.deepEqual(headers.map(isHeic), [true, false]);
 });

@@ -2,9 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import sharp from 'sharp';
 import { bitmapFile } from '../../../../../test/support/fixtures/bitmap-file.ts';
+import { assertNear } from '../../../testing/assert-near.ts';
 import { BadSample } from '../../bad-sample.ts';
+import { pictureWarnings } from '../picture-warnings.ts';
+import { decodePicture } from './decode-picture.ts';
 import { openPicture } from './open-picture.ts';
 import { requireRange } from './picture-range.ts';
+import { tiffTag } from './tiff-tag.ts';
 
 const side = 16;
 /** A picture whose values rise from 0 on the left to 1 on the right. */
@@ -101,6 +105,45 @@ test('12 bits in a file of 16 are no picture, and an even black is one', async (
   await assert.rejects(requireRange(await rgba.png().toBuffer()), /to 4095/);
 });
 
+test('a picture that comes out black for want of bits is no sample, and is warned of', async () => {
+  const twelve = tiff({ values: Uint16Array.from(ramp, (share) => share * 4000) });
+  const reason = /its values go from 0 to 4000, and white is 65535: it would be black/;
+  await assert.rejects(decodePicture(twelve, { height: 4, width: 4, resize: 'squash' }), reason);
+  assert.match((await pictureWarnings('train', [{ id: 'a.tif', read: async () => twelve }])).join(), reason);
+});
+
+test('values may go a sixteenth beyond their range, and have to fill a sixteenth of it', async () => {
+  const between = (least: number, most: number) =>
+    requireRange(tiff({ values: Float32Array.from(ramp, (share) => least + share * (most - least)) }));
+  await between(-15, 270);
+  await between(0, 16);
+  await assert.rejects(between(-17, 255), /from -17 to 255, and white is 255: it would be cut off/);
+  await assert.rejects(between(0, 272), /cut off/);
+  await assert.rejects(between(0, 15), /black/);
+});
+
+test('colours in floating point have white at 1, and the range is that of all channels together', async () => {
+  const upTo = (...colour: number[]) => {
+    const values = Float32Array.from(ramp.flatMap((share) => colour.map((level) => share * level)));
+    return requireRange(tiff({ values, channels: 3, colours: 2 }));
+  };
+  await upTo(1, 0, 0);
+  await assert.rejects(upTo(-2, 0, 1), /from -2 to 1, and white is 1: /);
+});
+
+test('a dark picture of 8 bits is a picture, also as a BMP', async () => {
+  for (const bytes of [tiff({ values: grey.map(() => 3) }), bitmapFile({ bits: 24, rows: [[3, 3, 3]] })]) {
+    assert.deepEqual([...(await decodePicture(bytes, { height: 1, width: 1, resize: 'squash' }))], [3, 3, 3]);
+  }
+});
+
+test('reads a TIFF whose YCbCr colours are in JPEG', async () => {
+  const plain = sharp({ create: { width: side, height: side, channels: 3, background: '#c86432' } });
+  const bytes = await plain.tiff({ compression: 'jpeg', quality: 80 }).toBuffer();
+  assert.equal(tiffTag(bytes, 262), 6, 'its colours are YCbCr');
+  assertNear((await levelsOf(bytes)).subarray(0, 3), [200, 100, 50], 0.05);
+});
+
 /** Stripes of ink on a transparent ground with the colour that programs leave there. */
 async function drawing(ink: number, hidden: number): Promise<Buffer> {
   const rgba = ramp.flatMap((share) =>
@@ -114,6 +157,8 @@ async function drawing(ink: number, hidden: number): Promise<Buffer> {
 for (const [what, ink, ground] of [
   ['black ink on white', 0, 255],
   ['white ink on black', 255, 0],
+  ['very dark ink on white', 24, 255],
+  ['dark grey ink on black', 40, 0],
 ] as const) {
   test(`shows ${what}, where the ground is transparent`, async () => {
     for (const hidden of [0, 255]) {
@@ -122,6 +167,11 @@ for (const [what, ink, ground] of [
     }
   });
 }
+
+test('a picture that is transparent all over is black', async () => {
+  const nothing = sharp({ create: { width: 2, height: 1, channels: 4, background: '#00000000' } });
+  assert.deepEqual([...(await levelsOf(await nothing.png().toBuffer()))], [0, 0, 0, 0, 0, 0]);
+});
 
 test('reads a BMP', async () => {
   const file = bitmapFile({ bits: 24, rows: [[10, 20, 30]] });

@@ -17,6 +17,11 @@ test('tells the size as people see it, by the bytes of a file and not by its nam
     ['sent-without-a-name', bitmap, { width: 5, height: 2 }],
     ['renamed.bmp', await plain.clone().png().toBuffer(), { width: 5, height: 2 }],
     ['upright.jpg', await plain.clone().withMetadata({ orientation: 6 }).jpeg().toBuffer(), { width: 2, height: 5 }],
+    [
+      'huge.svg',
+      '<svg xmlns="http://www.w3.org/2000/svg" width="20000" height="15000"/>',
+      { width: 20_000, height: 15_000 },
+    ],
     ['notes.txt', 'BMs are large', null],
   ];
   try {

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DecodingShells, decodingLimits } from '../ffmpeg/decoding-shells.ts';
+import { ClipDecoding } from './clip-decoding.ts';
+import { decodeClip } from './decode-clip.ts';
+
+test('only files of 2 MiB, or of a quarter of a MiB a second, are decoded together with others', async (context) => {
+  const decoding = new ClipDecoding(new DecodingShells(decodingLimits, 1));
+  context.mock.method(decoding.clips, 'ask', () => Promise.reject(new Error('together')));
+  context.mock.method(decoding.shells, 'use', () => Promise.reject(new Error('alone')));
+  const wanted = { height: 8, width: 8, resize: 'squash', frames: 2, framesPerSecond: 2 } as const;
+  const mebibyte = 2 ** 20;
+  for (const [bytes, fileSeconds, message] of [
+    [2 * mebibyte, undefined, 'together'],
+    [2 * mebibyte + 1, undefined, 'alone'],
+    [3 * mebibyte, 12, 'together'],
+    [3 * mebibyte + 1, 12, 'alone'],
+    [3 * mebibyte, 'unsaid', 'alone'],
+  ] as const) {
+    const video = { file: 'videos.tar', offset: 0, bytes };
+    await assert.rejects(decodeClip(video, { start: 0, end: 1, fileSeconds }, wanted, decoding), { message });
+  }
+});

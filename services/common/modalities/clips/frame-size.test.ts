@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { scaled } from './frame-size.ts';
+
+test('a frame that is cropped to a fraction is first scaled to the whole pixels below, as timm does', () => {
+  const [scale, crop] = scaled({ width: 8, height: 6, resize: 'crop', cropFraction: 0.7 });
+  assert.match(scale ?? '', /^scale='max\(11,round\(8\*dar\)\)':'max\(8,round\(11\/dar\)\)':/);
+  assert.equal(crop, 'crop=8:6');
+});
+
+test('a window has its area and shape, lies where it was drawn, and fills the frame', () => {
+  const window = { area: 0.25, aspect: 2, left: 0.1, top: 0.9 };
+  const [crop, scale] = scaled({ width: 8, height: 6, resize: 'pad', window });
+  const size = "w='iw*min(1,sqrt(0.500000/dar))':h='ih*min(1,sqrt(0.125000*dar))'";
+  assert.equal(crop, `crop=${size}:x='(iw-ow)*0.100000':y='(ih-oh)*0.900000'`);
+  assert.match(scale ?? '', /^scale=8:6:/);
+});

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import sharp from 'sharp';
+import { type Fingerprint, pictureFingerprints } from './fingerprint.ts';
+
+/** The fingerprint of a grey picture that has the size of fingerprints, so that it is not scaled. */
+async function printOf(levelAt: (x: number, y: number) => number): Promise<Fingerprint | null> {
+  const levels = Uint8Array.from({ length: 18 * 16 }, (_, i) => levelAt(i % 18, Math.floor(i / 18)));
+  const picture = sharp(levels, { raw: { width: 18, height: 16, channels: 1 } });
+  return pictureFingerprints.of(await picture.png().toBuffer());
+}
+
+test('the hash has a bit for each place that is darker than its right neighbour, row by row', async () => {
+  const print = await printOf((x, y) => (y < 2 ? 10 * x : y >= 8 && y < 10 && x >= 2 ? 200 : 0));
+  assert.deepEqual(print?.hash, [0b1111_1111, 0b1]);
+});
+
+test('a picture whose levels deviate by less than 2 is a plain surface', async () => {
+  assert.equal(await printOf((x) => (x < 9 ? 100 : 103)), null);
+  assert.notEqual(await printOf((x) => (x < 9 ? 100 : 105)), null);
+});
+
+test('near-duplicates differ in at most six bits, and their colours correlate by 0.99', () => {
+  const one: Fingerprint = { hash: [0, 0], colours: Float32Array.of(1, 0) };
+  for (const [hash, correlation, isAlike] of [
+    [[0x8001_0100 | 0, 0b111], 1, true],
+    [[0x8001_0100 | 0, 0b1111], 1, false],
+    [[0, 0], 0.991, true],
+    [[0, 0], 0.989, false],
+  ] as const) {
+    const other = { hash, colours: Float32Array.of(correlation, Math.sqrt(1 - correlation ** 2)) };
+    assert.equal(pictureFingerprints.likeness(one, other), isAlike ? Math.fround(correlation) : null);
+  }
+});

@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import sharp from 'sharp';
+import { bitmapFile } from '../../../../test/support/fixtures/bitmap-file.ts';
+import { keyedStream } from '../../random/stream.ts';
+import { layerChain } from '../../testing/layer-chain.ts';
+import { pictures } from './pictures.ts';
+import { pixelPresets } from './settings.ts';
+
+const settings = { height: 6, width: 8, resize: 'crop', ...pixelPresets.unit } as const;
+
+test('a job decides the shape of a picture where it names both sides', () => {
+  assert.deepEqual(
+    [{}, { height: 6 }, { width: 8 }, { size: 9 }, { height: 6, width: 8 }].map((input) => pictures.wantedShape(input)),
+    [undefined, undefined, undefined, [9, 9, 3], [6, 8, 3]],
+  );
+  assert.deepEqual(pictures.inputShape(settings), [6, 8, 3]);
+});
+
+test('a job is warned only where its network scales the pixels once more', () => {
+  const said = { source: 'file:a', input: { preset: 'unit' }, augment: [] } as const;
+  const warningsOf = (scale: number) =>
+    pictures.settle(said, { source: 'file:a', graph: layerChain([6, 8, 3], ['first', 'Rescaling', { scale }]) })
+      .warnings;
+  assert.deepEqual(warningsOf(2), []);
+  assert.match(warningsOf(1 / 255).join(), /again in its layer first/);
+});
+
+test('kept rows of pictures are told apart by every setting that changes their bytes, and by no other', async () => {
+  const keyOf = async (more: object) => (await pictures.open({ settings: { ...settings, ...more }, augment: [] })).key;
+  for (const more of [{ height: 7 }, { width: 7 }, { resize: 'pad' }, { cropFraction: 0.9 }]) {
+    assert.notEqual(await keyOf(more), await keyOf({}), JSON.stringify(more));
+  }
+  assert.equal(await keyOf({ ...pixelPresets.caffe, cropFraction: 1 }), await keyOf({}));
+});
+
+test('a check decodes a picture to 32 x 32 pixels, and says why it cannot', async () => {
+  const check = await pictures.openCheck({});
+  const pixels = await check.read({ bytes: bitmapFile({ bits: 24, rows: [[90, 90, 90]] }) }, null);
+  assert.equal(Buffer.compare(pixels, Buffer.alloc(32 * 32 * 3, 90)), 0);
+  await assert.rejects(check.read({ bytes: new Uint8Array() }, null), /the file is empty/);
+});
+
+test('a thumbnail of noise gives up quality to stay within 24 KiB', async () => {
+  const stream = keyedStream(1, 'probe', 'noise');
+  const noise = new Uint8Array(Uint32Array.from({ length: (192 * 192 * 3) / 4 }, () => stream.uint32()).buffer);
+  const picture = sharp(noise, { raw: { width: 192, height: 192, channels: 3 } }).png({ compressionLevel: 0 });
+  const { jpeg, width } = await pictures.thumbnail(await picture.toBuffer());
+  assert.equal(width, 192);
+  assert.ok(jpeg.length <= 24 * 1024, `${jpeg.length} bytes`);
+});
+
+test('stored settings are read as they were written, and those of clips are not', () => {
+  const cropped = { ...settings, cropFraction: 1 };
+  for (const stored of [settings, cropped]) assert.deepEqual(pictures.stored.parse(stored), stored);
+  for (const odd of [
+    { frames: 8 },
+    { height: 0 },
+    { width: 1.5 },
+    { cropFraction: 0 },
+    { cropFraction: 1.1 },
+    { mean: [0] },
+  ]) {
+    assert.throws(() => pictures.stored.parse({ ...settings, ...odd }), Error, JSON.stringify(odd));
+  }
+});
+
+test('files of the usual formats are taken for pictures', () => {
+  for (const ending of 'jpg jpeg jpe jfif png webp gif bmp tif tiff avif heic heif hif'.split(' ')) {
+    assert.ok(pictures.extensions.has(`.${ending}`), ending);
+  }
+});
