@@ -91,3 +91,14 @@ test('a head that answers at places keeps them, and only tags have a column of l
   const separated = { ...spec.data, columns: { separator: '|' } };
   assert.deepEqual(found('regression', { data: separated }), ['data.columns.separator: found separator']);
 });
+
+test('texts are mixed at the boundary alone', () => {
+  const ofMixing = (task: string, train: Fields) => problemsOf(task, { train }).filter((one) => /mix/.test(one));
+  for (const kind of ['mixup', 'cutmix']) {
+    assert.deepEqual(ofMixing('textClassification', { [kind]: {} }), [
+      `train.${kind}: found ${kind} of pixels, which a text has none of; expected mixup: {at: boundary}, because the task is textClassification`,
+    ]);
+  }
+  assert.deepEqual(ofMixing('textClassification', { mixup: { at: 'boundary' } }), []);
+  assert.deepEqual(ofMixing('imageClassification', { mixup: {}, cutmix: {} }), []);
+});

@@ -35,9 +35,13 @@ export function taskProblems({ task, model, data, train, output }: JobFile['spec
       at(['data', 'columns', key], `found ${key}; expected none`);
   }
   for (const { path, message } of strangeViews({ task, data })) at(path, message);
-  if (labels === 'classes') return problems;
   // Places of two pictures have no common target, and neither have two boxes, two words or two answers.
-  const isMovable = labels === 'tags' || labels === 'numbers' || labels === 'none';
+  const isMovable = ['classes', 'tags', 'numbers', 'none'].includes(labels);
+  for (const kind of ['mixup', 'cutmix'] as const) {
+    if (isMovable && train[kind]?.at === 'pixels' && modalityOf(task).standsInLists)
+      at(['train', kind], `found ${kind} of pixels, which a text has none of; expected mixup: {at: boundary}`);
+  }
+  if (labels === 'classes') return problems;
   if (train.cutmix && !isMovable) at(['train', 'cutmix'], 'found cutmix; expected none');
   if (train.mixup && !isMovable && labels !== 'masks') at(['train', 'mixup'], 'found mixup; expected none');
   if (train.classWeights) at(['train', 'classWeights'], 'found weights of classes; expected none');
