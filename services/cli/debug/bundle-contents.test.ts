@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { rename, symlink } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { findRun } from '../steering/running-job.ts';
@@ -11,7 +13,12 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { bundleContents, logBytesMax, logFilesMax } from './bundle-contents.ts';
 
-async function bundleOf(context: TestContext, logs: Readonly<Record<string, string>>) {
+/** `change`: does more to the output folder of a run that has failed. */
+async function bundleOf(
+  context: TestContext,
+  logs: Readonly<Record<string, string>>,
+  change?: (out: string) => Promise<void>,
+) {
   scriptedModels(context);
   const cwd = await temporaryFolder(context);
   await writeMark(path.join(cwd, 'out'), {
@@ -22,14 +29,16 @@ async function bundleOf(context: TestContext, logs: Readonly<Record<string, stri
     state: 'Failed',
   });
   await writeFiles(path.join(cwd, 'out/logs'), logs);
-  const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), env: { THAW_CACHE: cwd, PATH: cwd } };
+  await change?.(path.join(cwd, 'out'));
+  const env = { THAW_CACHE: cwd, PATH: cwd, HF_TOKEN: 'of-the-hub' };
+  const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), env };
   const { files, missing } = await bundleContents(world, await findRun(world, 'out'));
   return { files, why: new Map(missing.map(({ file, why }) => [file, why])) };
 }
 
-/** The line of a log that names a server with this text as its metrics. */
-async function serving(context: TestContext, text: string): Promise<string> {
-  const server = createServer((_, response) => response.end(text)).listen(0, '127.0.0.1');
+/** The line of a log that names a server with this text as its metrics. Without one it hangs up. */
+async function serving(context: TestContext, text?: string): Promise<string> {
+  const server = createServer((_, response) => (text ? response.end(text) : response.destroy())).listen(0, '127.0.0.1');
   context.after(() => server.close());
   await once(server, 'listening');
   return `{"metricsAddress":"127.0.0.1:${(server.address() as AddressInfo).port}"}\n`;
@@ -42,6 +51,7 @@ it("takes metrics from the newest address of each log, if they are Thaw's", asyn
     'b.jsonl': other,
     'c.jsonl': '{}\n',
     'd/e': '',
+    'f.jsonl': await serving(context),
   });
   assert.deepEqual(
     [...files].filter(([name]) => name.startsWith('metrics/')),
@@ -49,6 +59,7 @@ it("takes metrics from the newest address of each log, if they are Thaw's", asyn
   );
   assert.match(why.get('metrics/b.txt') ?? '', /serves something else$/);
   assert.equal(why.get('metrics/c.txt'), 'its log names no address');
+  assert.match(why.get('metrics/f.txt') ?? '', /^nobody serves them at 127\.0\.0\.1:\d+: fetch failed$/);
   assert.match(why.get('logs/d') ?? '', /is not a file$/);
 });
 
@@ -57,4 +68,33 @@ it('takes of a long log the end, from a whole line on, and of many logs the firs
   const { files, why } = await bundleOf(context, { a: `first\n${'x'.repeat(logBytesMax)}\nlast\n`, ...many });
   assert.deepEqual([files.get('logs/a'), files.has('logs/b198'), files.has('logs/b199')], ['last\n', true, false]);
   assert.equal(why.get('logs'), '1 more than 100 files');
+});
+
+it('has the status of a run that does not listen yet, its changes of trainers, and none of its secrets', async (context) => {
+  const line = (kind: string): string => `{"kind":"${kind}"}\n`;
+  const kept = ['jobStarted', 'trainerJoined', 'generationStarted', 'trainersScaled', 'trainingResumed'].map(line);
+  const mark = { uid: '01A', name: 'digits', jobDigest: 'sha256:0', pid: process.pid, state: 'Running' };
+  const { files, why } = await bundleOf(context, {}, async (out) => {
+    const { events, token, report } = resultFiles(out);
+    await writeMark(out, mark);
+    await writeFiles('/', {
+      [events]: kept.join(line('epochTrained')),
+      [token]: 'of-the-job\n',
+      [report]: 'sent of-the-job and of-the-hub.',
+    });
+  });
+  const status = JSON.parse(files.get('status.json') ?? '');
+  assert.deepEqual([status.running, status.state, status.mark.uid], [true, 'StartingOrEnding', '01A']);
+  assert.equal(files.get('generations.jsonl'), kept.join(''));
+  assert.equal(files.get('report.json'), 'sent [removed] and [removed].');
+  assert.match(why.get('logs') ?? '', /no such file or directory/);
+});
+
+it('takes no log from a folder that a link leads to', async (context) => {
+  const { files, why } = await bundleOf(context, { 'a.log': 'private' }, async (out) => {
+    await rename(path.join(out, 'logs'), path.join(out, '../elsewhere'));
+    await symlink('../elsewhere', path.join(out, 'logs'));
+  });
+  assert.equal(files.has('logs/a.log'), false);
+  assert.match(why.get('logs/a.log') ?? '', /\/out\/logs\/a\.log is a link, or lies behind one/);
 });

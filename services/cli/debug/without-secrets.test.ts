@@ -35,6 +35,21 @@ describe('what leaves the machine holds no secret', () => {
     assert.deepEqual(secretValues({ MY_API_KEY: 'one', PATH: '/bin', THAW_TOKEN: 'two' }), ['one', 'two']);
   });
 
+  it('by a value of eight characters or more, and whole where another one is a part of it', () => {
+    const byValue = withoutSecrets(['1234567', 'abcdefgh', 'abcdefgh-and-more']);
+    assert.equal(byValue('1234567 abcdefgh abcdefgh-and-more'), '1234567 [removed] [removed]');
+  });
+
+  it('under any name that secrets have', () => {
+    const names = ['secret', 'passwd', 'passphrase', 'credential', 'credentials', 'Cookie', 'api-key', 'private_key'];
+    for (const name of names) assert.equal(redact(`my_${name}='a b'`), `my_${name}=[removed]`);
+    for (const name of ['sig', 'signature', 'key', 'X-Amz-Security-Token']) {
+      assert.equal(redact(`/x?${name}=a&b=c`), `/x?${name}=[removed]&b=c`);
+    }
+    assert.equal(redact('sent Basic YW5uOnB3'), 'sent Basic [removed]');
+    assert.deepEqual(secretValues({ TOKEN_FILE: '/a', A_TOKEN: '', B_TOKEN: undefined }), []);
+  });
+
   it('and JSON stays JSON', () => {
     const text = JSON.stringify({ token: secret, text: JSON.stringify({ password: secret, n: 1 }), kept: 'a: b' });
     const parsed = JSON.parse(redact(text)) as { token: string; kept: string };

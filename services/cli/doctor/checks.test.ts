@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { reasonOf } from './check.ts';
-import { checkNodeVersion } from './installed-parts.ts';
+import sharp from 'sharp';
+import { fetchAdvice, reasonOf } from './check.ts';
+import { checkNatsServer, checkNodeVersion, checkSharp } from './installed-parts.ts';
 import { checkS3 } from './s3-check.ts';
 
 test('S3 is told as sources will find it, without any key', () => {
@@ -15,6 +16,10 @@ test('S3 is told as sources will find it, without any key', () => {
   assert.match(own.found, /^http:\/\/127\.0\.0\.1:9000\/BUCKET\/KEY, with credentials$/);
   assert.doesNotMatch(JSON.stringify(own), /AKID|SECRET/);
   assert.equal(checkS3({ endpoint: 'not an address' } as never).state, 'note');
+  assert.match(
+    checkS3({ endpoint: 'not an address' } as never).found,
+    /^AWS_ENDPOINT_URL: found an address that cannot be read/,
+  );
 });
 
 test('Node is fine from 20.19 on', () => {
@@ -25,4 +30,16 @@ test('Node is fine from 20.19 on', () => {
 test('a reason is the first line of an error', () => {
   assert.equal(reasonOf(new Error('\nno library\n  at x')), 'no library');
   assert.equal(reasonOf('gone'), 'gone');
+});
+
+test('parts are told with the version that is there, and the one that is needed', async () => {
+  assert.equal(checkNodeVersion('22.12.0').found, '22.12.0 (needed: 20.19 or newer)');
+  assert.match(checkNodeVersion('18.20.0').found, /18\.20\.0.*20\.19/);
+  assert.equal((await checkSharp()).found, `${sharp.versions.sharp}, libvips ${sharp.versions.vips}`);
+  assert.deepEqual(checkNatsServer({ THAW_CACHE: '/nowhere' }), {
+    part: 'nats-server',
+    state: 'note',
+    found: 'not fetched yet (needed: 2.10.4 or newer)',
+    advice: fetchAdvice,
+  });
 });

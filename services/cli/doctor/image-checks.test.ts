@@ -1,17 +1,23 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import type { InstalledImage } from '@thaw/common/environment/installed-image.ts';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { cachedNatsServer } from '../../setup/locations.mjs';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { imageAdvice } from './check.ts';
 import { checkImage } from './image-checks.ts';
 
-/** Checks an image in which nothing was fetched. */
-async function check(context: TestContext, image: Pick<InstalledImage, 'programs' | 'trainerEngines'>) {
+/** Checks an image in which nothing was fetched. `broker`: what lies in the place of nats-server. */
+async function check(
+  context: TestContext,
+  image: Pick<InstalledImage, 'programs' | 'trainerEngines'>,
+  broker?: string,
+) {
   scriptedModels(context);
   const cwd = await temporaryFolder(context);
   const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), env: { THAW_CACHE: cwd, PATH: cwd } };
+  if (broker) await writeFiles('/', { [cachedNatsServer(world.env)]: broker });
   return checkImage({ name: 'thaw', purpose: 'for tests', ...image }, world);
 }
 
@@ -34,3 +40,9 @@ for (const [program, engine, parts, missing] of [
     );
   });
 }
+
+it('advises a new image for a part that is there and does not run', async (context) => {
+  const checks = await check(context, { programs: ['coordinator'], trainerEngines: [] }, 'no program');
+  const { found = '', advice } = checks.find(({ part }) => part === 'nats-server') ?? {};
+  assert.deepEqual([found.endsWith('does not run'), advice], [true, imageAdvice]);
+});

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import os from 'node:os';
 import { describe, it } from 'node:test';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { processorLimit } from '../processes/processors.ts';
+import { pretendMachine } from '../processes/testing/pretended-machine.ts';
 import { checkNodeVersion } from './installed-parts.ts';
-import { checkMemory } from './machine-checks.ts';
+import { checkCacheFolder, checkMemory, checkProcessors, checkWorkingFolder } from './machine-checks.ts';
 
 describe('the limit on processors', () => {
   const own = '/proc/self/cgroup';
@@ -52,6 +54,7 @@ describe('memory', () => {
   for (const [limit, state, found] of [
     [0, 'ok', '8.0 GB, 3.0 GB free, no limit'],
     [2 ** 63, 'ok', '8.0 GB, 3.0 GB free, no limit'],
+    [8e9, 'ok', '8.0 GB, 3.0 GB free, no limit'],
     [2e9, 'ok', '2.0 GB, 2.0 GB free, limit of the control group (the machine has 8.0 GB)'],
     [1.9e9, 'note', '1.9 GB, 1.9 GB free, limit of the control group (the machine has 8.0 GB)'],
   ] as const) {
@@ -63,4 +66,40 @@ describe('memory', () => {
       assert.deepEqual([check.state, check.found], [state, found]);
     });
   }
+});
+
+describe('processors', () => {
+  for (const [allowed, found] of [
+    [undefined, '8 usable, no limit (Xeon)'],
+    [1.5, '8 usable, limited to 1.5 by the control group (Xeon)'],
+  ] as const) {
+    it(`are ${found}`, (context) => {
+      pretendMachine(context, { processors: 8, allowed });
+      context.mock.method(os, 'cpus', () => [{ model: ' Xeon ' }]);
+      assert.equal(checkProcessors().found, found);
+    });
+  }
+});
+
+describe('folders', () => {
+  for (const [check, freeBytes, free, advice] of [
+    [checkCacheFolder, 2e9, '2.0 GB', undefined],
+    [checkCacheFolder, 1.9e9, '1.9 GB', 'free some space: 2.0 GB are enough'],
+    [checkWorkingFolder, 1e9, '1.0 GB', undefined],
+    [checkWorkingFolder, 0.9e9, '900.0 MB', 'free some space: 1.0 GB are enough'],
+  ] as const) {
+    it(`with ${free} free get ${advice ?? 'no advice'}`, async (context) => {
+      pretendMachine(context, { freeBytes });
+      const { part: _, ...found } = await check(os.tmpdir());
+      const verdict = advice ? { state: 'note', advice } : { state: 'ok' };
+      assert.deepEqual(found, { found: `${os.tmpdir()}, ${free} free`, ...verdict });
+    });
+  }
+
+  it('that are not there yet are missing where the one above them may not be written', async (context) => {
+    const readOnly = await temporaryFolder(context);
+    pretendMachine(context, { readOnly });
+    const { state, found } = await checkCacheFolder(`${readOnly}/a/b`);
+    assert.deepEqual([state, found], ['missing', `${readOnly}/a/b (not there yet): may not be written`]);
+  });
 });

@@ -125,3 +125,10 @@ test('the key of the parts changes with the packages and with the engine', { ski
 test('an image with a broker is refused where set-up has none', async (context) => {
   await assert.rejects(partsKey(image, { THAW_CACHE: await temporaryFolder(context) }), { code: 'SetupMissing' });
 });
+
+test('a base that is here is not pulled, and an image names the engines of its trainers', { skip }, async (context) => {
+  const { builder, built } = aBuilder(context);
+  const withAll = { ...builder, idOf: async () => 'sha256:7', pull: () => assert.fail('nothing is pulled') };
+  await buildImage(image, withAll, { base: 'node:22', tag: 'a', env: await aCache(context) });
+  assert.deepEqual(JSON.parse(built[0]?.files.get('programs/image.json') ?? '').trainerEngines, ['tensorflow', 'wasm']);
+});

@@ -19,6 +19,7 @@ test('of a package only what programs load is copied, and its licence', async (c
     'licence.md',
     'native.node',
     'p.json',
+    'q.proto',
     'x.wasm',
   ];
   const left = ['README.md', 'a/b.d.ts', 'binding.gyp', 'node_modules/c/index.js', 'src/a.c', 'x.so.txt'];
@@ -37,7 +38,13 @@ test('the same files get the same modes and times, whoever made them', async (co
   await chmod(path.join(folder, 'a'), 0o700);
   await linkOrCopy(path.join(folder, 'a/run'), path.join(folder, 'b/c/run'));
   await evenOut(folder);
-  for (const [name, mode] of Object.entries({ a: 0o755, 'a/data': 0o644, 'a/run': 0o755, 'b/c/run': 0o755 })) {
+  for (const [name, mode] of Object.entries({
+    '.': 0o755,
+    a: 0o755,
+    'a/data': 0o644,
+    'a/run': 0o755,
+    'b/c/run': 0o755,
+  })) {
     const found = await stat(path.join(folder, name));
     assert.deepEqual([found.mode & 0o777, found.mtimeMs], [mode, 0], name);
   }
@@ -49,6 +56,7 @@ test('the base is checked in a stage that leaves only its result', () => {
   const [, , last] = lines.flatMap((text, i) => (text.startsWith('FROM') ? [i] : []));
   assert.equal(lines[last as number], 'FROM parts');
   assert.ok(lines.indexOf('COPY --from=checked /thaw/base.json /thaw/') > (last as number));
+  assert.equal(lines.at(-2), 'COPY --chown=65532:65532 cache/ /cache/');
   assert.match(imageContainerfile(thawImage), /^USER 65532:65532$.*^CMD \["thaw"\]$/ms);
 });
 

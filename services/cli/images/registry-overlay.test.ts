@@ -27,6 +27,7 @@ test('the operator and the pods of jobs get the images as they were pushed, by d
   const file = await writeOverlay(path.join(folder, 'overlays', 'mine'), path.join(folder, 'base'), pushed, 'amd64');
   const { resources, images, patches } = parse(await readFile(file, 'utf8'));
   assert.deepEqual(resources, ['../../base']);
+  assert.equal(patches.length, 1, 'the manifests name this architecture already');
   assert.deepEqual(images, [{ name: 'thaw', newName: 'localhost:5000/team/thaw', digest: digest('a') }]);
   const data = {
     image: `localhost:5000/team/thaw@${digest('a')}`,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { appendFile } from 'node:fs/promises';
+import { appendFile, readdir, readlink, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -47,10 +47,35 @@ it('takes the number of a trial for all of its processes, and for no other trial
     [true, true, false, false],
   );
   assert.equal(isOf('13/trainer-0', '1'), false);
+  assert.equal(isOf('13/trainer-0', '3'), false);
   requireLog(['trainer-0'], 'trainer-0');
   assert.throws(() => requireLog(['trainer-0', 'nats-server'], 'trainer-1', ' in logs'), {
     code: 'SourceNotFound',
     message: 'found no log of trainer-1 in logs; there is: trainer-0, nats-server',
   });
   assert.throws(() => requireLog([], 'trainer-1'), /there is: no log at all/);
+});
+
+it('gives first lines without a time that of the next one, or else that of their file', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, {
+    'nats-server.log': `starting\n${line('ready')}`,
+    'trainer-0.stderr.log': 'crashed\n',
+    'trainer-1.log.gz': 'packed\n',
+  });
+  await utimes(path.join(folder, 'trainer-0.stderr.log'), 7, 7);
+  const lines = await openLogFiles(folder, null).read();
+  const noon = Date.UTC(2026, 0, 5, 12);
+  assert.deepEqual(
+    lines.map(({ at, process, message }) => `${at} ${process} ${message}`),
+    ['7000 trainer-0 crashed', `${noon} nats-server starting`, `${noon} trainer-0 ready`],
+  );
+});
+
+it('keeps no file open between two readings', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { 'trainer-0.jsonl': line('one') });
+  await openLogFiles(folder, null).read();
+  const open = (await readdir('/proc/self/fd')).map((number) => readlink(`/proc/self/fd/${number}`).catch(() => ''));
+  assert.ok(!(await Promise.all(open)).includes(path.join(folder, 'trainer-0.jsonl')));
 });

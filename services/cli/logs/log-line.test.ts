@@ -53,3 +53,18 @@ describe('a line of nats-server, which writes the time of its own place', () => 
     });
   }
 });
+
+it("knows every level by pino's number and by the letters of nats-server", () => {
+  const levels = { TRC: 'trace', DBG: 'debug', INF: 'info', WRN: 'warn', ERR: 'error', FTL: 'fatal' };
+  for (const [i, [letters, level]] of Object.entries(levels).entries()) {
+    assert.equal(readLogLine(JSON.stringify({ ...own, level: 10 * (i + 1) }), '').level, level);
+    assert.equal(readLogLine(`[81] 2026/01/05 12:00:01.234567 [${letters}] x`, '').level, level);
+  }
+});
+
+it('leaves JSON as it is that has no time or no level', () => {
+  for (const changes of [{ time: 'noon' }, { time: 2026 }, { level: 'info' }]) {
+    const message = JSON.stringify({ ...own, ...changes });
+    assert.deepEqual(readLogLine(message, 'a'), { at: null, process: 'a', level: 'stderr', message });
+  }
+});

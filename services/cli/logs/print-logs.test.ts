@@ -31,3 +31,13 @@ test('programs get an object for each line', () => {
     ...{ time: '2026-01-05T23:59:59.007Z', process: 'trainer-0', level: 'info', message: 'one' },
   });
 });
+
+test('a terminal shows warnings in yellow, and errors in red', () => {
+  const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
+  Object.assign(world.stdout, { isTTY: true, hasColors: () => true });
+  const levels = ['info', 'warn', 'error', 'fatal'] as const;
+  logPrinter(world, { json: false })(levels.map((level) => ({ ...lines[0], level, message: level })));
+  for (const end of [' info', '\x1b[33m warn\x1b[0m', '\x1b[31m error\x1b[0m', '\x1b[31m fatal\x1b[0m']) {
+    assert.ok(world.written().includes(`${end}\n`), JSON.stringify(end));
+  }
+});

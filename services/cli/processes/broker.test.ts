@@ -1,15 +1,20 @@
-// A launcher that is killed, and another that starts on the same files at once: real processes.
+// The launcher that is killed, and the other that starts on the same files at once, are real processes. Brokers that
+// only have to say their port, or not, are played.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { after, before, it } from 'node:test';
+import { after, before, it, type TestContext } from 'node:test';
+import { userName } from '@thaw/common/network/broker-config.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { natsServerPath } from '../../setup/locations.mjs';
-import { startBroker } from './broker.ts';
+import { playedBrokerPort, playProcesses } from '../testing/played-processes.ts';
+import { type BrokerOptions, startBroker } from './broker.ts';
 import { startChild } from './child.ts';
+import { pretendMachine } from './testing/pretended-machine.ts';
 
 const skip = natsServerPath(process.env) ? false : 'nats-server is missing: run ./thaw doctor';
 
@@ -69,3 +74,59 @@ it('a broker begins on the files of a run whose launcher was killed only when th
     await child.stop(1000);
   }
 });
+
+async function played(context: TestContext, changes: Partial<BrokerOptions>) {
+  const { env, started } = await playProcesses(context, async () => undefined);
+  const directory = path.join(await temporaryFolder(context), 'broker');
+  return { started, directory, start: () => startBroker({ ...options(), env, directory, ...changes }) };
+}
+
+it('each user has an address with a password of its own, which only the owner of the files reads', async (context) => {
+  const { start, directory } = await played(context, { host: '0.0.0.0', certificates: '/certs' });
+  const { urls } = await start();
+  const { coordinator, trainer } = JSON.parse(await readFile(path.join(directory, 'passwords.json'), 'utf8'));
+  assert.notEqual(coordinator, trainer);
+  assert.deepEqual(urls, {
+    coordinator: `tls://${userName('01TEST', 'coordinator')}:${coordinator}@127.0.0.1:${playedBrokerPort}`,
+    trainer: `tls://${userName('01TEST', 'trainer')}:${trainer}@0.0.0.0:${playedBrokerPort}`,
+  });
+  for (const name of ['passwords.json', 'nats.conf']) {
+    assert.equal((await stat(path.join(directory, name))).mode & 0o777, 0o600, name);
+  }
+});
+
+for (const [host, threads] of [
+  ['127.0.0.1', '3'],
+  ['0.0.0.0', undefined],
+] as const) {
+  it(`a broker on ${host} gets ${threads ?? 'all'} of nine processors`, async (context) => {
+    pretendMachine(context, { processors: 9 });
+    const { start, started } = await played(context, { host });
+    await start();
+    assert.equal(started[0]?.env.GOMAXPROCS, threads);
+  });
+}
+
+const shell = (script: string) =>
+  startChild({ name: 'nats-server', command: '/bin/sh', args: ['-c', script], env: {} });
+
+it('a broker that ends at once is lost with its last lines', async (context) => {
+  const { start } = await played(context, { start: () => shell('echo starting >&2; echo port taken >&2; exit 3') });
+  await assert.rejects(start(), {
+    code: 'BrokerLost',
+    message: 'nats-server ended with exit code 3: starting / port taken',
+  });
+});
+
+it('a broker that says no port is ended after a while', async (context) => {
+  const child = shell('read -r _');
+  context.after(() => child.stop(0));
+  const { start } = await played(context, { start: () => child });
+  let readings = 0;
+  context.mock.method(performance, 'now', () => 10_000 * readings++);
+  await assert.rejects(start(), { code: 'BrokerLost', message: /^nats-server did not say its port within 15 s/ });
+  assert.notEqual(child.exit, null);
+});
+
+it('no broker starts where set-up has none', () =>
+  assert.rejects(startBroker({ ...options(), env: { THAW_CACHE: folder } }), { code: 'SetupMissing' }));

@@ -1,5 +1,11 @@
 import assert from 'node:assert/strict';
+import { WriteStream } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { finished } from 'node:stream/promises';
 import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { scriptedPrograms } from '../testing/scripted-processes.ts';
 import { describeExit, lossOf, startChild } from './child.ts';
 
 const lastWords: readonly { readonly of: string; readonly args: readonly string[]; readonly expected: RegExp }[] = [
@@ -65,4 +71,23 @@ test('the newest twenty lines of stderr are kept', async () => {
 test('a program that is not there has ended at once', async () => {
   const child = startChild({ name: 'child', command: '/nowhere/program', args: [], env: {} });
   assert.equal(describeExit(await child.exited), 'could not be started');
+});
+
+test('of several errors the newest says why a process ended', async () => {
+  const child = shell("printf '%s\\n' 'Error: tried again' 'RangeError: too long' '  at x' >&2");
+  await child.exited;
+  assert.equal(child.lastWords(), 'RangeError: too long');
+});
+
+test('a copy of stderr goes on behind what the file has, with the lines from before it was asked for', async (context) => {
+  const file = `${await temporaryFolder(context)}/stderr.log`;
+  await writeFiles('/', { [file]: 'of the process before\n' });
+  const spawned = scriptedPrograms(context, ({ child }) => child.stderr.write('early\n'));
+  const ending = context.mock.method(WriteStream.prototype, 'end');
+  const child = shell('');
+  await turn();
+  child.copyStderr(file);
+  await spawned[0]?.child.end(1, { stderr: 'late\n' });
+  await finished(ending.mock.calls[0]?.this as WriteStream);
+  assert.equal(await readFile(file, 'utf8'), 'of the process before\nearly\nlate\n');
 });

@@ -35,3 +35,14 @@ it('goes back to the usual number also where the stage ends before another one w
   follow({ trainersAsked: 3, progress: { stage: 1 }, advice: null });
   assert.deepEqual(asked, [2, 1], 'what the user asks for stays');
 });
+
+it('asks again for the advised number once somebody has changed it, and never in a job that is not autoscaled', () => {
+  const askedFor = (isAutoscaled: boolean): number[] => {
+    const asked: number[] = [];
+    const follow = followAdvice((replicas) => asked.push(replicas), { isAutoscaled: () => isAutoscaled, usual: 1 });
+    const advice = { trainers: 4, savedSeconds: 60, limit: 'computing' };
+    for (const trainersAsked of [2, 4, 2]) follow({ trainersAsked, progress: { stage: 0 }, advice });
+    return asked;
+  };
+  assert.deepEqual([askedFor(true), askedFor(false)], [[4, 4], []]);
+});

@@ -81,3 +81,31 @@ it('starts none again that said why it ended', async () => {
   first.end({ code: 1, signal: null });
   assert.deepEqual([(await kept.gone).how, warnings], ['nats-server (pid 1) ended with exit code 1', []]);
 });
+
+it('starts none again where the job has ended during the wait', async () => {
+  let isOver = false;
+  const wait = async (): Promise<void> => {
+    isOver = true;
+  };
+  const { first, kept } = keeping([away('no answer'), away('started too late')], { wait, isOver: () => isOver });
+  first.end(killed);
+  assert.equal((await kept.gone).how, 'nats-server could not be started again: no answer');
+});
+
+for (const [what, ready, readyMilliseconds, expected] of [
+  ['was ready for half a minute', Promise.resolve(), 30_000, []],
+  ['was ready for less', Promise.resolve(), 29_000, [1000]],
+  ['never got ready', new Promise(() => undefined), 30_000, [1000]],
+] as const) {
+  it(`${expected.length > 0 ? 'waits' : 'does not wait'} after the second death of one that ${what}`, async () => {
+    const [second, third] = [aProcess(2), aProcess(3)];
+    let readings = 0;
+    const { first, kept, waits } = keeping([{ ...second, ready }, third], {
+      monotonic: () => readyMilliseconds * readings++,
+      gaveReason: ({ pid }) => pid === 3,
+    });
+    for (const { end } of [first, second, third]) end(killed);
+    await kept.gone;
+    assert.deepEqual(waits, expected);
+  });
+}

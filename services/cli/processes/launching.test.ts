@@ -4,8 +4,10 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { userName } from '@thaw/common/network/broker-config.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
+import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { programsOnPath } from '../../setup/testing/shell-programs.ts';
 import { type PlayedProcess, playedBrokerPort, playProcesses } from '../testing/played-processes.ts';
@@ -13,6 +15,7 @@ import type { Child } from './child.ts';
 import { type LocalRunOptions, startLocalRun, stopInOrder } from './local-run.ts';
 import { needParts } from './needed-parts.ts';
 import { watchSignals } from './signals.ts';
+import { pretendMachine } from './testing/pretended-machine.ts';
 
 /** A coordinator that gets ready once it knows its broker. */
 async function getReady(coordinator: PlayedProcess): Promise<void> {
@@ -32,12 +35,13 @@ async function aLauncher(context: TestContext, changes: Partial<LocalRunOptions>
   const children: Child[] = [];
   const options: LocalRunOptions = {
     ...{ jobFile: 'job.yaml', out, overwrite: true, stagesSince: 5, resume: false, trainersOverride: undefined },
-    ...{ set: [], trainers: 1, threads: 1, gpus: 0, engine: 'wasm', env: machine.env, cacheDirectory: '/cache' },
+    ...{ set: [], trainers: 1, threads: 1, gpus: 0, engine: 'wasm', cacheDirectory: '/cache' },
     wire: { listen: '127.0.0.1:0', certificates: null, isPlaintextAllowed: false },
     starting: (what) => said.push(what),
     warn: (message) => said.push(`warning: ${message}`),
     stopping: { asked: false },
     ...changes,
+    env: { ...machine.env, ...changes.env },
   };
   const newest = (name: string) => machine.started.findLast((one) => one.name === name) as PlayedProcess;
   return { ...machine, out, said, children, newest, start: () => startLocalRun(options, children) };
@@ -107,6 +111,81 @@ test('a trainer that waits is sent to the coordinator once, and a later one has 
     [first.THAW_THREADS_AHEAD, Number(first.THAW_FEATURE_BYTES), Number(fourth.THAW_FEATURE_BYTES)],
     ['3', Math.floor(0.4 * availableMemory()), Math.floor((0.4 * availableMemory()) / 4)],
   );
+});
+
+/** Asserts these variables of a process, whatever others it has. */
+function assertVariables({ env }: PlayedProcess, expected: NodeJS.ProcessEnv): void {
+  assert.deepEqual(Object.fromEntries(Object.keys(expected).map((name) => [name, env[name]])), expected);
+}
+
+test('each process is told its places, and the coordinator how many trainers the machine has room for', async (context) => {
+  pretendMachine(context, { processors: 7 });
+  const env = { THAW_METRICS_LISTEN: '127.0.0.1:9400', THAW_FEATURE_BYTES: '1000' };
+  const { start, out, newest, started } = await aLauncher(context, { threads: 2, trainers: 4, finish: true, env });
+  await writeMark(out, { uid: '01JOB', name: 'tiny', jobDigest: 'sha256:0', pid: null, state: 'Running' });
+  await start();
+  const { logs, broker } = resultFiles(out);
+  assert.deepEqual(
+    started.map(({ name }) => name),
+    ['coordinator', 'trainer-0', 'trainer-1', 'trainer-2', 'nats-server'],
+  );
+  assertVariables(newest('coordinator'), {
+    ...{ THAW_OUT: out, THAW_CACHE: '/cache', THAW_LOG_FILE: path.join(logs, 'coordinator.jsonl') },
+    ...{ THAW_TRAINER_PLACES: '3', THAW_LISTEN: '127.0.0.1:0', THAW_CERTS: '' },
+  });
+  assert.deepEqual(overridesOf(newest('coordinator')), { overwrite: true, fresh: 5, resume: false, finish: true });
+  assertVariables(newest('trainer-1'), {
+    ...{ THAW_CACHE: '/cache', THAW_LOG_FILE: path.join(logs, 'trainer-1.jsonl'), THAW_FEATURE_BYTES: '1000' },
+    ...{ THAW_METRICS_LISTEN: '127.0.0.1:9402', THAW_THREADS_AHEAD: '', CUDA_VISIBLE_DEVICES: undefined },
+  });
+  assert.ok((await readFile(path.join(broker, 'nats.conf'), 'utf8')).includes(userName('01JOB', 'trainer')));
+});
+
+test('trainers with cards see one each, load no engine ahead, and have as many places as there are cards', async (context) => {
+  const env = { CUDA_VISIBLE_DEVICES: '5,3,1,0,2' };
+  const { start, newest } = await aLauncher(context, { engine: 'tensorflow', gpus: 1, trainers: 2, env });
+  await start();
+  assertVariables(newest('coordinator'), { THAW_TRAINER_PLACES: '5' });
+  assertVariables(newest('trainer-1'), { CUDA_VISIBLE_DEVICES: '3', THAW_THREADS_AHEAD: '' });
+});
+
+test('all processes get the certificates, and a later coordinator listens on the same hosts', async (context) => {
+  const certificates = await temporaryFolder(context);
+  await writeFiles(certificates, { 'ca.pem': 'a', 'operator.pem': 'b', 'operator-key.pem': 'c' });
+  const wire = { listen: '0.0.0.0:0', certificates, isPlaintextAllowed: true };
+  const { start, newest } = await aLauncher(
+    context,
+    { wire, env: { THAW_PAGE_LISTEN: '0.0.0.0:0' } },
+    async ({ say }) => say({ claimed: true, ready: true, grpcPort: 7100, pageAddress: '127.0.0.1:7103' }),
+  );
+  const run = await start();
+  assert.deepEqual([run.address, run.access.certificates], ['127.0.0.1:7100', { ca: 'a', cert: 'b', key: 'c' }]);
+  await (await run.startCoordinator()).ready;
+  assertVariables(newest('coordinator'), {
+    ...{ THAW_CERTS: certificates, THAW_INSECURE_PLAINTEXT: '1' },
+    ...{ THAW_LISTEN: '0.0.0.0:7100', THAW_PAGE_LISTEN: '0.0.0.0:7103' },
+  });
+  assertVariables(newest('trainer-0'), { THAW_CERTS: certificates });
+});
+
+test('a trainer that has ended while it waited is replaced', async (context) => {
+  const { start, newest, children } = await aLauncher(context);
+  const run = await start();
+  newest('trainer-0').end(1);
+  await children.find(({ name }) => name === 'trainer-0')?.exited;
+  assert.equal(run.startTrainer('trainer-0').exit, null);
+});
+
+test('the job has failed where a coordinator refuses to take it over', async (context) => {
+  const { start } = await aLauncher(context, {}, async (coordinator) =>
+    coordinator.env.THAW_JOB_FILE
+      ? getReady(coordinator)
+      : coordinator.say({ ready: false, code: 'DataInvalid', message: 'the data has changed' }),
+  );
+  const run = await start();
+  await assert.rejects((await run.startCoordinator()).ready, { code: 'DataInvalid' });
+  const { phase, failure } = run.jobEnd() ?? {};
+  assert.deepEqual([phase, failure?.code, failure?.message], ['Failed', 'DataInvalid', 'the data has changed']);
 });
 
 const failures: readonly (readonly [string, (coordinator: PlayedProcess) => void, object])[] = [

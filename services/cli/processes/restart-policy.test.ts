@@ -94,3 +94,7 @@ it('a free name is the lowest that is not taken', () => {
     }),
   );
 });
+
+it('a trainer has the number at the end of its name', () => {
+  assert.deepEqual(['trainer-0', 'trainer-12', 'my-host-3'].map(trainerIndex), [0, 12, 3]);
+});

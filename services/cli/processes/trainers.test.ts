@@ -247,3 +247,38 @@ it('ends the process that the job goes on without, and no other one', async (con
   assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
   assert.equal(run.children.length, 3);
 });
+
+it('follows a job that was taken up again, whatever is said of trainers of other machines', (context) => {
+  const run = keeping(context, 1);
+  const refused = { kind: 'trainerRefused', trainer: 'far-0', code: 'EngineClassMismatch', message: 'other bits' };
+  run.says('Training', 2, { kind: 'jobResumed' }, refused);
+  run.trainers.update(overTheWire({ events: [] }));
+  assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
+});
+
+it('replaces one under the lowest name that is free, and says so', async (context) => {
+  const run = keeping(context, 2);
+  run.says('Training', 1, begun);
+  await run.kill('trainer-0');
+  await run.kill('trainer-1');
+  assert.deepEqual(run.living(), ['trainer-0']);
+  assert.deepEqual(run.warnings, ['trainer-1 was ended by SIGKILL; starting trainer-0 in its place']);
+});
+
+it('lets one that is still wanted wait its time, until the keeping ends', async (context) => {
+  const run = keeping(context, 1);
+  await run.kill('trainer-0');
+  await run.kill('trainer-0');
+  run.says('Training', 1, begun);
+  assert.deepEqual([run.living(), run.waits()], [[], [1000]]);
+  run.trainers.close();
+  assert.deepEqual(run.waits(), []);
+});
+
+for (const state of ['Exporting', 'Succeeded', 'Failed', 'Cancelled']) {
+  it(`starts nobody for a job in the state ${state}`, (context) => {
+    const run = keeping(context, 0);
+    run.says(state, 1, begun);
+    assert.deepEqual(run.children, []);
+  });
+}

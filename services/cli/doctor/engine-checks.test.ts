@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { makeHollowEngine } from '../../../test/support/fixtures/hollow-engine.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { withoutEngine } from '../../setup/engine.mjs';
+import { scriptedModels } from '../testing/scripted-processes.ts';
+import { imageAdvice } from './check.ts';
+import { checkEngines, checkImageEngines } from './engine-checks.ts';
+
+const env = { PATH: '/nowhere', THAW_TENSORFLOW_GPU: '0' };
+
+for (const [said, cpuFeatures, found] of [
+  ['oneDNN custom operations are on.\n', 'avx2', '2.19, oneDNN on, processor: avx2'],
+  ['loaded\n', '', '2.19, oneDNN off, processor: no features known'],
+] as const) {
+  it(`says of TensorFlow: ${found}`, async (context) => {
+    const models = scriptedModels(context, {
+      async describe() {
+        models.at(-1)?.stderr.write(said);
+        await turn();
+        return { description: { engineClass: { version: '2.19', cpuFeatures } as never, withoutGpu: null } };
+      },
+    });
+    const [tensorflow] = await checkImageEngines(env, true);
+    assert.deepEqual(tensorflow, { part: 'TensorFlow engine', state: 'ok', found });
+  });
+}
+
+it('misses each engine that does not load, with its reason', async (context) => {
+  scriptedModels(context, { describe: ({ engine }) => Promise.reject(new Error(`no ${engine}`)) });
+  const [tensorflow, wasm] = await checkImageEngines(env, true);
+  const missing = { state: 'missing', advice: imageAdvice };
+  assert.deepEqual(tensorflow, { part: 'TensorFlow engine', found: 'does not load: no tensorflow', ...missing });
+  assert.deepEqual(wasm, { part: 'wasm engine', found: 'does not load: no wasm', ...missing });
+});
+
+it('loads an engine that is there, also where none would be fetched', {
+  skip: withoutEngine(env) ?? false,
+}, async (context) => {
+  scriptedModels(context);
+  const without = { ...env, THAW_CACHE: await temporaryFolder(context), THAW_WITHOUT_TENSORFLOW: '1' };
+  await makeHollowEngine(without, { hasCuda: false });
+  assert.equal((await checkEngines(without))[0]?.state, 'ok');
+});

@@ -1,0 +1,43 @@
+// Another machine than the one that runs the tests, for code that asks how much room there is.
+
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
+import type { TestContext } from 'node:test';
+
+export interface Machine {
+  readonly processors?: number;
+  /** How many processors the control group allows; absent where it has no limit. */
+  readonly allowed?: number | undefined;
+  readonly memoryBytes?: number;
+  /** Free bytes of every disk, a multiple of 1000. */
+  readonly freeBytes?: number;
+  /** A place that may not be written, even by root. */
+  readonly readOnly?: string;
+}
+
+/** Has the system answer as that machine would, until the test is over. */
+export function pretendMachine(context: TestContext, machine: Machine): void {
+  const { processors = 8, allowed, memoryBytes = 64e9, freeBytes = 1e12, readOnly } = machine;
+  const { mock } = context;
+  const [{ readFileSync }, { access }] = [fs, fs.promises];
+  const quota = `${allowed === undefined ? 'max' : allowed * 1000} 1000\n`;
+  const standIns = [
+    mock.method(os, 'availableParallelism', () => processors),
+    mock.method(os, 'totalmem', () => memoryBytes),
+    mock.method(process, 'constrainedMemory', () => 0),
+    mock.method(fs, 'readFileSync', (...call: Parameters<typeof readFileSync>) =>
+      String(call[0]).endsWith('/cpu.max') ? quota : readFileSync(...call),
+    ),
+    mock.method(fs.promises, 'statfs', async () => ({ bavail: freeBytes / 1000, bsize: 1000 })),
+    mock.method(fs.promises, 'access', async (place: string, mode?: number) => {
+      if (place !== readOnly || mode !== fs.constants.W_OK) return access(place, mode);
+      throw Object.assign(new Error('permission denied'), { code: 'EACCES' });
+    }),
+  ];
+  syncBuiltinESMExports();
+  context.after(() => {
+    for (const standIn of standIns) standIn.mock.restore();
+    syncBuiltinESMExports();
+  });
+}
