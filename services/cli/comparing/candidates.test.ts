@@ -36,3 +36,20 @@ it('--set holds for every network, but does not replace it', () => {
   const [found] = candidates(pictures, ['hf:a/b'], ['model=hf:c/d', 'model.input.size=96']);
   assert.deepEqual(found?.set, ['model={source: hf:a/b}', 'model.input.size=96']);
 });
+
+it("an absolute path stays as it is, and the job's own folder is a dot", () => {
+  assert.deepEqual(
+    candidates(pictures, ['/nets/c', 'jobs']).map(({ source }) => source),
+    ['file:/nets/c', 'file:.'],
+  );
+});
+
+it('another network sees as much of a sample as the job says', () => {
+  for (const [task, input] of [
+    ['videoClassification', '{framesPerSecond: 2}'],
+    ['textClassification', '{tokens: 16}'],
+  ]) {
+    const [found] = candidates(`task: ${task}\nmodel: {source: own, cut: c, input: ${input}}`, ['hf:a/b']);
+    assert.deepEqual(found?.set, [`model={source: hf:a/b, input: ${input}}`]);
+  }
+});

@@ -51,6 +51,7 @@ it('judges each network by its features, and recommends the one that tells the c
     ...{ groups: null, recommended: 'file:model', command: 'thaw run job.yaml --set model.input.preset=tf' },
   });
   assert.deepEqual([best?.figures, best?.computed, best?.sampleSeconds, best?.badSamples], [[1, 1, 1], 5, 0.25, 1]);
+  assert.equal(best?.parameters, 216 + 32 + 1152 + 64 + 2320, 'three convolutions and two normalisations, and no head');
   assert.ok(other && other.mean < 0.4, 'it guesses one of three');
   const told = world.complaints();
   assert.match(told, /^1 of 2: file:blind, accuracy .*\n(.*\n)*2 of 2: file:model, accuracy 100\.0 %\n$/m);
@@ -63,4 +64,11 @@ it('refuses data that leaves a fold without a sample', async (context) => {
     code: 'DataInvalid',
     message: /^file:model: .* 25 pictures cannot be read/,
   });
+});
+
+it('warns of what the job asks for, and not of samples where all can be read', async (context) => {
+  networks(context);
+  const warnings = (await compare('model', '--set', 'data.shards=16')).complaints();
+  assert.match(warnings, /^warning: data\.shards x microBatch asks for 32 samples a step/m);
+  assert.doesNotMatch(warnings, /cannot be read/);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { spreadOf } from '@thaw/common/sweep/tested-figures.ts';
-import { type ComparedMetric, foldFigures, type SeenSample } from './fold-figures.ts';
+import { type ComparedMetric, comparedMetric, foldFigures, type SeenSample } from './fold-figures.ts';
 
 interface Made {
   readonly width: number;
@@ -72,4 +72,29 @@ it('the work ends where a pause throws', async () => {
   const judging = { metric: 'accuracy', classes: 2, folds: 5 } as const;
   const stop = () => Promise.reject(new Error('stopped'));
   await assert.rejects(foldFigures(samplesOf({ width: 4, signal: 1 }), judging, stop), /stopped/);
+});
+
+it('each fold has its own figure, also one with a class that the head has never seen', async () => {
+  const samples = [[0, 1, 2], [1, 2], [1, 2]].flatMap((labels, i) =>
+    labels.map((label) => ({ features: Float32Array.of(label === 2 ? 1 : 0), label, fold: i + 1 })),
+  ); // biome-ignore format: a table
+  // The only sample of class 0 looks like those of class 1.
+  const figures = await foldFigures(
+    samples,
+    { metric: 'balancedAccuracy', classes: 3, folds: 3 },
+    async () => undefined,
+  );
+  assert.equal(figures[0], 2 / 3);
+});
+
+it("networks are compared by the job's figure where the head has it, and not at all on other labels", () => {
+  for (const [task, metric, compared] of [
+    ['imageClassification', 'balancedAccuracy', 'balancedAccuracy'],
+    ['textClassification', 'macroF1', 'macroF1'],
+    ['imageClassification', 'loss', 'accuracy'],
+    ['regression', 'loss', 'mae'],
+    ['objectDetection', 'loss', null],
+  ] as const) {
+    assert.equal(comparedMetric({ task, output: { metric } as never }), compared);
+  }
 });

@@ -15,6 +15,17 @@ const cases: readonly [string, MeasuredNetwork, isLikeBest: boolean, recommended
   ['a little worse in every fold', aNetwork('other', [94, 84, 89, 92, 85], 0.01), false, 'best'],
   ['as good and much quicker', aNetwork('other', near, 0.01), true, 'other'],
   ['as good and hardly quicker', aNetwork('other', near, 0.08), true, 'best'],
+  ['as good and not quite 1.5 times as quick', aNetwork('other', near, 0.067), true, 'best'],
+  ['as good and 1.5 times as quick', aNetwork('other', near, 0.066), true, 'other'],
+  // The standard error of the best one is 1.84 points.
+  ['1.8 points worse', aNetwork('other', [99, 78, 94, 85, 85], 0.01), true, 'other'],
+  ['2 points worse', aNetwork('other', [99, 77, 94, 85, 85], 0.01), true, 'best'],
+  [
+    'the same in every fold, and quicker',
+    { ...best, source: 'other', parameters: 6e6, sampleSeconds: 0.01 },
+    true,
+    'other',
+  ],
   ['far worse, in folds that differ too much to tell', aNetwork('other', [60, 95, 70, 95, 80], 0.01), true, 'best'],
 ];
 for (const [name, other, isLikeBest, recommended] of cases) {
@@ -81,4 +92,37 @@ it('says so where all samples were taken, and one network is clearly the best', 
   const text = comparisonText({ ...data, folds: 5, samples: 90, available: 90, groups: null, ...ranking }, 80);
   assert.match(text, /^photos: the 90 pictures outside of the test set\n5 folds\n/);
   assert.match(text, /\n\* best, by more than chance explains; .*\nGo on with the best:\n/s);
+});
+
+it("tells networks apart from the value on that a table of Student's t has for their folds", () => {
+  const table = {
+    2: 12.706,
+    3: 4.303,
+    4: 3.182,
+    5: 2.776,
+    6: 2.571,
+    7: 2.447,
+    8: 2.365,
+    9: 2.306,
+    10: 2.262,
+    11: 2.228,
+  };
+  for (const [count, critical] of Object.entries(table)) {
+    const folds = Number(count);
+    const isLikeBest = (t: number) => {
+      // Differences of 1, -1, 0, 0, … around their mean have this standard error.
+      const mean = t * Math.sqrt(2 / (folds - 1) / folds);
+      const percents = Array.from({ length: folds }, (_, i) => 90 - mean + ([1, -1][i] ?? 0));
+      const measured = [aNetwork('best', Array(folds).fill(90)), aNetwork('other', percents)];
+      return ranked(measured, 'accuracy').networks[1]?.isLikeBest;
+    };
+    assert.deepEqual([isLikeBest(critical - 0.01), isLikeBest(critical + 0.01)], [true, false], `${folds} folds`);
+  }
+});
+
+it('calls a single network not the best', () => {
+  const data = { name: 'photos', task: 'imageClassification', metric: 'accuracy', command: 'thaw run' } as const;
+  const counts = { folds: 5, samples: 90, available: 90, groups: null };
+  const text = comparisonText({ ...data, ...counts, ...ranked([best], 'accuracy') }, 80);
+  assert.match(text, /\n\n± deviation over the folds\n.*\n\nGo on with it:\n {2}thaw run\n$/);
 });

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
+import { pretendMachine } from '../processes/testing/pretended-machine.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { type Seeing, seeSamples } from './see-samples.ts';
 
@@ -16,14 +18,19 @@ const job = aPreparedJob({ stages: [aStage()] });
 const sets = { train: aSet('t', 300), validation: aSet('v', 3), test: aSet('x', 1) };
 const firstOfTraining = (count: number) => new Map(sets.train.ids.slice(0, count).map((id) => [id, 1]));
 
-function see(foldOf: Seeing['foldOf'], more: Partial<Seeing> = {}) {
+function see(foldOf: Seeing['foldOf'], more: Partial<Seeing> = {}, prepared = job) {
   const seeing = { foldOf, progress: () => undefined, ending: new AbortController().signal, ...more };
-  return seeSamples({ env: {}, cacheDirectory: '/cache' }, { ...job, manifest: { ...job.manifest, sets } }, seeing);
+  return seeSamples(
+    { env: {}, cacheDirectory: '/cache' },
+    { ...prepared, manifest: { ...job.manifest, sets } },
+    seeing,
+  );
 }
 
 it('gives each sample that has a fold its own features and label, and names those that cannot be read', async (context) => {
   scriptedModels(context, {
     computeFeatures({ subject: { refs } }, tell) {
+      tell({ kind: 'progress', phase: 'features', done: 1, total: 3 });
       tell({ kind: 'badSample', id: 't2', reason: 'torn' });
       const rows = refs.map(({ set, index }) =>
         index === 2 ? null : Float32Array.of(set === 'train' ? index : -index),
@@ -35,7 +42,11 @@ it('gives each sample that has a fold its own features and label, and names thos
     { features: Float32Array.of(4), label: 0, fold: 1 },
     { features: Float32Array.of(-1), label: 1, fold: 3 },
   ];
-  const seen = await see(new Map(Object.entries({ v1: 3, t2: 2, t4: 1, x0: 1 })));
+  const told: number[] = [];
+  const seen = await see(new Map(Object.entries({ v1: 3, t2: 2, t4: 1, x0: 1 })), {
+    progress: (done) => told.push(done),
+  });
+  assert.deepEqual(told, [1]);
   assert.deepEqual(seen, { samples, bad: ['t2: torn'], computed: 1, sampleSeconds: 0.5 });
 });
 
@@ -89,3 +100,26 @@ it('ends the other processes when one fails', async (context) => {
     ['SIGKILL', 'SIGKILL'],
   );
 });
+
+for (const [what, machine, trainers, processes] of [
+  ['processors for two', { processors: 4 }, { threads: 2 }, 2],
+  ['processors for one and a half', { processors: 3 }, { threads: 2 }, 1],
+  ['memory for one', { memoryBytes: 2e9 }, {}, 1],
+  ['a graphics card', {}, { gpus: 1 }, 1],
+] as const) {
+  it(`starts ${processes} on a machine with ${what}`, async (context) => {
+    pretendMachine(context, machine);
+    const models = scriptedModels(context, {
+      computeFeatures: () => ({ features: { rows: [], computed: 0, sampleSeconds: 1 } }),
+    });
+    const stage = {
+      stage: job.job.stages[0],
+      plan: aStage(),
+      trainable: [],
+      ...stageCuts(job.graph, job.job.stages)[0],
+    };
+    const changed = { ...job.job, trainers: { ...job.job.trainers, ...trainers } };
+    await see(firstOfTraining(256), {}, { ...job, job: changed, stages: [stage as never] });
+    assert.equal(models.length, processes);
+  });
+}

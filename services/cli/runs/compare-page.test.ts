@@ -69,3 +69,28 @@ test('where all runs are tested, mean and spread stand in place of the best, and
   assert.match(text, /run 1 90\.0 % loss 0\.5000, accuracy 75\.0 % 2 1:10 .* run 2 50\.0 % – 2 1:10 /);
   assert.doesNotMatch(text, /The best|All answers/);
 });
+
+test('a run without a figure has no dot and no curve, and a page without curves no chart of them', () => {
+  const text = textOf(page([run(1, 0.9), run(2, 0.5), run(3, null)]));
+  assert.match(text, /accuracy of 2 runs by rate\..*by epoch, for 2 runs\./);
+  assert.doesNotMatch(page([run(3, null)]), /id="curves-chart-title"/);
+});
+
+test('many values that are not all numbers stand in columns', () => {
+  assert.equal(dotsOf([...'abcdefghi']).length, 9);
+  assert.equal(dotsOf([1, 2, 3, 4, 5, 6, 7, 8, 'auto']).length, 9);
+});
+
+test('twelve settings get a chart at most', () => {
+  const settings = Object.fromEntries([...'abcdefghijklm'].map((name) => [name, 1]));
+  assert.equal(page([run(1, 0.9, settings)]).match(/<figcaption>/g)?.length, 12);
+});
+
+test('tests are sorted by their loss, and the answers of folds stand beside their mean', () => {
+  const runs = [{ ...run(1, 0.9), test: { loss: 0.625, accuracy: 0.75 } }];
+  const together = { loss: 1, accuracy: 0.7, count: 40, worstMistakes: [] };
+  const tested = { figures: [{ name: 'accuracy', mean: 0.8, deviation: 0.05 }], together };
+  const html = comparePage({ title: '', lead: '', metric: 'accuracy', runs, bestJob: null, tested });
+  assert.match(html, /data-value="0\.625">loss 0\.6250/);
+  assert.match(textOf(html), /all answers accuracy 80\.0 % ± 5\.0 % 70\.0 % All answers 40 samples, each tested once/);
+});

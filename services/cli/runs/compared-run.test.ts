@@ -30,3 +30,9 @@ test('many numbers are four groups of the same size', () => {
   const order = [7, 2, 11, 0, 5, 9, 1, 10, 3, 8, 4, 6];
   assert.deepEqual(shares(order.map((i) => run({ rate: 2 ** i }, value(i)))), [['rate', 1]]);
 });
+
+test('up to eight numbers are groups of their own, and neighbours of more are judged together', () => {
+  const alternating = (count: number) => Array.from({ length: count }, (_, i) => run({ rate: i }, i % 2));
+  assert.deepEqual(shares(alternating(8)), [['rate', 1]]);
+  assert.deepEqual(shares(alternating(16)), [['rate', 0]]);
+});

@@ -65,3 +65,30 @@ test('the page of a sweep says how it is judged, and leads to the best job once 
   const open = await sweepComparison(out, { ...record, winner: null, shape: { ...record.shape, metric: 'loss' } }, out);
   assert.deepEqual([open.lead.endsWith('(lower is better).'), open.bestJob], [true, null]);
 });
+
+test('sweeps and runs are listed by their age, and a run that cannot be read is named once', async (context) => {
+  const folder = path.dirname((await storeSweep(await temporaryFolder(context))).out);
+  for (const [name, version] of Object.entries({ a: 1, b: 1, c: 9 })) {
+    const files = resultFiles(path.join(folder, name));
+    await writeMark(path.join(folder, name), { uid: name, name, jobDigest: 'sha256:0', pid: null, state: 'Succeeded' });
+    await writeFiles('/', {
+      [files.givenJob]: JSON.stringify({
+        version,
+        resolved: resolvedTinyJob({ spec: { train: { seed: name === 'a' ? 1 : 2 } } }),
+      }),
+      [files.report]: JSON.stringify({ test: { loss: 0, count: 0 } }),
+    });
+  }
+  await writeFiles(folder, { 'other/notes.txt': '' });
+  const { runs, unread } = await listRuns(folder);
+  const times = runs.map(({ begunAt }) => begunAt);
+  assert.deepEqual(
+    times,
+    times.toSorted((a, b) => b - a),
+  );
+  const { settings, test: measured } = runs.find(({ name }) => name === 'b') ?? {};
+  assert.deepEqual([runs.length, settings, measured?.loss], [3, { 'train.seed': 2 }, Number.NaN]);
+  assert.deepEqual(unread, [
+    `${resultFiles(path.join(folder, 'c')).givenJob} has version 9; this Thaw knows version 1`,
+  ]);
+});

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
+import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
+import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { comparedRuns, comparedTrials, differences, type StoredRun } from './read-runs.ts';
+import { comparedRuns, comparedTrials, differences, readRun, type StoredRun } from './read-runs.ts';
 
 const second = (s: number): string => new Date(Date.UTC(2026, 0, 5, 12, 0, s)).toISOString();
 
@@ -82,6 +84,8 @@ test('trials say in a word how they ended, and only the best one has a report', 
     trial(2, 'trained', [standing(0.6), standing(0.9, 4)]),
     trial(3, 'failed', [], '[NonFinite] the loss\nat length'),
     trial(4, 'trained', [standing(0.7), standing(0.8, 4)]),
+    trial(5, 'impossible', [], '[JobInvalid] too few'),
+    trial(6, 'running', []),
   ];
   const record = { trials, shape: { metric: 'accuracy' }, winner: 2 } as never;
   const compared = await comparedTrials({ out, page: out, record });
@@ -92,11 +96,55 @@ test('trials say in a word how they ended, and only the best one has a report', 
       ['trial 4', 'trained', 0.8, 0.7, 4],
       ['trial 1', 'stopped early', 0.5, 0.5, 1],
       ['trial 3', 'failed: [NonFinite] the loss', null, null, 0],
+      ['trial 5', 'impossible: [JobInvalid] too few', null, null, 0],
+      ['trial 6', 'under way', null, null, 0],
     ],
   );
   const page = path.relative(out, resultFiles(sweepFiles(out).trial(2)).page);
   assert.deepEqual(
     compared.map(({ report }) => report),
-    [page, null, null, null],
+    [page, null, null, null, null, null],
   );
+  assert.deepEqual([compared[0]?.seconds, compared[0]?.settings], [2, { rate: 2 }]);
+});
+
+test('a run has the fields of its job by dotted names, which go into lists of objects and no others', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeMark(folder, { uid: '01A', name: 'cats', jobDigest: 'sha256:0', pid: null, state: 'Running' });
+  const resolved = {
+    ...{ apiVersion: 'v1', task: 'chat', trainers: { threads: 2, engine: 'cpu' }, train: { mixup: null } },
+    model: { source: 'file:model', head: [{ units: 4 }, 'relu'] },
+    data: { split: { kind: 'explicit' }, augment: [], mean: [0.5, null] },
+    stages: [{ select: ['head/**'] }],
+    output: { weights: 'best', metric: 'loss', calibrate: 'none' },
+  };
+  const { givenJob } = resultFiles(folder);
+  await writeFiles('/', { [givenJob]: JSON.stringify({ version: 1, resolved }) });
+  assert.deepEqual(await readRun(folder), {
+    ...{
+      folder,
+      name: 'cats',
+      state: 'Stopped',
+      begunAt: (await stat(givenJob)).birthtimeMs,
+      report: null,
+      metric: 'loss',
+    },
+    fields: {
+      ...{ apiVersion: 'v1', task: 'chat', threads: 2, engine: 'cpu', weights: 'best', metric: 'loss' },
+      ...{ 'model.head[0].units': 4, 'model.head[1]': 'relu', 'train.mixup': null, 'stages[0].select': ['head/**'] },
+      ...{ 'data.split.kind': 'explicit', 'data.augment': [], 'data.mean': [0.5, null] },
+    },
+  });
+});
+
+test('a curve has its epochs in order, each with the figure that it got last', async (context) => {
+  const events = [[2, 0.1], [0, 0.2], [2, 0.3]].map(([epoch, accuracy], i) =>
+    JSON.stringify({ kind: 'epochEvaluated', sequence: i + 1, at: second(i), epoch, validation: { accuracy } }),
+  ); // biome-ignore format: a table
+  const folder = await folderWith(context, { a: `${events.join('\n')}\n` });
+  const [run] = await comparedRuns([stored(path.join(folder, 'a'))], folder);
+  assert.deepEqual(run?.curve, [
+    { x: 1, y: 0.2 },
+    { x: 3, y: 0.3 },
+  ]);
 });

@@ -44,3 +44,11 @@ for (const columns of [40, 80, 120]) {
     assert.match(lines[4] ?? '', /…$/);
   });
 }
+
+it('shows the loss of a test that has no other figure, and of a sweep without a best trial how many it has', () => {
+  const sweep = { ...run, trials: 4, settings: {}, test: { loss: 0.5, count: 9 } as never };
+  assert.deepEqual(runsLines([sweep], { columns: 80, shown }), [
+    'out/films  Succeeded  2026-01-05 12:00  test loss 0.5000',
+    '  4 trials',
+  ]);
+});
