@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import { truncate } from 'node:fs/promises';
 import { test } from 'node:test';
+import { viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { chooseSamples } from './choose-samples.ts';
@@ -47,4 +49,33 @@ test('copies are called as their files below the folder of all, each with a stem
   const files = ['/d/new/x/1.jpg', '/d/new/1.jpg', '/d/new/1.png', '/d/new/..a.jpg'];
   const named = namesBelow(files.map((file) => ({ name: file, file })));
   assert.deepEqual(named, ['x/1.jpg', '1.jpg', '1-2.png', '..a.jpg']);
+});
+
+test('names differ in more than their case, and a text of a list is called after its line', () => {
+  const below = (...files: string[]) => namesBelow(files.map((file) => ({ name: file, file })));
+  assert.deepEqual(below('/d/a.jpg', '/d/A.png', '/d/etc../b.png'), ['a.jpg', 'A-2.png', 'etc../b.png']);
+  assert.deepEqual(namesBelow([{ name: 'new/a.csv:2', file: '/d/texts', piece: { offset: 0, bytes: 1 } }]), [
+    'new-a.csv-2.txt',
+  ]);
+});
+
+test('a file that is too large to be looked at is chosen unseen, but its pieces are compared', async (context) => {
+  const file = `${await temporaryFolder(context)}/large`;
+  await writeFiles('/', { [file]: 'Yes.Yes.' });
+  await truncate(file, viewedBytesMax + 1);
+  const whole = { name: 'large', file, doubt: 1, label };
+  const pieces = [0, 4].map((offset) => ({ ...whole, piece: { offset, bytes: 4 } }));
+  const { chosen, copies } = await chooseSamples([whole, whole, ...pieces], { limit: 4, task: 'textClassification' });
+  assert.deepEqual([chosen, copies], [[whole, whole, pieces[0]], 1]);
+});
+
+test('files that cannot be decoded are copies only where they are the same', async (context) => {
+  const root = await temporaryFolder(context);
+  const all = { 'a.png': 'torn', 'b.png': 'torn too', 'c.png': 'torn' };
+  await writeFiles(root, all);
+  const samples = Object.keys(all).map((name) => ({ name, file: `${root}/${name}`, doubt: 1, label }));
+  assert.deepEqual(await chooseSamples(samples, { limit: 3, task: 'imageClassification' }), {
+    chosen: samples.slice(0, 2),
+    copies: 1,
+  });
 });

@@ -53,3 +53,8 @@ test('each point of an object has its columns, and the runs of a mask have none'
     '"file","class","ear: x","ear: y","tail: x","tail: y"\n"a","cat",1,2,3,4\n',
   );
 });
+
+test('a text of a list stands beside its name, and a field without a value has an empty cell', () => {
+  const text = answersCsv([{ name: 'a.csv:2', text: 'Who?', fields: { answer: null, score: 0.5 } }], '/');
+  assert.equal(text, '"file","text","answer","score"\n"a.csv:2","Who?",,0.5\n');
+});

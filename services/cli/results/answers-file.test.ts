@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { readFile, symlink } from 'node:fs/promises';
+import { link, readFile, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { pretendMachine } from '../processes/testing/pretended-machine.ts';
 import { answersFile } from './answers-file.ts';
 
 test('the place of the answers is tried before there are any', async (context) => {
@@ -20,3 +21,24 @@ test('the place of the answers is tried before there are any', async (context) =
   await (await answersFile(inNewFolder))([]);
   assert.equal(await readFile(inNewFolder, 'utf8'), written);
 });
+
+test('a file that is there is replaced as a whole, so that who reads it meanwhile has all of the old one', async (context) => {
+  const folder = await temporaryFolder(context);
+  const [file, held] = [path.join(folder, 'a.csv'), path.join(folder, 'held')];
+  await writeFiles('/', { [file]: 'before' });
+  await link(file, held);
+  await (await answersFile(file))([{ name: 'a', fields: {} }]);
+  assert.deepEqual([await readFile(file, 'utf8'), await readFile(held, 'utf8')], ['"file"\n"a"\n', 'before']);
+});
+
+for (const [what, readOnly, name] of [
+  ['a file', 'old.csv', 'old.csv'],
+  ['a new file in a folder', '', 'new.csv'],
+] as const) {
+  test(`${what} that may not be written is refused before there are answers`, async (context) => {
+    const folder = await temporaryFolder(context);
+    await writeFiles(folder, { 'old.csv': '' });
+    pretendMachine(context, { readOnly: path.join(folder, readOnly) });
+    await assert.rejects(answersFile(path.join(folder, name)), { code: 'StorageFailed' });
+  });
+}

@@ -5,9 +5,10 @@ import { type TestContext, test } from 'node:test';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import type { AskedWindow } from '@thaw/common/objectives/label.ts';
 import { oneAnswer } from '@thaw/common/objectives/one-answer/one-answer.ts';
+import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyQuestions } from '../../../test/support/fixtures/tiny-texts.ts';
-import { type AskedRows, askedRows } from './asked-rows.ts';
+import { type AskedRows, answersTo, askedRows } from './asked-rows.ts';
 import { type Asking, listQuestions } from './list-questions.ts';
 import type { Result } from './open-result.ts';
 
@@ -63,4 +64,30 @@ test('a question without a text is refused by its name, also where it is the onl
   const { samples, unreadable } = await ask(t, {}, { question: 'Who?', context: ' ' });
   assert.deepEqual(samples, []);
   assert.deepEqual(unreadable, [{ name: '--context', reason: 'cannot be read: found a question without a text' }]);
+});
+
+test('a list of questions is known by its ending in any case', async (t) => {
+  const { samples } = await ask(t, { 'A.CSV': 'question,context\nWho?,Ada came.\n' }, {});
+  assert.deepEqual(
+    samples.map(({ windows }) => windows?.map(({ question, text }) => [question, text])),
+    [[['Who?', 'Ada came.']]],
+  );
+});
+
+test('the rows of a sample are answered across blocks, and one that cannot be read spoils no other sample', async () => {
+  const samples = [['1'], ['2', '3'], ['torn', '4'], ['5']].map((rows) => ({ name: '', file: '', rows }));
+  const predict: Inference['predict'] = async (rows, _isSoon, tell) => {
+    if (rows[0] === '1') tell?.({ kind: 'progress', phase: 'features', done: 1, total: 9 });
+    return rows.map((row) =>
+      row === 'torn'
+        ? { kind: 'unreadable', reason: 'is torn' }
+        : { kind: 'predicted', outputs: Float32Array.of(+row, -row) },
+    );
+  };
+  const [told, answers]: [string[], string[]] = [[], []];
+  const tell = (done: number, total: number): void => void told.push(`${done} of ${total}`);
+  for await (const { outputs, reason } of answersTo(samples, { predict }, tell, 2))
+    answers.push(outputs?.join() ?? reason);
+  assert.deepEqual(answers, ['1,-1', '2,-2,3,-3', 'is torn', '5,-5']);
+  assert.deepEqual(told, ['1 of 9', '2 of 6', '4 of 6']);
 });

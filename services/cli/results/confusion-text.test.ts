@@ -35,3 +35,10 @@ test('of more than twelve classes the ten most confused pairs are listed', () =>
   const matrix = Array.from({ length: 12 }, () => new Array<number>(12).fill(1));
   assert.equal(confusionText({ confusion: matrix, confusedPairs: [], classes: classes.slice(1) }).length, 14);
 });
+
+test('labels of five characters head their columns, and long ones are shortened to what the cells leave', () => {
+  const confusion = [[10, 2], [0, 7]]; // biome-ignore format: a matrix
+  const shown = (first: string) => confusionText({ confusion, confusedPairs: [], classes: [first, 'dog'] });
+  assert.deepEqual([shown('horse')[1], shown('donkey')[1]], ['truth horse   dog', 'truth       a  b']);
+  assert.equal(shown('x'.repeat(100))[2], `a = ${'x'.repeat(68)}… 10  2`);
+});

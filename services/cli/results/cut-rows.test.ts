@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { graphVersion } from '@thaw/common/model/graph.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
-import { cutRows } from './cut-rows.ts';
+import { cutRows, requireRows } from './cut-rows.ts';
 
 test('texts end in an evaluation where the model has learned their ends, which results of earlier releases have not', async (context) => {
   const folder = await temporaryFolder(context);
@@ -26,4 +26,17 @@ test('texts end in an evaluation where the model has learned their ends, which r
   assert.equal(await countEnds(), 0);
   await writeFile(config, JSON.stringify({ eos_token: '<|endoftext|>' }));
   assert.ok((await countEnds()) > 0);
+});
+
+test('texts that fill no row are refused, with the first that cannot be read', () => {
+  const requiring =
+    (ids: string[], ...bad: string[]) =>
+    () => {
+      const badSamples = bad.map((id) => ({ id, reason: 'is empty' }));
+      requireRows({ samples: { ids, files: [], labels: [] }, preprocessing: { tokens: 8 }, badSamples });
+    };
+  const found = 'DATA: the texts that can be read do not fill one row of 8 tokens';
+  assert.doesNotThrow(requiring(['0'], 'a.txt'));
+  assert.throws(requiring([]), { code: 'DataInvalid', message: `${found}; expected more of them` });
+  assert.throws(requiring([], 'a.txt', 'b.txt'), { message: `${found}; a.txt: is empty; expected more of them` });
 });

@@ -133,3 +133,14 @@ it('says in how many views samples were seen, and aligns further tables at the r
   assert.match(text, /^clips +2, each in 3 clips\n/);
   assert.ok(text.endsWith('\n\nBy size\n size   AP\nsmall    5\n  big  100\n'), text);
 });
+
+it('aligns the figures of classes below their headings, however long the names are', () => {
+  const evaluated = { parts: [aPart(0, 1, [1, 1, 0, 2], 0)], counts: {} };
+  const result = { ...noOrYes, labels: ['no', 'certainly'] };
+  const table = [
+    'class      precision     recall         F1    samples',
+    'no           100.0 %     50.0 %      0.667          2',
+    'certainly     66.7 %    100.0 %      0.800          2',
+  ];
+  assert.ok(evaluationText(evaluationOf(evaluated, result, { ids: [], badSamples: [] })).includes(table.join('\n')));
+});

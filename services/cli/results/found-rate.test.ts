@@ -70,5 +70,49 @@ test('says why it ended, and that there is nothing to suggest', () => {
 test('JSON has every step, and the suggestion as it would be written', () => {
   const json = JSON.parse(foundRateJson(found([2, 1], { suggestion: 0.0031622 }))) as FoundRate;
   assert.equal(json.suggestion, 0.0032);
+  assert.equal(JSON.parse(foundRateJson(found([2, 1]))).suggestion, null);
   assert.deepEqual(json.points[0], { learningRate: 1e-7, loss: 2, smoothedLoss: 2 });
+});
+
+test('a short test has each step in the table and in the chart, whose ends are labelled', () => {
+  const points = [
+    { learningRate: 1e-7, loss: 13, smoothedLoss: 12 },
+    { learningRate: 1e-3, loss: 5, smoothedLoss: 6.4 },
+    { learningRate: 10, loss: 0.5, smoothedLoss: 1 },
+  ];
+  const empty = (rows: number): string[] => Array(rows).fill('        |');
+  assert.deepEqual(
+    foundRateText(found([], { points, ended: 'notFinite' }))
+      .split('\n')
+      .slice(0, -2),
+    [
+      'tiny  stage "head", adam on cpu, 3 of 100 steps of 32 samples',
+      '',
+      'learning rate    loss  smoothed',
+      '         1e-7  13.000    12.000',
+      '        0.001  5.0000    6.4000',
+      '           10  0.5000    1.0000',
+      '',
+      ' 12.000 |*',
+      ...empty(5),
+      `        |${'*'.padStart(36)}`,
+      ...empty(4),
+      ` 1.0000 |${'*'.padStart(71)}`,
+      `        +${'-'.repeat(71)}`,
+      `         1e-7${'10'.padStart(67)}`,
+      '',
+      'Stopped after 10: a loss, gradient or weight was no number any more.',
+    ],
+  );
+});
+
+test('the table of a long test has the twelve steps that lie nearest to even distances', () => {
+  const rows = foundRateText(found([...Array(20).keys()]))
+    .split('\n\n')[1]
+    ?.split('\n')
+    .slice(1);
+  assert.deepEqual(
+    rows?.map((row) => Number(row.slice(-6))),
+    [0, 2, 3, 5, 7, 9, 10, 12, 14, 16, 17, 19],
+  );
 });

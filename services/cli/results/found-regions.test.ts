@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { pixelPresets } from '@thaw/common/modalities/pictures/settings.ts';
 import sharp from 'sharp';
+import { writeVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { foundRegions } from './found-regions.ts';
 
@@ -62,4 +63,45 @@ test('the lowest score of objects goes with what is seen of a picture', async (c
   const regions = await foundRegions(result as never, { score: 0.25 }, '/');
   const { size, placement, scoreMin } = (await regions?.seen({ name: 'a', file }, new Float32Array())) ?? {};
   assert.deepEqual([size?.width, size?.height, placement?.map.xx, placement?.map.yy, scoreMin], [8, 2, 0.5, 2, 0.25]);
+});
+
+test('an option that does not fit is refused with the tasks that it is for', async () => {
+  for (const [option, tasks] of Object.entries({
+    draw: 'semanticSegmentation, objectDetection, instanceSegmentation, keypointDetection, or actionDetection',
+    masks: 'semanticSegmentation or instanceSegmentation',
+    score: 'objectDetection, instanceSegmentation, keypointDetection, or actionDetection',
+  })) {
+    await assert.rejects(foundRegions({ task: 'chat' } as never, { [option]: 1 }, '/'), {
+      code: 'ModelInvalid',
+      message: `--${option}: found a model of chat; expected one of ${tasks}`,
+    });
+  }
+});
+
+/** What is in the working folder once pictures of these names were answered. */
+async function written(context: TestContext, options: object, names: readonly string[]): Promise<string[]> {
+  const [cwd, file] = [await temporaryFolder(context), path.join(await temporaryFolder(context), 'a.png')];
+  await sharp({ create: { width: 1, height: 1, channels: 3, background: 'black' } }).toFile(file);
+  const graph = { layers: [{ path: 'out', outputShape: [1, 1, 2] }], output: 'out' };
+  const preprocessing = { ...pixelPresets.unit, width: 1, height: 1, resize: 'squash' };
+  const result = { task: 'semanticSegmentation', graph, preprocessing, labels: ['background', 'road'] };
+  const regions = await foundRegions(result as never, options, cwd);
+  const outputs = Float32Array.of(0, 1);
+  for (const name of names) await regions?.write({ name, file }, outputs, await regions.seen({ name, file }, outputs));
+  return (await readdir(cwd, { recursive: true })).sort();
+}
+
+test('only what was asked for is written', async (context) => {
+  assert.deepEqual(await written(context, {}, ['a.jpg']), []);
+  assert.deepEqual(await written(context, { draw: 'drawn' }, ['a.jpg']), ['drawn', 'drawn/a.png']);
+  assert.deepEqual(await written(context, { masks: 'masks' }, ['a.jpg']), ['masks', 'masks/a.png']);
+});
+
+test('of a long video its length is seen, with the lowest score of moments', async (context) => {
+  const file = await writeVideo(await temporaryFolder(context), { name: 'a.mp4', seconds: 2 });
+  const graph = { layers: [{ path: 'out', outputShape: [8, 3] }], output: 'out' };
+  const result = { task: 'actionDetection', graph, preprocessing: { windows: 4, frames: 2, framesPerSecond: 4 } };
+  const regions = await foundRegions(result as never, { score: 0.25 }, '/');
+  const { size, scoreMin } = (await regions?.seen({ name: 'a', file }, new Float32Array(24))) ?? {};
+  assert.deepEqual([size?.width, scoreMin], [2, 0.25]);
 });

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { unpackRegions } from '@thaw/common/data/regions.ts';
+import { writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
 import { readLabelledData } from './labelled-data.ts';
 
 let folder = '';
@@ -146,7 +147,9 @@ it("gives regions the model's numbers for their classes, and names a sample that
     const tags = ['O', ...types.flatMap((type) => [`B-${type}`, `I-${type}`])];
     return readLabelledData('names.jsonl', { ...options(tags), task: 'tokenClassification' });
   };
-  const [regions] = ((await read('LOC', 'ORG', 'PER')).regions ?? []).map(unpackRegions);
+  const found = await read('LOC', 'ORG', 'PER');
+  assert.deepEqual(found.labels, [0]);
+  const [regions] = (found.regions ?? []).map(unpackRegions);
   assert.deepEqual(regions?.kind === 'boxes' && regions.boxes.map(({ label }) => label), [2, 0]);
   const message = /names\.jsonl:1 shows "LOC", which the model does not know; expected ORG, PER$/;
   await assert.rejects(read('ORG', 'PER'), { code: 'DataInvalid', message });
@@ -159,3 +162,44 @@ it('takes numbers as they are for a model that answers with one', async () => {
 
 it('names eight classes of a model that has more', () =>
   assert.rejects(readLabelledData('images', options([...'0123456789'])), { message: /"6", "7" and 2 more$/ }));
+
+it('names all unknown classes in order, and takes none for the misspelt name of one that occurs too', async () => {
+  await writeFile(path.join(folder, 'zoo.csv'), 'text,label\none,zebra\ntwo,cats\nthree,cat\n');
+  await assert.rejects(readLabelledData('zoo.csv', { ...options(['cat', 'emu']), task: 'textClassification' }), {
+    message:
+      /: found classes "cats", "zebra", which the model does not know; expected samples of its classes "cat", "emu"$/,
+  });
+});
+
+it('warns of texts that it leaves out, and of how it reads numbers', async () => {
+  const lines = [3, 99].map((end) => JSON.stringify({ text: 'Ada came', entities: [[0, end, 'PER']] }));
+  await writeFile(path.join(folder, 'slipped.jsonl'), lines.join('\n'));
+  await writeFile(path.join(folder, 'shares.csv'), 'path,label\nimages/dog/b.png,5%\nimages/cat/a.png,6%\n');
+  const warnings: string[] = [];
+  const warn = (warning: string): void => void warnings.push(warning);
+  await readLabelledData('slipped.jsonl', { ...options(['O', 'B-PER', 'I-PER']), task: 'tokenClassification', warn });
+  await readLabelledData('shares.csv', { ...options([]), task: 'regression', warn });
+  assert.match(
+    warnings.join('\n'),
+    /^1 of 2 texts has a name that does not stand .*\nlabels in percent are read as .*$/,
+  );
+});
+
+it('refuses objects with other points than the model finds', async () => {
+  await writeShapes(folder, 1);
+  const skeleton = { names: ['left', 'right', 'bottom'], mirrored: [], sigmas: [], links: [] };
+  await assert.rejects(
+    readLabelledData('shapes', { ...options(['disc', 'square']), task: 'keypointDetection', skeleton }),
+    {
+      code: 'DataInvalid',
+      message: /^DATA: \S+shapes: found "top" as point 3; expected "bottom" as in the model/,
+    },
+  );
+});
+
+it('takes answers to questions for a model that has no classes', async () => {
+  const line = { question: 'Who?', context: 'Ada came.', answers: { text: ['Ada'], answer_start: [0] } };
+  await writeFile(path.join(folder, 'asked.jsonl'), JSON.stringify(line));
+  const { ids, regions } = await readLabelledData('asked.jsonl', { ...options([]), task: 'questionAnswering' });
+  assert.deepEqual([ids.length, regions?.length], [1, 1]);
+});

@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
+import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
+import { writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { listFiles } from './list-files.ts';
 
 let folder = '';
@@ -95,5 +97,50 @@ it('lists the samples in tars, by the names of the tars as they were given', asy
     assert.equal(files.length, given === 'tars' ? 4 : 2);
     const { name, file, piece } = files[0] ?? assert.fail('found nothing');
     assert.deepEqual([name, file, piece], [first, path.join(folder, path.dirname(first)), { offset: 512, bytes: 3 }]);
+  }
+});
+
+it('takes the tars of a folder only where it has no pictures', async () => {
+  const tar = tarFile({ '1.png': 'one' });
+  await writeFiles(folder, { 'packed/0.tar': tar, 'packed/notes.md': '', 'mixed/0.tar': tar, 'mixed/2.png': '' });
+  const { files } = await listFiles(['packed', 'mixed'], { cwd: folder, cacheDirectory: folder }, pictures);
+  assert.deepEqual(
+    files.map(({ name }) => name),
+    ['packed/0.tar/1.png', 'mixed/2.png'],
+  );
+});
+
+it('looks into lists only for texts, whatever the case of their ending is', async () => {
+  const line = '{"text": "one"}\n';
+  const lists = {
+    'A.CSV': 'text\none\n',
+    'a.tsv': 'text\tlabel\none\tx\n',
+    'a.jsonl': line,
+    'a.ndjson': line,
+    'a.json': `[${line}]`,
+  };
+  await writeFiles(folder, lists);
+  const place = { cwd: folder, cacheDirectory: folder };
+  const { files } = await listFiles(Object.keys(lists), place, texts);
+  assert.deepEqual(
+    files.map(({ piece }) => piece?.bytes),
+    [3, 3, 3, 3, 3],
+  );
+  assert.deepEqual((await listFiles(['A.CSV'], place, pictures)).files, [
+    { name: 'A.CSV', file: path.join(folder, 'A.CSV') },
+  ]);
+});
+
+it('says how a text comes where one is typed in place of its file', async () => {
+  const byPipe = 'does not exist; a text itself comes by a pipe: echo "…" | thaw predict OUT';
+  for (const [name, of, reason] of [
+    ['What a film!', texts, byPipe],
+    ['What a film! '.repeat(30), texts, byPipe],
+    ['gone.csv', texts, 'does not exist'],
+    ['my cat.png', pictures, 'does not exist'],
+  ] as const) {
+    assert.deepEqual((await listFiles([name], { cwd: folder, cacheDirectory: folder }, of)).unreadable, [
+      { name, reason },
+    ]);
   }
 });

@@ -62,3 +62,24 @@ test('names are shortened at their start where the terminal is narrow, and no fi
   assert.match(row, /^ +2 {2}…[a-z-]*-block-1 {2}b1 .* 999,000$/);
   assert.equal(row.length, 70);
 });
+
+test('facts go on below themselves where the terminal is narrow, and a long word stays whole', () => {
+  const changes = { source: 'file:a/long/way/to/the/model', preparation: 'scaled to 24 x 24 and divided by 255' };
+  assert.deepEqual(
+    modelText({ ...summary, ...changes }, { columns: 29, layers: false })
+      .split('\n')
+      .slice(0, 6),
+    [
+      'model       file:a/long/way/to/the/model',
+      'origin      tfjs',
+      'input       28 x 28 x 3',
+      'samples     scaled to 24 x 24',
+      '            and divided by',
+      '            255',
+    ],
+  );
+});
+
+test('four layers after the cut are all named', () => {
+  assert.match(modelText({ ...summary, layers: summary.layers.slice(0, -1) }, wide), /\n {2}t1, t2, t3, t4\n/);
+});

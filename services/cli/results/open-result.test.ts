@@ -213,6 +213,15 @@ const broken: readonly (readonly [string, 'safetensors' | 'tfjs', Change, string
     /extra: found; expected no such tensor/,
   ],
   [
+    'many tensors more',
+    'safetensors',
+    tensors((held) => {
+      for (const name of 'abcde') held.set(name, { shape: [1], data: new Float32Array(1) });
+    }),
+    'ModelInvalid',
+    /safetensors: ([a-e]: found; expected no such tensor; ){3}and 2 more$/,
+  ],
+  [
     'a tensor of another shape',
     'safetensors',
     tensors((held) => held.set(bias, { shape: [4], data: new Float32Array(4) })),
@@ -305,4 +314,15 @@ it('a result with several labels has their thresholds in the order of its output
   assert.deepEqual((await openResult(out)).thresholds, [0, 0.5, 0.75]);
   await withReport('huber');
   await assert.rejects(openResult(out), { message: /found the loss \{"kind":"huber"\}; expected one of binaryCross/ });
+});
+
+it('a result has what its report says of lists and views, and one of an early run the only task and loss of then', async () => {
+  const out = await mkdtemp(path.join(folder, 'early-'));
+  await cp(result.out, out, { recursive: true });
+  const said = { columns: { path: 'photo', label: ['a', 'b'] }, labelForm: 'csv', testViews: { clips: 2, crops: 3 } };
+  const early = json('report.json', ({ version, name, weightsDigest }) => ({ version, name, weightsDigest, ...said }));
+  await early((name) => path.join(out, name));
+  const { task, loss, columns, labelForm, testViews, thresholds } = await openResult(out);
+  assert.deepEqual({ columns, labelForm, testViews }, said);
+  assert.deepEqual([task, loss.kind, thresholds], ['imageClassification', 'crossEntropy', undefined]);
 });

@@ -46,6 +46,12 @@ describe('the table', () => {
     assert.equal(lessSureHint([none]), 'nothing has a score of 0.4 or more; --score 0.1 shows what is less sure\n');
     assert.equal(lessSureHint([none, one]), '');
     assert.equal(lessSureHint([none], 0.05), '');
+    assert.equal(lessSureHint([none], 0.1), '');
+  });
+
+  it('shows every label of a model that names all which apply', () => {
+    const table = predictionTable([aPrediction('a.png')], { headings, namesAll: true, top: 1, columns: 80 });
+    assert.match(table, /\na\.png +cat .* dog .* emu /);
   });
 
   it('shows no more labels than there are', () => {

@@ -7,11 +7,18 @@ import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { byteTokenizer } from '../../../test/support/fixtures/tiny-texts.ts';
 import { previewPage } from './preview-page.ts';
 
 const dataRoot = await temporaryFolder({ after });
 await sharp({ create: { width: 4, height: 4, channels: 3, background: 'black' } }).toFile(path.join(dataRoot, 'a.png'));
-await writeFiles(dataRoot, { 'torn.png': 'no picture' });
+await writeFiles(dataRoot, {
+  'torn.png': 'no picture',
+  'tokenizer.json': JSON.stringify(byteTokenizer()),
+  'config.json': '{}',
+  row: new Uint8Array(Int32Array.of(...Buffer.from('Hi!'), -1).buffer),
+});
+const tokenizer = { tokenizer: path.join(dataRoot, 'tokenizer.json'), config: path.join(dataRoot, 'config.json') };
 const { job, manifest } = aPreparedJob({ stages: [aStage()] });
 
 /** Samples that are called by their numbers. */
@@ -21,7 +28,12 @@ function aSet(paths: readonly string[], more: object = {}) {
 
 function preview(changes: object, train: object, classes = ['cat', 'dog'], validation = train): Promise<string> {
   const sets = { train, validation, test: validation };
-  return previewPage({ job: { ...job, ...changes }, manifest: { ...manifest, classes, sets }, dataRoot } as never);
+  return previewPage({
+    job: { ...job, ...changes },
+    manifest: { ...manifest, classes, sets },
+    dataRoot,
+    tokenizer,
+  } as never);
 }
 
 /** The id and the label of each card of a set. */
@@ -66,4 +78,29 @@ for (const [task, regions, words, isMarked] of [
 test('a number is its own label', async () => {
   const page = await preview({ task: 'regression' }, aSet(['a.png'], { labels: [2.5] }), []);
   assert.deepEqual(cardsOf(page, 'train'), ['0 2.5']);
+});
+
+const answer = (...right: string[]) => ({ kind: 'answer', width: 4, height: 1, first: 0, last: 0, right }) as const;
+const row = { width: 4, height: 1 };
+const learned = { kind: 'mask', ...row, mask: { kind: 'mask', ...row, classes: Uint8Array.of(0, 0, 1, 0) } } as const;
+
+for (const [task, regions, quote, words] of [
+  ['languageModeling', undefined, 'Hi!', ''],
+  ['questionAnswering', answer('Ada', 'she'), 'Hi!', 'Ada'],
+  ['questionAnswering', answer(), 'Hi!', 'no answer'],
+  ['chat', learned, 'Hi<mark>!</mark>', '1 of 3 tokens is learned'],
+] satisfies [string, Regions | undefined, string, string][]) {
+  test(`a row of ${task} is quoted, and called "${words}"`, async () => {
+    const model = { ...job.model, preprocessing: { tokens: 4, ...(task === 'chat' && { chat: { end: null } }) } };
+    const page = await preview({ task, model }, aSet(['row'], regions && { regions: [packRegions(regions)] }));
+    assert.deepEqual(cardsOf(page, 'train'), [`0 ${words}`]);
+    assert.equal(/<blockquote>(.*?)<\/blockquote>/.exec(page)?.[1], quote);
+  });
+}
+
+test('a sample that is varied once is shown once', async () => {
+  const data = { ...job.data, views: 1, augment: [{ kind: 'flip', horizontal: true, vertical: false }] };
+  const page = await preview({ data }, aSet(['a.png']));
+  assert.deepEqual(cardsOf(page, 'train'), ['0 cat']);
+  assert.match(page, /each in 1 of its 1 versions/);
 });

@@ -24,3 +24,20 @@ it('redraws one line with the time left, not more than ten times a second, and t
 });
 
 it('says nothing to a pipe', () => assert.equal(drawn(false, [1000, 3000]), ''));
+
+it('counts time from its own start, guesses none before anything is done, and is taken away once', () => {
+  const written: string[] = [];
+  const stderr = { isTTY: true, write: (text: string) => written.push(text) } as unknown as NodeJS.WriteStream;
+  let now = 5000;
+  const progress = progressLine(stderr, { monotonic: () => now, wall: () => 0 }, (amount) => `${amount} MB`);
+  progress.show('sent', 0, 206);
+  now += 100;
+  progress.show('sent', 1, 206);
+  progress.clear();
+  progress.clear();
+  assert.deepEqual(written, [
+    '\rsent 0 MB of 206 MB\u001b[K',
+    '\rsent 1 MB of 206 MB, 0:20 left\u001b[K',
+    '\r\u001b[K',
+  ]);
+});

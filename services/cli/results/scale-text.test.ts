@@ -66,3 +66,19 @@ test('a table that is too wide keeps the most trainers, and a slow network is na
   assert.ok(lines.every((line) => line.length <= 80));
   assert.ok(lines.includes('the first pass of head waits for the frozen layers: 100 % of its time'));
 });
+
+test('of long videos the first pass reads windows, and its share of reading is rounded', () => {
+  const data = { ...plan.data, windows: { train: 400, validation: 200 } };
+  const lines = scaleLines(
+    scaleSummary({ ...plan, data } as never, { ...measured, readSeconds: 0.2, computingShare: 1 }, 1),
+  );
+  // A thousand windows take 0.2 s for reading and 0.1 s for computing.
+  assert.match(lines[4] ?? '', /^first pass, head +5:00 /);
+  assert.ok(lines.includes('the first pass of head waits for reading and decoding: 67 % of its time'));
+});
+
+test('times of hours get wider columns, so that they stay apart', () => {
+  const slow = { ...measured, stages: [{ frozenSeconds: 0.1, shardSeconds: 400 }] };
+  // Ten steps take 1600 s each, 800 + 4 s with two trainers, and 400 + 10 s with four.
+  assert.equal(scaleLines(scaleSummary(plan as never, slow, 4))[5], 'epoch, head          4:26:40 2:14:00 1:08:20');
+});

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { elideEnd, elideStart, widest } from './text-columns.ts';
+import { elideEnd, elideStart, table, widest } from './text-columns.ts';
 
 test('texts are shortened to a width in cells, at the end or at the start', () => {
   for (const [text, width, atEnd, atStart] of [
@@ -14,4 +14,30 @@ test('texts are shortened to a width in cells, at the end or at the start', () =
     assert.deepEqual([elideEnd(text, width), elideStart(text, width)], [atEnd, atStart]);
   }
   assert.deepEqual([widest([]), widest(['a', '漢字', 'abc'])], [0, 4]);
+});
+
+test('a table that is too wide shortens its widest names first, and none below twelve cells', () => {
+  const rows = [
+    ['block', 'cut', 'size'],
+    ['the-first-block', 'after-the-first-block', '1.5 MB'],
+  ];
+  for (const [columns, line] of [
+    [46, 'the-first-block  after-the-first-block  1.5 MB'],
+    [42, 'the-first-block  …-the-first-block  1.5 MB'],
+    [38, '…e-first-block  …e-first-block  1.5 MB'],
+    [20, '…first-block  …first-block  1.5 MB'],
+  ] as const) {
+    assert.equal(table(rows, { columns, elided: [0, 1] })[1], line);
+  }
+});
+
+test('a column stands at the right where all of its cells are numbers, dashes or empty', () => {
+  const rows = [['figure', 'names'], ['-1e-3', '7'], ['–', 'x'], ['', 'y'], ['9 %', 'z']]; // biome-ignore format: a table
+  assert.deepEqual(table(rows, { columns: 80, elided: [1] }), [
+    'figure  names',
+    ' -1e-3  7',
+    '     –  x',
+    '        y',
+    '   9 %  z',
+  ]);
 });

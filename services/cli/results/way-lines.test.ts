@@ -23,3 +23,13 @@ test('where no time is known, it is said how to measure it', () => {
   assert.match(wayLines([way('adapters', null), way('all layers', null)], 2).at(-1) ?? '', /--measure/);
   assert.deepEqual(wayLines([way('adapters', null)], 2), []);
 });
+
+test('each way has what it sends, its memory and its time, and a single trainer sends nothing', () => {
+  const ways = [way('adapters', 12.34), way('the last block', 451), way('all layers', null)];
+  assert.deepEqual(wayLines(ways, 2).slice(2, -1), [
+    'adapters           226.8 MB           6.0 GB             about 12.3 s',
+    'the last block     226.8 MB           6.0 GB             about 7:31',
+    'all layers         226.8 MB           6.0 GB             not known',
+  ]);
+  assert.match(wayLines(ways, 1)[2] ?? '', /^adapters +nothing +6\.0 GB/);
+});

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -7,6 +8,7 @@ import { blockSize } from '@thaw/common/data/block-size.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import type { Result } from '../results/open-result.ts';
+import { scriptedModels } from '../testing/scripted-processes.ts';
 import { type AnswerQueue, nextOf, openAnswerQueue } from './answer-queue.ts';
 
 let folder = '';
@@ -73,4 +75,24 @@ test('answers requests together, but leaves other processes their share', () => 
   assert.equal(taken([1, 1, 1, 1, 1, 1, 1, 1], 32, 2), 4);
   assert.equal(taken([1, 1, 1, 1, 1, 1, 1, 1], 1, 2), 1);
   assert.equal(taken([9, 1], 1, 2), 1);
+  assert.equal(taken([1, 1, 1], 32, 2), 2);
+});
+
+test('a video is a file for as long as it is answered, and counts as waiting', async (context) => {
+  const seen: { file: string; content: string; waiting: number }[] = [];
+  scriptedModels(context, {
+    async predict({ samples: [sample] }) {
+      seen.push({ file: String(sample), content: await readFile(String(sample), 'utf8'), waiting: own.waiting() });
+      return { predictions: [{ kind: 'unreadable', reason: 'is torn' }] };
+    },
+  });
+  const result = { task: 'videoClassification', graph: { layers: [] }, weights: new Map(), preprocessing: {} } as never;
+  const own = await openAnswerQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
+  context.after(() => own.close());
+  assert.deepEqual(await own.ask([{ name: 'a.mp4', bytes: Buffer.from('frames') }]), [{ error: 'is torn' }]);
+  assert.deepEqual(
+    seen.map(({ file, content, waiting }) => [existsSync(file), content, waiting]),
+    [[false, 'frames', 1]],
+  );
+  assert.equal(own.waiting(), 0);
 });

@@ -46,3 +46,70 @@ test('refuses by its name what it cannot do, and what is wrong', () => {
   );
   assert.throws(() => chatRequestIn([]), /found \[\]; expected JSON: /);
 });
+
+test('has the options that were sent, and the usual ones for the others', () => {
+  const sent = {
+    temperature: 0,
+    top_p: 0.5,
+    seed: 7,
+    stop: ['', 'x'],
+    stream: true,
+    stream_options: { include_usage: true },
+  };
+  assert.deepEqual(chatRequestIn({ messages, ...sent }), {
+    ...{ turns: messages, tokens: 4096, temperature: 0, topP: 0.5, seed: 7 },
+    ...{ stops: ['x'], isStreamed: true, streamsUsage: true },
+  });
+  assert.deepEqual(chatRequestIn({ messages, stream_options: { include_usage: null } }), {
+    ...{ turns: messages, tokens: 4096, temperature: 0.8, topP: 0.95, seed: undefined },
+    ...{ stops: [], isStreamed: false, streamsUsage: false },
+  });
+});
+
+test('answers alike with every field and value that asks for nothing', () => {
+  const idle = {
+    ...{ user: 'ann', metadata: { a: 'b' }, store: true, service_tier: 'auto', safety_identifier: 'a' },
+    ...{ parallel_tool_calls: true, prompt_cache_key: 'a', prompt_cache_retention: '24h', modalities: ['text'] },
+    ...{ functions: [], logprobs: false, top_logprobs: 0, logit_bias: {}, frequency_penalty: 0 },
+  };
+  for (const choice of ['none', 'auto']) {
+    const sent = { messages, ...idle, tool_choice: choice, function_call: choice };
+    assert.deepEqual(chatRequestIn(sent), chatRequestIn({ messages }));
+  }
+});
+
+test('takes each option up to its limit, and refuses it beyond', () => {
+  for (const [field, last, beyond] of [
+    ['temperature', 0, -0.1],
+    ['temperature', 100, 100.1],
+    ['top_p', 0, -0.1],
+    ['top_p', 1, 1.1],
+    ['max_tokens', 1, 1.5],
+    ['max_completion_tokens', 1, 0],
+    ['seed', 1, 1.5],
+    ['stop', 'x'.repeat(256), 'x'.repeat(257)],
+    ['stop', Array(16).fill('x'), Array(17).fill('x')],
+  ] as const) {
+    assert.doesNotThrow(() => chatRequestIn({ messages, [field]: last }));
+    assert.throws(() => chatRequestIn({ messages, [field]: beyond }), { field, mistake: 'invalid_value' });
+  }
+});
+
+test('says what it has found, as far as sixty characters go', () => {
+  const saying = (message: object) => ({ messages: [...messages, { role: 'user', content: '', ...message }] });
+  for (const [sent, message] of [
+    [null, /^found null; expected JSON: /],
+    ['x'.repeat(58), /^found "x{58}"; expected JSON: /],
+    ['x'.repeat(59), /^found "x{59}…; expected JSON: /],
+    [{ messages, seed: 0.5 }, 'seed: expected a whole number'],
+    [
+      saying({ role: undefined }),
+      'messages[1].role: found nothing; expected one of system, developer, user, assistant',
+    ],
+    [saying({ content: [{ type: 'text', text: 7 }] }), 'messages[1].content[0].text: found 7; expected a text'],
+    [saying({ function_call: {} }), /^messages\[1\]\.function_call: found \{\}, which Thaw does not support/],
+    [saying({ audio: {} }), /^messages\[1\]\.audio: found \{\}, which Thaw does not support/],
+  ] as const) {
+    assert.throws(() => chatRequestIn(sent), { code: 'DataInvalid', message });
+  }
+});

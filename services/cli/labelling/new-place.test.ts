@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { mkdir } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { folderWriter } from '@thaw/datasets/formats/folders/write-folders.ts';
+import { listWriter } from '@thaw/datasets/formats/lists/write-list.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { pretendMachine } from '../processes/testing/pretended-machine.ts';
+import { placeNamed, requireNew } from './new-place.ts';
+
+test('a list gets its ending, and a name where only its folder is given', () => {
+  assert.deepEqual(
+    ['todo', 'todo.CSV', 'todo/'].map((to) => placeNamed(to, listWriter)),
+    ['todo.csv', 'todo.CSV', 'todo/labels.csv'],
+  );
+  assert.equal(placeNamed('todo/', folderWriter), 'todo/');
+});
+
+test('an empty folder is new for a folder of labels, but not for a list', async (context) => {
+  const place = path.join(await temporaryFolder(context), 'todo');
+  await mkdir(place);
+  await requireNew(place, 'todo', folderWriter);
+  await assert.rejects(requireNew(place, 'todo', listWriter), {
+    code: 'OutputConflict',
+    message: /^--to todo: found something there already; expected a new file/,
+  });
+});
+
+test('a place in a folder that may not be written is refused', async (context) => {
+  const readOnly = await temporaryFolder(context);
+  pretendMachine(context, { readOnly });
+  await assert.rejects(requireNew(path.join(readOnly, 'todo'), 'todo', folderWriter), { code: 'StorageFailed' });
+});

@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict';
+import { readdir, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import type { Result } from '../results/open-result.ts';
+import { chosenWriter } from './chosen-writer.ts';
+import { writeLabels } from './write-labels.ts';
+
+/** Labels the middle of a file of texts as a cat, in a form. */
+async function labelling(context: TestContext, form: string, changes: Partial<Result> = {}) {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { texts: '--One?\nTwo.--' });
+  const result = { name: 'pets', task: 'textClassification', labels: ['cat'], preprocessing: {}, ...changes } as Result;
+  const label = { kind: 'classes', name: 'cat', score: 0.5 } as const;
+  const sample = { name: 'a', file: path.join(folder, 'texts'), piece: { offset: 2, bytes: 9 }, below: 'a.txt' };
+  const target = { result, writer: await chosenWriter(result, form), place: path.join(folder, 'todo') };
+  return {
+    folder,
+    write: () => writeLabels([{ ...sample, label, doubt: 0.25, size: undefined }], target),
+    read: (name = '') => readFile(path.join(target.place, name), 'utf8'),
+  };
+}
+
+test('a text that stood in a list becomes a file of its own', async (context) => {
+  const { write, read } = await labelling(context, 'folders');
+  await write();
+  assert.equal(await read('cat/a.txt'), 'One?\nTwo.');
+});
+
+test('two texts that are judged together have a column each, called as in training', async (context) => {
+  const { write, read } = await labelling(context, 'csv', {
+    preprocessing: { hasPairs: true },
+    columns: { label: 'pet' },
+  });
+  await write();
+  assert.equal(await read(), '"text","text_pair","pet","probability"\n"One?","Two.","cat",0.5\n');
+});
+
+test('a form that has the texts in it gets its own files, and no copies', async (context) => {
+  const { folder, write, read } = await labelling(context, 'labelstudio');
+  await write();
+  assert.deepEqual((await readdir(path.join(folder, 'todo'))).sort(), ['label_config.xml', 'tasks.json']);
+  const [{ data, predictions }] = JSON.parse(await read('tasks.json'));
+  assert.deepEqual([data.text, predictions[0].model_version, predictions[0].score], ['One?\nTwo.', 'pets', 0.75]);
+});
+
+test('labels that have come to the place meanwhile stay, and nothing half written is left', async (context) => {
+  const { folder, write, read } = await labelling(context, 'folders');
+  await writeFiles(folder, { 'todo/cat/a.txt': 'corrected' });
+  await assert.rejects(write(), { code: 'StorageFailed' });
+  assert.deepEqual([(await readdir(folder)).sort(), await read('cat/a.txt')], [['texts', 'todo'], 'corrected']);
+});
