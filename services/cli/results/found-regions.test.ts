@@ -105,3 +105,15 @@ test('of a long video its length is seen, with the lowest score of moments', asy
   const { size, scoreMin } = (await regions?.seen({ name: 'a', file }, new Float32Array(24))) ?? {};
   assert.deepEqual([size?.width, scoreMin], [2, 0.25]);
 });
+
+test('no mask is written over another one, also where a picture is called like a numbered one', async (context) => {
+  const names = ['x/a.jpg', 'y/a.jpg', 'a-2.jpg', 'a-3.jpg', 'z/a.jpg'];
+  assert.deepEqual(await written(context, { masks: 'm' }, names), [
+    'm',
+    'm/a-2-2.png',
+    'm/a-2.png',
+    'm/a-3.png',
+    'm/a-4.png',
+    'm/a.png',
+  ]);
+});

@@ -102,11 +102,13 @@ function requireFitting(options: RegionOptions, task: TaskName): void {
 
 /** Makes a file name for each picture; the second picture of the same name gets a number. */
 function uniqueNames(): (name: string) => string {
+  /** The stems that were given out, each with the last number that was put behind it. */
   const used = new Map<string, number>();
   return (name) => {
     const stem = path.basename(name, path.extname(name));
-    const times = (used.get(stem) ?? 0) + 1;
-    used.set(stem, times);
-    return times === 1 ? `${stem}.png` : `${stem}-${times}.png`;
+    let [free, number] = [stem, used.get(stem) ?? 1];
+    while (used.has(free)) free = `${stem}-${++number}`;
+    used.set(free, 1).set(stem, number);
+    return `${free}.png`;
   };
 }
