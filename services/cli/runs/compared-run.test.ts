@@ -36,3 +36,8 @@ test('up to eight numbers are groups of their own, and neighbours of more are ju
   assert.deepEqual(shares(alternating(8)), [['rate', 1]]);
   assert.deepEqual(shares(alternating(16)), [['rate', 0]]);
 });
+
+test('words are groups of their own, however many there are', () => {
+  const runs = [...'abcdefghij'].map((source, i) => run({ source }, i % 2));
+  assert.deepEqual(shares(runs), [['source', 1]]);
+});

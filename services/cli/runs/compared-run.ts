@@ -63,8 +63,8 @@ interface Judged {
 
 function groupOf(field: string, judged: readonly Judged[]): (one: Judged) => string {
   const values = new Set(judged.map(({ settings }) => settingText(settings[field])));
-  if (values.size <= groupsMax * 2) return ({ settings }) => settingText(settings[field]);
   const sorted = judged.map(({ settings }) => Number(settings[field])).toSorted((a, b) => a - b);
+  if (values.size <= groupsMax * 2 || sorted.some(Number.isNaN)) return ({ settings }) => settingText(settings[field]);
   return ({ settings }) =>
     String(Math.floor((groupsMax * sorted.indexOf(Number(settings[field]))) / Math.max(1, sorted.length)));
 }
