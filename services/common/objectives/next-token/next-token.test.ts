@@ -1,9 +1,12 @@
+import * as tf from '@tensorflow/tfjs-core';
+import { assertNear } from '../../testing/assert-near.ts';
+import '@tensorflow/tfjs-backend-cpu';
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { sumEvaluated } from '../../evaluation/evaluation-sums.ts';
 import { newTally } from '../../evaluation/totals.ts';
 import { unscaled } from '../objective.ts';
-import { nextToken } from './next-token.ts';
+import { lossesOf, nextToken } from './next-token.ts';
 
 const { evaluation } = nextToken;
 const network = { outputs: 50, scale: unscaled };
@@ -42,7 +45,28 @@ it('refuses sums that lack one, and texts that are not in the set', () => {
   const expected = { ...network, temperatures: [], samples: 1 };
   const found = evaluated([[1, 0.5], [2, 0.5]]); // biome-ignore format: a table
   assert.match(evaluation.problem(found, expected) ?? '', /^reported part 0, which has a sample that can be none/);
-  const [part] = found.parts;
-  const without = { ...found, parts: part ? [{ ...part, sums: {} }] : [] };
-  assert.equal(evaluation.problem(without, { ...expected, samples: 2 }), 'reported part 0, which lacks a sum');
+  for (const sums of [{}, { loss: 1 }, { nextTokens: 1 }] as Record<string, number>[]) {
+    const without = { ...found, parts: found.parts.map((part) => ({ ...part, sums })) };
+    assert.equal(evaluation.problem(without, { ...expected, samples: 2 }), 'reported part 0, which lacks a sum');
+  }
+});
+
+it('takes a part without a text, which has no loss', () => {
+  assert.equal(evaluation.problem(evaluated([]), { ...network, temperatures: [], samples: 1 }), null);
+  const metrics = evaluation.metrics(sumEvaluated([evaluated([])]), network);
+  assert.deepEqual(metrics, { loss: 0, perplexity: 1, nextTokens: 0, count: 0 });
+});
+
+it('refuses an output that is no number, and names its sample', () => {
+  const samples = [[1, 0.5], [2, Number.NaN]] as const; // biome-ignore format: a table
+  assert.throws(() => evaluated(samples), { code: 'NonFinite', message: 'the output for sample 1 is NaN' });
+});
+
+it('has the probabilities less 1 at the token as gradient, by the weight of each row', async () => {
+  await tf.setBackend('cpu');
+  tf.tidy(() => {
+    const logits = tf.log(tf.tensor2d([1, 2, 5, 2, 1, 1], [2, 3]));
+    const gradientOf = tf.grad((rows) => lossesOf(tf, rows, tf.tensor1d([2, 1], 'int32')));
+    assertNear(gradientOf(logits, tf.tensor1d([8, 4])).dataSync(), [1, 2, 5 - 8, 2, 1 - 4, 1]);
+  });
 });

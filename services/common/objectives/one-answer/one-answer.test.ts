@@ -63,3 +63,74 @@ test('wrong answers are reported beside the right ones, the furthest off first',
     [0.49, 0.49, 0.49],
   );
 });
+
+const [ofAda, ofHim] = ['was Ada Byron', 'not by him'];
+const undecided = pointingAt(-1, -1);
+const doubled = (logits: number[]): number[] => logits.map((logit) => 2 * logit);
+
+/** The rows of one question about two windows, of which the second has the right answer. */
+function twoWindows(outputs: readonly number[][], right: string, mayLack = true) {
+  return [ofAda, ofHim].map((text, place) => {
+    const window = aWindow(text, { place, count: 2, mayLack });
+    const asked = { first: 3 * place, last: 3 * place, right: right === '' ? [] : [right], window };
+    const label: RightAnswer = { kind: 'answer', width: 4, height: 1, ...asked };
+    return { label, outputs: outputs[place] as number[] };
+  });
+}
+
+const windowCases: readonly (readonly [what: string, outputs: number[][], answer: string, mayLack?: boolean])[] = [
+  ['the first one answers where it is surer', [doubled(pointingAt(2, 3)), pointingAt(1, 1)], 'Ada Byron'],
+  ['the second one answers where it is surer', [pointingAt(2, 3), doubled(pointingAt(1, 1))], 'not'],
+  ['the first word of the first one answers where all is as likely', [undecided, undecided], 'was'],
+  ['one answers however sure the other is of having no answer', [doubled(pointingAt(0, 0)), pointingAt(3, 3)], 'him'],
+  ['none answers where both are sure of having no answer', [pointingAt(0, 0), pointingAt(0, 0)], ''],
+  ['one answers all the same where every question has an answer', [pointingAt(0, 0), pointingAt(0, 0)], 'was', false],
+];
+
+for (const [what, outputs, answer, mayLack] of windowCases) {
+  test(`of two windows ${what}`, () => {
+    const rows = twoWindows(outputs, answer, mayLack);
+    const windows = rows.map(({ label }) => label.window as AskedWindow);
+    assert.equal(answerTo(windows, ...outputs).fields.answer, answer);
+    const judged = (given: typeof rows) => evaluated(oneAnswer, { outputs: 2, scale }, given).metrics;
+    assert.deepEqual(judged(rows), { loss: 0, exactMatch: 1, answerF1: 1, count: 1 });
+    assert.deepEqual(judged(twoWindows(outputs, 'Babbage', mayLack)), {
+      loss: 0,
+      exactMatch: 0,
+      answerF1: 0,
+      count: 1,
+    });
+  });
+}
+
+test('of several windows only that with the answer can be a mistake, and only in the test set', () => {
+  const rows = twoWindows([pointingAt(1, 1), pointingAt(1, 1)], 'him');
+  const mistakes = (isTest: boolean) =>
+    evaluated(oneAnswer, { outputs: 2, scale, isTest }, rows)
+      .details([], { ids: [] })
+      .worstMistakes.map(({ id }) => id);
+  assert.deepEqual([mistakes(true), mistakes(false)], [['sample 1'], []]);
+});
+
+test('a set without questions has figures of 0', () => {
+  const { metrics } = evaluated(oneAnswer, { outputs: 2, scale }, []);
+  assert.deepEqual(metrics, { loss: 0, exactMatch: 0, answerF1: 0, count: 0 });
+});
+
+test('a word begins at its first token and ends at its last', () => {
+  const words = [
+    { start: 0, end: 3, token: 1, tokens: 1 },
+    { start: 4, end: 12, token: 2, tokens: 2 },
+  ];
+  assert.deepEqual(answerTo([aWindow('Ada Lovelace', { words })], pointingAt(2, 3)).shown, [['Lovelace', '49.0 %']]);
+});
+
+test('a text without words has no answer, even where every question has one', () => {
+  const { shown } = answerTo([aWindow('', { mayLack: false })], undecided);
+  assert.deepEqual(shown, [['(the text does not say)', '100.0 %']]);
+});
+
+test('the last layer has a bias, as the heads of published networks have', () => {
+  const layers = oneAnswer.output({ names: [], values: [] }, { kind: 'crossEntropy' });
+  assert.deepEqual(layers, [{ kind: 'dense', units: 2, activation: 'linear', useBias: true }]);
+});

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import type { Seen } from '../objective.ts';
 import { classAnswers } from './answers.ts';
 
 const labels = ['cat', 'dog', 'emu'];
@@ -22,4 +23,11 @@ it('has every probability in its fields, whatever the labels are called', () => 
   const { label, probability, probabilities } = JSON.parse(JSON.stringify(fields)) as Record<string, unknown>;
   assert.deepEqual([label, probability], ['__proto__', 0.5]);
   assert.deepEqual(Object.entries(probabilities as object).sort(), [['10', 0.25], ['2', 0.25], ['__proto__', 0.5]]); // biome-ignore format: one pair a label
+});
+
+it('suggests the most probable class, doubted by how close the second comes', () => {
+  assert.deepEqual(classAnswers.suggest?.(Float32Array.of(0.25, 0.625, 0.125), labels, {} as Seen), {
+    doubt: 1 - (0.625 - 0.25),
+    label: { kind: 'classes', name: 'dog', score: 0.625 },
+  });
 });

@@ -90,3 +90,11 @@ for (const [what, classWeights, counts, message] of refused) {
     );
   });
 }
+
+test('of many classes without a weight ten are named, and the others counted', () => {
+  const names = [...'abcdefghijklm'];
+  assert.throws(() => resolveClassWeights({ perClass: { a: 1 } }, { names, counts: [] }), {
+    message:
+      /: found no weight for "b", ("\w", ){8}"k" and 2 more; expected one weight for each of "a", .*"j" and 3 more$/,
+  });
+});
