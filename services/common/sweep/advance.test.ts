@@ -89,6 +89,32 @@ describe('a sweep', () => {
     assert.equal(winner, 2);
   });
 
+  it('lets no other trial go on to the next rung when the time is up', () => {
+    const { done } = play(aPlan({ minutes: 1 }), (number) => number, { runsMax: 9 });
+    assert.deepEqual(done.slice(9), ['9@3', '9@9']);
+  });
+
+  it('begins trials up to its last second, and one however late it is', () => {
+    const plan = aPlan({ minutes: 2 });
+    const begun = [120, 121].map((seconds) => advance(plan, [], { atOnce: 2, seconds }).trials.length);
+    assert.deepEqual(begun, [2, 1]);
+  });
+
+  it('fails where no trial is left to choose, though so many may fail', () => {
+    const { failure } = play(aPlan({ trials: 2 }), () => null);
+    assert.equal(failure, 'found 2 trials that failed; the first one says\ntrial 1: out of memory');
+  });
+
+  it('pauses trials after the stages that they share, and tests the best one without a pause', () => {
+    const plan = aPlan();
+    const sharing = { ...plan, shape: { ...plan.shape, sharedStages: 2 } };
+    const { trials } = advance(sharing, [], { atOnce: 2, seconds: 0 });
+    const runs = (winner: number | null) =>
+      wantedRuns(sharing, { trials, winner }).map(({ trial, pause }) => [trial.number, pause]);
+    assert.deepEqual([runs(null)[0], runs(2)], [[1, { stage: 2, epochs: 1 }], [[2, null]]]);
+    assert.equal(afterRun(trials[0] as Trial, { standing: null, isTrained: true }).state, 'failed');
+  });
+
   it('trains every trial to its end and its test where all are tested', () => {
     const plan = aPlan({ halving: undefined, testAll: true });
     const begun = advance(plan, [], { atOnce: 9, seconds: 0 });
@@ -120,6 +146,8 @@ for (const [epochs, trials, halving, rungs] of [
   [12, 12, { factor: 3 }, [1, 3, 9]],
   [2, 100, { factor: 3 }, []],
   [20, 8, { factor: 2, epochs: 3 }, [3, 6, 12]],
+  [16, 8, { factor: 2 }, [2, 4, 8]],
+  [243, 243, { factor: 3 }, [1, 3, 9, 27, 81]],
   [20, 8, undefined, []],
 ] as const) {
   it(`compares ${trials} trials of ${epochs} epochs after ${rungs.join(', ') || 'none'}`, () => {

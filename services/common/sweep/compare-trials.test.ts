@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { promoted, type Trial } from './compare-trials.ts';
+import { promoted, ranked, type Trial } from './compare-trials.ts';
 
 const rules = { trials: 9, rungs: [1, 2], factor: 2, isLessBetter: false, testAll: false, failuresMax: 9 };
 
@@ -67,8 +67,35 @@ for (const [what, told, expected] of [
     ],
     undefined,
   ],
+  [
+    'none that is alone on its rung, however good it was on the one before',
+    [
+      ['paused', 0.1],
+      ['paused', 0.9, 0.9],
+    ],
+    undefined,
+  ],
 ] as const satisfies readonly [string, readonly Told[], number | undefined][]) {
   test(`of paused trials goes on ${what}`, () => {
     assert.equal(promoted(trialsOf(told), rules)?.number, expected);
   });
 }
+
+test('of equal trials the first one goes on, in whatever order they are listed', () => {
+  const trials = trialsOf([['paused', 0.5], ['paused', 0.5]]).toReversed(); // biome-ignore format: a table
+  assert.deepEqual([promoted(trials, rules)?.number, ranked(trials, rules)[0]?.number], [1, 1]);
+});
+
+test('trained trials rank first, by their values alone, and the others by how far they came', () => {
+  const trials = trialsOf([
+    ['paused', 0.9],
+    ['trained', 0.1, 0.1, 0.2],
+    ['paused', 0.8, 0.6],
+    ['running'],
+    ['trained', 0.3],
+    ['paused', 0.5, 0.7],
+  ]);
+  const order = (isLessBetter: boolean) => ranked(trials, { isLessBetter }).map(({ number }) => number);
+  assert.deepEqual(order(false), [5, 2, 6, 3, 1]);
+  assert.deepEqual(order(true), [2, 5, 3, 6, 1]);
+});

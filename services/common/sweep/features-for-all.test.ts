@@ -40,6 +40,8 @@ it('asks for nothing where all trials train the same layers, or others of anothe
   assert.equal(cacheOf({ 'train.l2': { values: [0, 0.1] } }, { 'train.l2': 0 }), undefined);
   const adapters = { 'model.adapters': { values: [{ rank: 4 }, { rank: 8 }] } };
   assert.equal(cacheOf(adapters, { 'model.adapters': { rank: 4 } }), undefined);
+  const models = { 'model.source': { values: ['file:a', 'file:b'] }, [stage]: { values: [['last(1)'], ['last(2)']] } };
+  assert.equal(cacheOf(models, { 'model.source': 'file:b', [stage]: ['last(1)'] }), undefined);
 });
 
 it('asks for no more blocks than every network has, where a preset names them', () => {

@@ -57,6 +57,7 @@ test('a file is that of a sweep by its kind alone', () => {
 test('a sweep may be written as JSON, as kubectl takes it', () => {
   const sweep = { kind: 'FineTuneSweep', spec: { job: 'job.yaml' } };
   assert.ok(isSweep(JSON.stringify(sweep)) && isSweep(JSON.stringify(sweep, null, 2)));
+  assert.ok(isSweep(`\n ${JSON.stringify(sweep)}`));
   assert.ok(!isSweep(JSON.stringify({ kind: 'FineTuneJob', metadata: { annotations: sweep } })));
   for (const text of ['{FineTuneSweep', '{', '']) assert.ok(!isSweep(text));
 });
@@ -72,5 +73,38 @@ test("what is wrong with a sweep's job is said at its place, in the sweep or in 
   };
   assert.throws(parse('train: {l2: -1}', true), { message: /^job\.yaml:4:13: spec\.job\.train\.l2: found -1/ });
   assert.throws(parse('train: {l2: -1}', false), { message: /^sweep\.yaml:7:17: spec\.job\.train\.l2: found -1/ });
+  assert.throws(parse('train: {l3: 1}', true), { message: /^job\.yaml:4:9: .*unknown key "l3"/ });
+  assert.throws(parse('train: {l3: 1}', false), { message: /^sweep\.yaml:7:13: .*unknown key "l3"/ });
   assert.throws(parse("repeat: {schedule: '@daily'}", true), { message: /^job\.yaml:4:1: .*whose trials run once/ });
+});
+
+test('both ends of a range have to make a job, and the innermost field that is tried is blamed', () => {
+  const smoothing = 'train.loss.crossEntropy.labelSmoothing';
+  assert.throws(() => parsedWith(`${smoothing}: {uniform: {min: 0, max: 2}}`), /labelSmoothing: 2: found 2; /);
+  assert.throws(() => parsedWith('{train: {values: [{}]}, train.seed: {values: [-1]}}'), /: train\.seed: -1: /);
+});
+
+test('fields of the sweep itself are refused at their place, beyond their bounds or unknown', () => {
+  for (const [field, message] of [
+    ['trails: 3', /^my rates\.yaml:4:3: spec\.trails: found the unknown key/],
+    ['trials: 0', /^my rates\.yaml:4:11: spec\.trials: found 0; expected at least 1$/],
+    ['trials: 1001', /expected at most 1000$/],
+    ['atOnce: 0', /expected at least 1$/],
+    ['minutes: 0', /expected more than 0$/],
+    ['halving: {factor: 1}', /expected at least 2$/],
+    ['halving: {epochs: 0}', /spec\.halving\.epochs: found 0/],
+    ['metric: top5', /spec\.metric: found "top5"/],
+  ] as const) {
+    assert.throws(() => parsedWith('train.seed: {values: [1]}', `  ${field}\n`), { code: 'JobInvalid', message });
+  }
+  assert.throws(() => parsedWith('{}'), /found no parameter; expected at least one/);
+  assert.throws(() => parsedWith('train.seed: {values: []}'), /values: found .*; expected at least 1/);
+  assert.throws(() => parsedWith('train.l2: {logUniform: {min: 0, max: 1}}'), /min: found 0; expected more than 0/);
+});
+
+test('a sweep with nothing in its spec is refused, and of very many problems twenty are told', () => {
+  const empty = { text: 'kind: FineTuneSweep\nspec:\n', fileName: 'a.yaml', named: null, set: [] };
+  assert.throws(() => parseSweep(empty), { code: 'JobInvalid' });
+  const wrong = Array.from({ length: 25 }, (_, i) => `field${i}: 1`).join(', ');
+  assert.throws(() => parsedWith(`{${wrong}}`), { message: /^(.+\n){19}.+$/ });
 });

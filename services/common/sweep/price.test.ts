@@ -28,4 +28,6 @@ it('counts what halving and shared stages spare', () => {
   });
   assert.equal(sweepPrice(spec({}), shape).epochs, 12 * 9 + 16);
   assert.equal(sweepPrice(spec({}), { ...shape, sharedStages: 0, sharedEpochs: 0 }).epochs, 12 * 9);
+  assert.equal(sweepPrice(spec({}), { ...shape, sharedStages: 0 }).sharedRuns, 0);
+  assert.equal(sweepPrice(spec({ trials: 1 }), shape).sharedRuns, 1);
 });

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { keyedStream } from '../random/stream.ts';
+import { assertNear } from '../testing/assert-near.ts';
 import type { Settings, SweepSpec } from './schema.ts';
 import { valueAt } from './search-space.ts';
-import { type Observation, searchOf, suggest, trialCount } from './suggest.ts';
+import { densityOf, type Observation, searchOf, suggest, trialCount } from './suggest.ts';
 
 const rate = { logUniform: { min: 1e-5, max: 1e-1 } };
 const parameters: SweepSpec['parameters'] = { 'train.seed': { values: [1, 2] }, 'train.l2': { values: [0, 0.1, 0.2] } };
@@ -58,5 +60,62 @@ describe('the next settings', () => {
       return seen.slice(20).reduce((sum, places) => sum + cost(places), 0) / 20;
     });
     assert.ok((costs[0] as number) < 0.5 * (costs[1] as number), `${costs}`);
+  });
+});
+
+describe('a search', () => {
+  it('learns where any parameter is a range, and tries all of a grid however large', () => {
+    assert.equal(searchOf({ parameters: { ...parameters, rate } }), 'bayesian');
+    const large = { seed: { integers: { min: 1, max: 25 } } };
+    assert.equal(trialCount({ parameters: large, search: { grid: {} } }), 25);
+  });
+
+  it('repeats settings where no others are left', () => {
+    const spec = { parameters: { seed: { values: [1] } }, seed: 1, search: { random: {} } };
+    assert.deepEqual(suggest(spec, { ...trial(1), seen: [{ seed: 1 }] }, []).settings, { seed: 1 });
+  });
+
+  const values = [...'abcd'];
+  /** The values of ten next trials. `tried`: those of earlier ones, the best first. */
+  function nextAfter(tried: string, search: SweepSpec['search'] = { bayesian: {} }): string {
+    const observations = Array.from(tried, (value, rank) => ({ places: { x: values.indexOf(value) / 4 }, rank }));
+    const spec = { parameters: { x: { values } }, seed: 1, search };
+    return Array.from({ length: 10 }, (_, i) => suggest(spec, trial(i), observations.toReversed()).settings.x).join('');
+  }
+
+  it('draws at random until ten trials are known', () => {
+    assert.equal(nextAfter('aabaaaaaa'), nextAfter('', { random: {} }));
+  });
+
+  it('then takes what is frequent in the best quarter and rare among the others', () => {
+    assert.equal(nextAfter('aabaaaaaaa'), 'b'.repeat(10));
+    assert.equal(nextAfter('aacbaaaaaa'), 'c'.repeat(10));
+  });
+});
+
+describe('the density of places', () => {
+  function sharesDrawn(density: ReturnType<typeof densityOf>, ...ranges: (readonly [from: number, to: number])[]) {
+    const stream = keyedStream(1, 'sweep', 'density');
+    const drawn = Array.from({ length: 2000 }, () => density.draw(stream));
+    return ranges.map(([from, to]) => drawn.filter((place) => place >= from && place < to).length / drawn.length);
+  }
+
+  it('counts those of each listed value, beside one that is spread evenly', () => {
+    const density = densityOf([0.1, 0.2, 0.9], 4);
+    assertNear([0, 0.3, 0.8, 1].map(density.at), [9 / 4, 1 / 4, 5 / 4, 5 / 4]);
+    assertNear(sharesDrawn(density, [0, 0.25], [0.25, 0.75]), [9 / 16, 2 / 16], 0.03);
+  });
+
+  it('has a normal distribution around each number, of which nothing is drawn beyond the range', () => {
+    const around = (place: number) => densityOf(new Array<number>(32).fill(place), null);
+    // Scott's rule gives 32 places a deviation of 0.15.
+    const peak = 1 / (0.15 * Math.sqrt(2 * Math.PI));
+    assertNear([0.4, 0.7].map(around(0.4).at), [(1 + 32 * peak) / 33, (1 + 32 * peak * Math.exp(-2)) / 33]);
+    const shares = sharesDrawn(around(0.5), [0.35, 0.65], [0.2, 0.8]);
+    assertNear(shares, [(32 * 0.683 + 0.3) / 33, (32 * 0.954 + 0.6) / 33], 0.03);
+    assert.deepEqual(
+      [0.05, 0.95].flatMap((place) => sharesDrawn(around(place), [0, 1])),
+      [1, 1],
+    );
   });
 });

@@ -92,7 +92,7 @@ interface Density {
 }
 
 /** The density of places: counts for a list of `bins` values, else kernels of one width. Both have a uniform part. */
-function densityOf(places: readonly number[], bins: number | null): Density {
+export function densityOf(places: readonly number[], bins: number | null): Density {
   const total = places.length + 1;
   if (bins !== null) {
     const binOf = (place: number): number => Math.min(bins - 1, Math.floor(place * bins));

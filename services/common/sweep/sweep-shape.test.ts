@@ -2,17 +2,24 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, it } from 'node:test';
+import { parse } from 'yaml';
 import { repositoryRoot } from '../../setup/locations.mjs';
+import type { JobFile } from '../job/schema/job.ts';
 import { parseSweep } from './parse-sweep.ts';
 import { stagesOfJob } from './stages-of-job.ts';
-import { sweepShape } from './sweep-shape.ts';
+import { type JobStages, sweepShape } from './sweep-shape.ts';
 
 const text = await readFile(path.join(repositoryRoot, 'examples', 'digits-sweep.yaml'), 'utf8');
 
-function shapeOf(changed: string) {
+function shapeOf(changed: string, stagesOf: (job: JobFile) => JobStages = stagesOfJob) {
   const parsed = parseSweep({ text: changed, fileName: 'digits-sweep.yaml', named: null, set: [] });
-  return sweepShape(parsed, async ({ job }) => stagesOfJob(job));
+  return sweepShape(parsed, async ({ job }) => stagesOf(job));
 }
+
+const { job } = parse(text).spec;
+/** A sweep of the same job with other parameters. */
+const trying = (parameters: object, more: object = {}): string =>
+  JSON.stringify({ kind: 'FineTuneSweep', spec: { job, parameters, ...more } });
 
 describe('what trials share, by their job files alone', () => {
   it('is the first stage of the digits, which only the augmentation changes', async () => {
@@ -32,5 +39,46 @@ describe('what trials share, by their job files alone', () => {
 
   it('knows no epochs of a stage that is measured in steps', async () => {
     assert.equal((await shapeOf(text.replace('epochs: 9', 'steps: 900'))).epochs, Number.POSITIVE_INFINITY);
+  });
+});
+
+describe('the shape of a sweep', () => {
+  const [replicas, seed] = [{ values: [1, 2] }, { values: [1, 2, 3] }];
+
+  it('has the fields that change the earliest stages first, and the most epochs that a trial has', async () => {
+    const epochs = 'train.schedule.stages[1].epochs';
+    const parameters = {
+      'trainers.replicas': replicas,
+      [epochs]: { integers: { min: 9, max: 12 } },
+      'train.seed': seed,
+    };
+    assert.deepEqual(await shapeOf(trying(parameters, { metric: 'macroF1' })), {
+      ...{ sharedStages: 1, sharedEpochs: 8, epochs: 12, metric: 'macroF1' },
+      ...{ order: ['train.seed', epochs, 'trainers.replicas'], early: ['train.seed'] },
+    });
+  });
+
+  it('never has the last stage of a trial among the shared ones', async () => {
+    const { stages } = job.train.schedule;
+    const sharedBy = async (parameters: object) => (await shapeOf(trying(parameters))).sharedStages;
+    assert.equal(await sharedBy({ 'trainers.replicas': replicas }), 1);
+    const shorter = { values: [stages, stages.slice(0, 1)] };
+    assert.equal(await sharedBy({ 'trainers.replicas': replicas, 'train.schedule.stages': shorter }), 0);
+  });
+
+  it('shares no stage between trials of other networks', async () => {
+    assert.equal((await shapeOf(trying({ 'model.input.size': { values: [64, 96] } }))).sharedStages, 0);
+  });
+
+  it('needs the most that any trial does, and a pass for the features of each trial that is begun', async () => {
+    const reckoned = (trial: JobFile): JobStages => {
+      const { seed: own } = trial.spec.train;
+      const stage = { trainSeconds: 17, features: `${own}`, passSeconds: 20, isStoredBefore: false };
+      const needs = { trainers: own, processors: 5 - own, memoryBytes: 10 * own };
+      return { ...stagesOfJob(trial), needs, times: { startSeconds: 5, testSeconds: own, stages: [stage] } };
+    };
+    const { needs, times } = await shapeOf(trying({ 'train.seed': seed }, { trials: 2 }), reckoned);
+    assert.deepEqual(needs, { trainers: 3, processors: 4, memoryBytes: 30 });
+    assert.deepEqual(times, { startSeconds: 5, testSeconds: 2, passSeconds: 40, sharedSeconds: 0, epochSeconds: 1 });
   });
 });

@@ -47,5 +47,18 @@ it('takes for each round of trials as long as those that train one after another
   assert.equal(sweepSeconds({}, shape, price, 1), 20 + 2 * 8 + 12 * (5 + 2) + (5 + 16) + ending);
   assert.equal(sweepSeconds({}, shape, price, 4), 20 + 2 * 8 + 3 * (5 + 2) + (5 + 16) + ending);
   assert.equal(sweepSeconds({ minutes: 1 }, shape, price, 1), 60 + (5 + 18) + ending, 'only the best one goes on');
+  assert.equal(sweepSeconds({ minutes: 1.5 }, shape, price, 1), 90 + (5 + 18) + ending);
   assert.equal(sweepSeconds({}, { epochs: 9 }, price, 1), null, 'the pace is not known');
+});
+
+it('counts a shorter pass for each other value, and none where no layer is frozen', () => {
+  const passing = (features: string, passSeconds: number) => {
+    const stages = [{ trainSeconds: 9, features, passSeconds, isStoredBefore: false }];
+    return { times: { startSeconds: 5, testSeconds: 3, stages }, epochs: 9 };
+  };
+  const passes = (ofFirst: number, ofOthers: number) => {
+    const changed = [{ parameter: values(4), ...passing('small', ofOthers) }];
+    return sweepTimes({ first: passing('large', ofFirst), changed, sharedStages: 0, trials: 12 }).passSeconds;
+  };
+  assert.deepEqual([passes(20, 10), passes(0, 0)], [20 + 3 * 10, 0]);
 });

@@ -27,6 +27,7 @@ test('a trial that is trained counts with the best epoch of its last stage, one 
   assert.equal(progressOf({ ...soFar, judged: [], isTrained: false }).standing, null);
   const byLoss = progressOf({ ...soFar, metric: 'loss', isTrained: true });
   assert.equal(byLoss.standing?.value, 0.3);
+  assert.equal(progressOf({ ...soFar, metric: 'macroF1', isTrained: true }).standing, null);
 });
 
 test('a sweep says how many trials have an outcome, and which is the best of them', () => {
@@ -44,6 +45,10 @@ test('a sweep says how many trials have an outcome, and which is the best of the
   const { tried, best } = sweepProgress(plan, { trials, winner: undefined } as never);
   assert.equal(tried, '3/9');
   assert.deepEqual([best?.figure, best?.settings], ['accuracy 75.0 %', 'l2 2']);
+  const progressWith = (more: object) => sweepProgress(plan, { trials: [{ ...trial(2, 0.5), ...more }] } as never);
+  const chosen = { job: 'rates-2', figure: 'accuracy 50.0 %', settings: 'l2 2' };
+  assert.deepEqual(progressWith({}), { tried: '1/9', best: chosen });
+  assert.equal(progressWith({ test: { loss: 2, accuracy: Number.NaN } }).tested, 'loss 2.0000 ± –');
   assert.equal(sweepProgress(plan, { trials, winner: 1 } as never).best?.figure, 'accuracy 50.0 %');
   assert.deepEqual(sweepProgress(plan, { trials: [trial(1)], winner: undefined } as never), { tried: '0/9' });
 });
@@ -55,4 +60,8 @@ test("a sweep's trials have folders by their numbers", () => {
     [path.join('out', 'trials', '007'), path.join('out', 'trials', '012.yaml')],
   );
   assert.ok(!ownSweepFiles('out').includes(files.page));
+  assert.deepEqual(
+    [files.page, ...ownSweepFiles('out')].map((file) => path.relative('out', file)),
+    ['report.html', 'sweep.json', 'best', 'best.yaml', 'trials'],
+  );
 });
