@@ -13,6 +13,7 @@ test('philox4x32-10 gives the known answers of the Random123 distribution', () =
 test('a stream depends on every part of its key', () => {
   const first = (...parts: (string | number)[]) => keyedStream(7, 'order', ...parts).uint32();
   const values = [first(0, 'a'), first(1, 'a'), first(0, 'b'), first('0a'), keyedStream(8, 'order', 0, 'a').uint32()];
+  values.push(keyedStream(7, 'split', 0, 'a').uint32());
   assert.equal(new Set(values).size, values.length);
   assert.equal(first(0, 'a'), first(0, 'a'));
 });
@@ -37,4 +38,15 @@ test('numbers are spread evenly over their range, and never reach its end', () =
     assert.ok(Math.abs(drawn.filter((one) => one === value).length - 1000) < 120);
   }
   assert.deepEqual([Math.max(...drawn), stream.below(1)], [2, 0]);
+});
+
+test('a bound that does not divide 2^32 favours no number', () => {
+  const stream = keyedStream(1, 'order', 'large');
+  const low = Array.from({ length: 900 }, () => stream.below(3 * 2 ** 30)).filter((one) => one < 2 ** 30);
+  assert.ok(Math.abs(low.length - 300) < 50, `${low.length} of 900 lie in the first third`);
+});
+
+test('every order of three can be drawn', () => {
+  const stream = keyedStream(1, 'order', 'three');
+  assert.equal(new Set(Array.from({ length: 100 }, () => permutation(stream, 3).join())).size, 6);
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { judgeRun } from './serving.ts';
+import type { Metrics } from '../results/figures.ts';
+import { judgeRun, servingText } from './serving.ts';
 
 const plan = { serve: 'ifBetter', metric: 'loss', served: { run: 'a-1' } } as const;
 const figures = (accuracy: number, loss: number, more = {}) => ({ accuracy, ...more, loss, count: 100 });
@@ -35,4 +36,25 @@ it('serves a worse model, and one that was not compared, only where the job says
 it('serves the first model of a job, however poor it is', () => {
   const judged = judgeRun({ serve: 'ifBetter', metric: 'loss' }, figures(0, 9));
   assert.deepEqual(judged, { isServed: true, reason: 'it is the first model of this job' });
+});
+
+it('says how the model compares, and where it is served only because the job says always', () => {
+  const said = (serve: 'ifBetter' | 'always', served?: Metrics) =>
+    servingText(judgeRun({ ...plan, serve }, figures(0.5, 1), served));
+  const compared = 'than a-1 on the same test set: accuracy 50.0 % against';
+  assert.equal(said('always', figures(0.25, 1)), `served: better ${compared} 25.0 %`);
+  assert.equal(said('always', figures(0.75, 1)), `served: no better ${compared} 75.0 %; repeat.serve is always`);
+  assert.equal(said('ifBetter', figures(0.75, 1)), `not served: no better ${compared} 75.0 %`);
+  const untested = 'a-1 cannot be compared, because it was not tested';
+  assert.equal(said('always'), `served: ${untested}; repeat.serve is always`);
+  assert.equal(said('ifBetter'), `not served: ${untested}; with repeat.serve: always the next run replaces it`);
+});
+
+it('goes by the loss where there is no other figure, and keeps what it compared with', () => {
+  const test = { loss: 2, count: 9 };
+  assert.deepEqual(judgeRun(plan, test, test), {
+    isServed: false,
+    reason: 'no better than a-1 on the same test set: loss 2.0000 against 2.0000',
+    before: { run: 'a-1', test },
+  });
 });

@@ -17,3 +17,8 @@ it('says nothing where little is gained, the number is asked for already, or not
   assert.equal(said(10, 1140, 10), null);
   assert.equal(adviceText({ trainersAsked: 2, advice: null }), null);
 });
+
+it('rounds what is saved to seconds, from a minute on to minutes', () => {
+  const saved = [10, 41.6, 60, 100, 3600].map((seconds) => /save (.*);/.exec(said(3, seconds) ?? '')?.[1]);
+  assert.deepEqual(saved, ['10 s', '42 s', '1 min', '2 min', '1 h 0 min']);
+});

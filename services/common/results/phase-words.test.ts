@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type PhaseStatus, phaseWords } from './phase-words.ts';
+import { isWaiting, type PhaseStatus, phaseWords } from './phase-words.ts';
 
 const training = (phase: string, phaseDone = 0, phaseTotal = 0, phaseRemainingSeconds = 0): PhaseStatus => ({
   state: 'Training',
@@ -30,6 +30,7 @@ const cases: readonly (readonly [PhaseStatus, string])[] = [
   [training('compute', 16), 'training'],
   [training('exchange'), 'training'],
   [training('loading'), 'loading'],
+  [{ state: 'Training', reason: '', progress: null }, 'training'],
   [training(''), 'training'],
   [evaluating('validating', 'evaluate'), 'validating 3/9'],
   [evaluating('validating', 'features'), 'computing features 3/9'],
@@ -47,3 +48,7 @@ for (const [status, words] of cases) {
     assert.equal(phaseWords(status), words);
   });
 }
+
+it('takes a job as waiting while it gathers trainers or is suspended', () => {
+  assert.deepEqual(['Gathering', 'Suspended', 'Training'].map(isWaiting), [true, true, false]);
+});

@@ -16,10 +16,19 @@ test('a file of a result is read, or said to be missing, torn, of another versio
   assert.equal((await readResultFile(path.join(folder, 'torn'))).length, 13);
   for (const [name, code, message] of [
     ['gone', 'SourceNotFound', /gone is missing; expected every file that `thaw run` wrote$/],
-    ['torn', 'ModelInvalid', /torn is no whole JSON file \(13 bytes\)/],
+    ['torn', 'ModelInvalid', /torn is no whole JSON file \(13 bytes\): .*JSON/],
+    ['', 'SourceNotFound', / cannot be read: EISDIR/],
     ['later', 'VersionUnknown', /later has version 3; this Thaw knows version 2$/],
     ['wrong', 'ModelInvalid', /wrong: n: /],
   ] as const) {
     await assert.rejects(read(name), { code, message });
   }
+});
+
+test('of what is wrong with a file three fields are named, and none where all of it is', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { list: '[1, 2, 3, 4]' });
+  const file = path.join(folder, 'list');
+  await assert.rejects(readJsonFile(file, z.array(z.string())), { message: /found 1; .*found 3; expected a text$/ });
+  await assert.rejects(readJsonFile(file, z.string()), { message: `${file}: found a list of 4; expected a text` });
 });

@@ -12,6 +12,12 @@ test('files have the names by which other programs and people look for them', ()
     ...['model/config.json', 'model/tokenizer.json', 'model/tokenizer_config.json', 'model/preprocessor_config.json'],
     ...['model/adapter/adapter_config.json', 'model/adapter/adapter_model.safetensors', '.thaw/token'],
     ...['labels.json', 'README.md', 'report.json', 'report.html', 'events.jsonl', 'tensorboard', 'logs'],
+    ...['model/onnx/model.onnx', 'model/model.gguf', 'model/Modelfile', 'model/generation_config.json'],
+    ...['config.json', 'preprocessor_config.json', 'model.safetensors'].map((name) => `model/transformers/${name}`),
+    // Later versions read these in the results and stopped runs of earlier ones.
+    ...['model/graph.json', 'preprocessing.json', 'calibration.json', 'thresholds.json', 'questions.json'],
+    ...['.thaw/job.json', '.thaw/given-job.json', '.thaw/tested-fold.json', '.thaw/trained.safetensors'],
+    ...['.thaw/coordinator.json', '.thaw/mlflow.json', '.thaw/blobs', '.thaw/broker'],
   ]) {
     assert.ok(found.includes(name), name);
   }

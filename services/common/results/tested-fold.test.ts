@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import { sumEvaluated } from '../evaluation/evaluation-sums.ts';
 import { newTally } from '../evaluation/totals.ts';
 import { unscaled } from '../objectives/objective.ts';
+import { oneNumber } from '../objectives/one-number/one-number.ts';
+import { evaluated } from '../objectives/testing/evaluated.ts';
 import { objectiveOf } from '../tasks.ts';
 import { judgedTogether, type TestedFold, testedFoldVersion } from './tested-fold.ts';
 
@@ -55,4 +57,17 @@ test('the answers of all folds are judged as if one model had given them', () =>
 
 test('models with other classes are not judged together', () => {
   assert.equal(judgedTogether([aFold([[0, 0.1]]), aFold([[0, 0.1]], ['a', 'c'])]), null);
+  const fold = aFold([[0, 0.1]]);
+  assert.equal(judgedTogether([fold, fold, { ...fold, outputs: 3 }]), null);
+  assert.equal(judgedTogether([]), null);
+});
+
+test('errors of numbers are judged in their own unit, whatever deviations each fold has counted in', () => {
+  const foldOf = (deviation: number, label: number, answer: number): TestedFold => {
+    const own = { outputs: 1, scale: { scale: deviation, offset: deviation } };
+    const { sums } = evaluated(oneNumber, own, [{ label, outputs: [answer] }]);
+    return { version: testedFoldVersion, task: 'regression', names: [], ...own, sums };
+  };
+  const together = judgedTogether([foldOf(2, 0, 1), foldOf(8, 8, 5)]);
+  assert.deepEqual(together, { ...together, mae: (1 + 3) / 2, r2: 1 - (1 + 9) / (16 + 16) });
 });

@@ -143,6 +143,7 @@ test('of many samples and blocks the first are named, and the others counted', (
     text({ kind: 'blocksRanked', samples: 1, blocks }),
     /^.*on 1 sample: b0 1, b1 0\.5, .*b7 0\.125, and 1 more$/,
   );
+  assert.match(text({ kind: 'blocksRanked', samples: 1, blocks: blocks.slice(0, 8) }), /b7 0\.125$/);
 });
 
 test('a warning is told in full, and what a view shows by itself is minor', () => {
@@ -160,6 +161,8 @@ test('a warning is told in full, and what a view shows by itself is minor', () =
     [true, false],
   );
   assert.equal(retentionText({ accuracy: 0.9, drop: -0.01 } as never), '90.0 % (+1.0 points)');
+  assert.equal(retentionText({ accuracy: 0.9, loss: 1, drop: 0 }), '90.0 % (+0.0 points)');
+  assert.ok(isMinor(anEvent({ kind: 'generationStarted' })));
 });
 
 test('a watch that is opened again tells only what is new', () => {
@@ -171,12 +174,14 @@ test('a watch that is opened again tells only what is new', () => {
   for (const odd of ['{', 'null', '{"kind":"x"}', '{"sequence":1}']) {
     assert.throws(() => newEvents([odd], 0), { code: 'ProtocolViolation' }, odd);
   }
+  assert.throws(() => newEvents(['x'.repeat(999)], 0), { message: /^found the job event x{200}; expected/ });
 });
 
 test('an epoch is judged where it was validated, of another run the best one', () => {
   assert.equal(judgedEpoch(anEvent({ kind: 'epochTrained', epoch: 1 })), null);
   const reused = { kind: 'stageReused', stage: 1, bestEpoch: 4, lastEpoch: 9, validation };
   assert.deepEqual(judgedEpoch(anEvent(reused)), { epoch: 4, stage: 1, validation });
+  assert.equal(judgedEpoch(anEvent({ ...reused, kind: 'stageContinued' }))?.epoch, 4);
 });
 
 test('a job is over when it succeeded, failed or was cancelled, not while it is suspended', () => {
@@ -199,7 +204,14 @@ test('beside the loss stands the metric that decides, or the first one', () => {
 });
 
 test("the metrics of a set are found by its name, and those of another set aren't", () => {
-  const metrics = { loss: 9, validationLoss: 1, validationMacroF1: 0.5, testLoss: 2, validation: 3 };
+  const metrics = {
+    loss: 9,
+    validationLoss: 1,
+    validationMacroF1: 0.5,
+    testLoss: 2,
+    validation: 3,
+    samplesPerSecond: 4,
+  };
   assert.deepEqual(figuresOfSet(metrics, 'validation'), { loss: 1, macroF1: 0.5 });
   assert.equal(figuresOfSet({ validationMacroF1: 0.5 }, 'validation'), null);
 });
@@ -232,10 +244,28 @@ test('what happens before training, to trainers and at the end is told with its 
       'succeeded after 9 steps: weights sha256:a',
       'good',
     ],
+    [{ kind: 'trainerJoined', ...who }, 't joined (pid 7)', 'plain'],
+    [{ kind: 'trainerLeft', ...who, reason }, 't (pid 7) left: asked', 'plain'],
+    [{ kind: 'trainerRefused', ...who, code: 'X', message: 'why' }, 't refused [X] why', 'warning'],
+    [{ kind: 'generationStarted', generation: 3, trainers: ['s', 't'], reason }, 'generation 3: s, t (asked)', 'plain'],
+    [{ kind: 'trainingPaused', step: 4, reason }, 'paused after step 4: asked', 'warning'],
+    [{ kind: 'coordinatorReplaced', term: 2 }, 'another coordinator has taken over (term 2)', 'bold'],
+    [{ kind: 'jobFailed', code: 'X', message: 'why' }, 'failed [X] why', 'warning'],
     [{ kind: 'jobCancelled', reason }, 'cancelled: asked', 'warning'],
   ];
   for (const [event, ...expected] of cases) {
     const { text, tone } = eventText(anEvent(event), seen(...twoStages));
     assert.deepEqual([text, tone], expected);
   }
+});
+
+test('a resumed run knows its stages and the epochs behind it, and warns where a snapshot was damaged', () => {
+  const stage = { name: 'all', firstEpoch: 2, best: null };
+  const place = { stages: [{ stage: 1, ...stage }], stagesTotal: 3, epoch: 5, epochInStage: 3, step: 9 };
+  const resumed = { kind: 'jobResumed', ...place, trainers: 1, stepsRedone: 0 };
+  const run = seen(resumed);
+  assert.deepEqual(run, { ...nothingSeen, stages: [{ index: 1, ...stage }], stagesTotal: 3, lastEpoch: 4 });
+  const tones = [resumed, { ...resumed, damaged: ['torn'] }].map((event) => eventText(anEvent(event), run).tone);
+  assert.deepEqual(tones, ['good', 'warning']);
+  assert.match(eventText(anEvent(resumed), nothingSeen).text, /^resumed in stage 2 of 2 "all", epoch 4,/);
 });

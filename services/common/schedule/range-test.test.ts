@@ -101,6 +101,11 @@ describe('a suggestion', () => {
     );
   });
 
+  it('leaves out no more than a tenth of the steps at the start', () => {
+    const points = curve((step) => 500 - step, 25);
+    assert.equal(suggestedRate(points, 25), points[2]?.learningRate);
+  });
+
   it('does not depend on the unit of the loss', () => {
     fc.assert(
       fc.property(

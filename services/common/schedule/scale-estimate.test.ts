@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { bestTrainers, estimateStage, passSeconds, trainersToCompare } from './scale-estimate.ts';
+import { assertNear } from '../testing/assert-near.ts';
+import {
+  bestTrainers,
+  estimateStage,
+  exchangeSeconds,
+  exchangeSecondsHere,
+  passSeconds,
+  trainersToCompare,
+} from './scale-estimate.ts';
 
 const times = { readSeconds: 0.02, computingShare: 1, stage: { frozenSeconds: 0.03, shardSeconds: 0.1 } };
 
@@ -37,4 +45,23 @@ it('finds from where on the exchange of gradients makes more trainers slower', (
 
 it('compares doubled numbers of trainers, and the most', () => {
   assert.deepEqual([1, 2, 6, 8].map(trainersToCompare), [[1], [1, 2], [1, 2, 4, 6], [1, 2, 4, 8]]);
+});
+
+it('takes no time for the exchange of one trainer, and less on one machine than through the broker', () => {
+  assertNear(
+    [1, 4].map((trainers) => exchangeSeconds(trainers, 125e6)),
+    [0, 0.002 + 10],
+    1e-9,
+  );
+  assertNear(
+    [1, 4].map((trainers) => exchangeSecondsHere(trainers, 1.5e9)),
+    [0, 0.002 + 4],
+    1e-9,
+  );
+});
+
+it('advises no more trainers than there are shards', () => {
+  const stage = { shards: 2, stepsPerEpoch: 10, gradientBytes: 1e6, passes: 0 };
+  const estimates = [1, 2, 4].map((trainers) => estimateStage(stage, times, trainers));
+  assert.deepEqual([bestTrainers(estimates), estimates[2]?.epochSeconds], [2, estimates[1]?.epochSeconds]);
 });

@@ -11,6 +11,9 @@ for (const [text, bytes] of [
   ['0.5Ki', 512],
   ['1.9999', 1],
   ['3T', 3e12],
+  ['2M', 2e6],
+  ['1.5G', 1.5e9],
+  ['2Ti', 2 ** 41],
 ] as const) {
   test(`${text} is ${bytes} bytes`, () => assert.equal(bytesOfQuantity(text), bytes));
 }

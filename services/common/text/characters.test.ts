@@ -21,3 +21,14 @@ test('a text of plain letters is counted in one way', () => {
   assert.ok(!isCountedInWays('Grüße,\nAnn') && isCountedInWays(windows) && isCountedInWays('🙂'));
   assert.deepEqual([-1, 0, 3, 4].map(placeReader('Ann', 'letters')), [undefined, 0, 3, undefined]);
 });
+
+test('signs that are joined to a letter are a part of it only where letters are counted', () => {
+  for (const joined of ['e\u0301', 'a\u200D', '\u1100\u1161']) {
+    const second = (['letters', 'characters'] as const).map((counting) => placeReader(`${joined}x`, counting)(1));
+    assert.deepEqual([isCountedInWays(joined), second], [true, [2, 1]], joined);
+  }
+});
+
+test('a line end of Unix is one character beside one of Windows', () => {
+  assert.equal(placeReader(`b\n${windows}Ann`, 'plainCharacters')(4), 5);
+});

@@ -51,6 +51,24 @@ const cases: readonly (readonly [what: string, bytes: Buffer, said: string | NoT
     { found: 'a pointer of Git LFS in place of the file', remedy: '`git lfs pull` fetches the file itself' },
   ],
   ['a zero byte', bytes('ab\nc\0'), { line: 2, found: 'a zero byte, which no text has' }],
+  ['a zero byte before other lines', bytes('a\nb\0\nc\n'), { line: 2, found: 'a zero byte, which no text has' }],
+  ['zero bytes from the start', bytes([0, 0, 0]), { line: 1, found: 'a zero byte, which no text has' }],
+  [
+    'a wrong byte between good lines',
+    bytes('é\nb\n', [0xca], '\nc\n'),
+    { line: 3, found: 'letters that are not UTF-8' },
+  ],
+  ['a control character of UTF-8', bytes('a\x85'), 'a\x85'],
+  ['the end of a mark as second letter', bytes([0x61, 0xfe]), 'aþ', 'windows-1252'],
+  ['the end of the other mark as second letter', bytes([0x61, 0xff]), 'aÿ', 'windows-1252'],
+  ['the beginning of a mark as first letter', bytes([0xfe, 0x61]), 'þa', 'windows-1252'],
+  ['a text that is no list, in one code page', bytes('é\n', [0xe9]), 'Ã©\né', 'windows-1252'],
+  [
+    'the letters that Windows has beside Latin-1',
+    bytes(Array.from({ length: 32 }, (_, i) => 0x80 + i)),
+    '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8DŽ\x8F\x90‘’“”•–—˜™š›œ\x9DžŸ',
+    'windows-1252',
+  ],
 ];
 
 for (const [what, given, said, encoding] of cases) {
@@ -64,6 +82,11 @@ test('rows of a list in a code page may stand beside rows in UTF-8', () => {
   assert.equal(joined('windows-1251', 'Кот\n', [0xca, 0xee, 0xf2]), 'Кот\nКот');
   // These bytes are a letter of UTF-8, too.
   assert.equal(joined('windows-1251', [0xcd, 0xb3, 10, 0xca, 0xee, 0xf2]), 'Ні\nКот');
+  assert.equal(joined('windows-1251', [0xd0, 0x90, 0xcd, 0xb3, 10, 0xca]), 'РђНі\nК');
+  assert.deepEqual(joined('gbk', '猫\n', [0xb9, 0xb7]), { found: 'bytes that are no gbk' });
+  // The Greek code page has no letter at 0xD2.
+  assert.deepEqual(joined('windows-1253', [0xd2, 10], 'α\n'), { found: 'bytes that are no windows-1253' });
+  assert.deepEqual(joined('windows-1253', 'α\n', [0xd2]), { found: 'bytes that are no windows-1253' });
   assert.deepEqual(joined('windows-1252', 'Café\nno\n'), { found: 'UTF-8, which is not windows-1252' });
 });
 

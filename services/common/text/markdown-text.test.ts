@@ -8,6 +8,7 @@ for (const [name, written] of [
   ['![pixel](x.png)', '!\\[pixel\\](x.png)'],
   ['*bold* ~~no~~ `c` $x$ &lt;', '\\*bold\\* \\~\\~no\\~\\~ \\`c\\` \\$x\\$ \\&lt;'],
   ['a|b\n# c\x1b[31m', 'a\\|b # c \\[31m'],
+  [' _a_\\\u2028\u2066b\u200f ', '\\_a\\_\\\\ b'],
   ['a\u202eb', 'ab'],
 ] as const) {
   it(`writes ${JSON.stringify(name)} as text`, () => assert.equal(markdownText(name), written));

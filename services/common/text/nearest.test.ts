@@ -16,3 +16,10 @@ test('the nearest name is offered, and nothing when all are far', () => {
   assert.deepEqual(nearest('optimiser', ['output', 'optimizer', 'option']), ['optimizer']);
   assert.deepEqual(nearest('zzz', ['optimizer', 'loss']), []);
 });
+
+test('names are offered up to half of the length away, the nearest first and in any case', () => {
+  const candidates = ['epochs12', 'epochs1', 'EPOCHS', 'epXYZ'];
+  assert.deepEqual(nearest('epoch', candidates, 9), ['EPOCHS', 'epochs1']);
+  assert.deepEqual(nearest('Epoch', candidates), ['EPOCHS']);
+  assert.deepEqual(nearest('x', ['y']), ['y']);
+});

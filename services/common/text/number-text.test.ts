@@ -1,6 +1,15 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { bytesText, durationText, plural, rateText, secondsText, shortText, timeText } from './number-text.ts';
+import {
+  bytesText,
+  durationText,
+  figureText,
+  plural,
+  rateText,
+  secondsText,
+  shortText,
+  timeText,
+} from './number-text.ts';
 
 const cases: readonly (readonly [found: string, expected: string])[] = [
   [shortText(0.1), '0.1'],
@@ -9,6 +18,8 @@ const cases: readonly (readonly [found: string, expected: string])[] = [
   [shortText(0.00012345), '1.23e-4'],
   [shortText(0.1 + 0.2), '0.3'],
   [shortText(1_234_567), '1.23e+6'],
+  [shortText(1e6), '1e+6'],
+  [shortText(-0.001), '-0.001'],
   [shortText(0), '0'],
   [shortText(Number.NaN), '–'],
   [bytesText(0), '0 B'],
@@ -17,6 +28,8 @@ const cases: readonly (readonly [found: string, expected: string])[] = [
   [bytesText(999_949), '999.9 kB'],
   [bytesText(999_950), '1.0 MB'],
   [bytesText(52_600_000), '52.6 MB'],
+  [bytesText(3e9), '3.0 GB'],
+  [bytesText(3e12), '3.0 TB'],
   [bytesText(2e18), '2000.0 PB'],
   [bytesText(Number.POSITIVE_INFINITY), '–'],
   [durationText(-1), '0:00'],
@@ -32,6 +45,14 @@ const cases: readonly (readonly [found: string, expected: string])[] = [
   [secondsText(59.94), '59.9 s'],
   [secondsText(59.96), '0:59'],
   [secondsText(245), '4:05'],
+  [figureText(0.43124), '0.4312'],
+  [figureText(9.99996), '10.000'],
+  [figureText(-123.456), '-123.46'],
+  [figureText(1234.54), '1234.5'],
+  [figureText(12_345.6), '12346'],
+  [figureText(99_999), '1.0e+5'],
+  [figureText(Number.NaN), '–'],
+  [rateText(Number.POSITIVE_INFINITY), '–'],
   [rateText(3.14), '3.1'],
   [rateText(99.96), '100'],
   [rateText(320.4), '320'],

@@ -9,6 +9,7 @@ const cafe = [
   ' Café  noir\t',
   '\u202ACafé noir\u202C',
   'Café\u3000noir',
+  'Ca\u00ADfé\u200B \u2066no\u2060ir\u200E\u200F',
 ];
 
 test('what looks alike has one key, and what does not has its own', () => {
@@ -24,4 +25,5 @@ test('names stay as they are written until two differ', () => {
 test('a name is found however it is typed, its own spelling first', () => {
   const placeOf = indexByName(['x', 'Cafe\u0301', 'Café']);
   assert.deepEqual(['Café', 'Cafe\u0301', ' Café', 'X'].map(placeOf), [2, 1, 2, -1]);
+  assert.equal(indexByName(['a ', ' a'])('a'), 0, 'of other spellings the first is meant');
 });
