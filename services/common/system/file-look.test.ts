@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { writeSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
@@ -16,4 +17,23 @@ test('a file keeps its look until it is changed, and has none while the clock is
   assert.ok(look !== null && settledLook(handle.fd) === look);
   await handle.write('more');
   assert.ok(![look, null].includes(settledLook(handle.fd)));
+});
+
+test('a file that was just changed has its look after the tick, unless it changes again', async (context) => {
+  const handle = await open(path.join(await temporaryFolder(context), 'a'), 'w');
+  context.after(() => handle.close());
+  const { ctimeMs } = await handle.stat();
+  const tickEnds = ctimeMs + (ctimeMs % 1000 === 0 ? 2000 : 20);
+  context.mock.method(Date, 'now', () => tickEnds - 15);
+  const wait = context.mock.method(Atomics, 'wait', () => 'timed-out' as const);
+  assert.notEqual(settledLook(handle.fd), null);
+  assert.deepEqual(
+    wait.mock.calls.map((call) => call.arguments[3]),
+    [15],
+  );
+  wait.mock.mockImplementation(() => {
+    writeSync(handle.fd, 'more');
+    return 'timed-out' as const;
+  });
+  assert.equal(settledLook(handle.fd), null);
 });

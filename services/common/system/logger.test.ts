@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -43,4 +44,18 @@ it('writes the lines from its level on into the copy too', async (context) => {
   log.info('quiet');
   log.warn('loud');
   for (const one of [file, copy]) assert.equal(JSON.parse(await readFile(one, 'utf8')).msg, 'loud');
+});
+
+it('goes on where the disk is full, and says once that lines are lost', async (context) => {
+  const log = createLogger({ name: 'trainer-0', file: path.join(await temporaryFolder(context), 'log') });
+  const said = context.mock.method(process.stderr, 'write', () => true);
+  context.mock.method(fs, 'writeSync', () => {
+    throw Object.assign(new Error('no space'), { code: 'ENOSPC' });
+  });
+  for (const line of ['one', 'two', 'three']) log.info(line);
+  context.mock.restoreAll();
+  assert.deepEqual(
+    said.mock.calls.map((call) => call.arguments[0]),
+    ['log lines of trainer-0 are lost: no space\n'],
+  );
 });

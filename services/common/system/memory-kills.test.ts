@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import os from 'node:os';
 import { describe, it } from 'node:test';
 import { watchMemoryKills } from './memory-kills.ts';
 
@@ -45,6 +46,19 @@ describe('a process that SIGKILL has ended', () => {
       [first, third, second].map((wasShort) => wasShort?.() !== null),
       [true, true, false],
     );
+  });
+
+  it('is said to have had the limit of its control group, or the memory of the machine', (context) => {
+    context.mock.method(os, 'totalmem', () => 8e9);
+    const limit = context.mock.method(process, 'constrainedMemory');
+    for (const [bytes, words] of [
+      [2e9, '(its control group may use 2.0 GB)'],
+      [0, '(the machine has 8.0 GB)'],
+      [2 ** 64, '(the machine has 8.0 GB)'],
+    ] as const) {
+      limit.mock.mockImplementation(() => bytes);
+      assert.equal(afterKills(1, version2)(), `the kernel ended it because memory was short ${words}`);
+    }
   });
 
   it('is not explained where nothing is counted', () => assert.equal(watchMemoryKills(() => null)(), null));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isRunning, processIdentity } from './running-process.ts';
@@ -25,4 +25,15 @@ test('one whose parent has not taken note of its end does not run', { skip }, as
   process.kill(pid, 'SIGKILL');
   while (isRunning(pid)) await delay(10);
   assert.doesNotThrow(() => process.kill(pid, 0), 'its number is still taken');
+});
+
+test('a process is known by the boot and its start, whatever it is called', { skip }, (t) => {
+  const name = readFileSync('/proc/self/comm', 'utf8').trim();
+  t.after(() => writeFileSync('/proc/self/comm', name));
+  writeFileSync('/proc/self/comm', 'plain');
+  const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').slice(0, 36);
+  // The start is field 22 of proc_pid_stat(5).
+  const identity = `${boot} ${readFileSync('/proc/self/stat', 'utf8').split(' ')[21]}`;
+  writeFileSync('/proc/self/comm', 'a) Z (b');
+  assert.deepEqual([processIdentity(process.pid), isRunning(process.pid, identity)], [identity, true]);
 });

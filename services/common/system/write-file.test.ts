@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { type FileHandle, open, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -25,4 +26,30 @@ test('a file that cannot be written leaves the old one and nothing else', async 
   });
   await assert.rejects(failing, { code: 'StorageFailed', message: /writing the report failed at .*: cut off/ });
   assert.deepEqual([await readdir(folder), await readFile(file, 'utf8')], [['a'], 'old']);
+});
+
+test('a file is on disk before it gets its name, and then its folder is', async (context) => {
+  const folder = await temporaryFolder(context);
+  const file = path.join(folder, 'a');
+  const anyHandle = await open(folder);
+  await anyHandle.close();
+  const synced: { handle: FileHandle; what: string; isNamed: boolean }[] = [];
+  context.mock.method(Object.getPrototypeOf(anyHandle), 'sync', async function (this: FileHandle) {
+    synced.push({ handle: this, what: (await this.stat()).isFile() ? 'file' : 'folder', isNamed: existsSync(file) });
+  });
+  await writeFileWhole(file, 'new', 'writing');
+  const closed = -1;
+  assert.deepEqual(
+    synced.map(({ what, isNamed, handle }) => [what, isNamed, handle.fd]),
+    [
+      ['file', false, closed],
+      ['folder', true, closed],
+    ],
+  );
+});
+
+test('of two that write a file at once, one has written all of it', async (context) => {
+  const file = path.join(await temporaryFolder(context), 'a');
+  await Promise.all(['first', 'second'].map((text) => writeFileWhole(file, text, 'writing')));
+  assert.match(await readFile(file, 'utf8'), /^(first|second)$/);
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFile, rm, utimes, writeFile } from 'node:fs/promises';
+import { readFile, rm, truncate, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -77,4 +77,15 @@ test('a missing file, a folder and tensors of whole numbers are refused', async 
   await writeFile(file, writeSafetensors(new Map([['ids', { shape: [1], data: BigInt64Array.of(5n) }]])));
   assert.throws(() => openSafetensors(file, 'it'), { code: 'ModelInvalid', message: /^it: ids: found another type/ });
   assert.equal(openSafetensors(file, 'it', (name) => name === 'ids').size, 0);
+});
+
+test('a file that was cut or has grown is refused, though it has its time of modification back', async (context) => {
+  const file = await fileOf(context, 'F16');
+  await utimes(file, 1, 1);
+  const tensors = openSafetensors(file, 'the model');
+  for (const bytes of [2 * values.byteLength, 1000]) {
+    await truncate(file, bytes);
+    await utimes(file, 1, 1);
+    assert.throws(() => tensors.get('large')?.data, { message: /^the model was written to while/ }, `${bytes} bytes`);
+  }
 });

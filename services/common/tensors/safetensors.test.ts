@@ -87,6 +87,9 @@ const refused: readonly (readonly [what: string, file: Uint8Array, message: RegE
     /a: found dtype "F8"; expected F32, I32, F64, I64/,
   ],
   ["a type that is JavaScript's own", fileWith({ a: { ...f32(0, 8), dtype: 'toString' } }), /found dtype "toString"/],
+  ['metadata that are nothing', fileWith({ __metadata__: null, b: f32(0, 8) }), /malformed __metadata__/],
+  ['metadata that are one text', fileWith({ __metadata__: 'a', b: f32(0, 8) }), /malformed __metadata__/],
+  ['a size that is no whole number', fileWith({ a: f32(0, 8, [0.5, 4]) }), /a malformed entry/],
   ['no offsets', fileWith({ a: { dtype: 'F32', shape: [2] } }), /a: found a malformed entry/],
   ['three offsets', fileWith({ a: { ...f32(0, 8), data_offsets: [0, 4, 8] } }), /a malformed entry/],
   ['a negative size', fileWith({ a: f32(0, 8, [-2]) }), /a malformed entry/],
@@ -184,6 +187,7 @@ test('numbers of 16 bits are read as the float32 that they stand for', () => {
     for (const [i, value] of bits[dtype].entries())
       new DataView(file.buffer, file.byteOffset + file.length - 10).setUint16(2 * i, value, true);
     assert.deepEqual([...(readFloatTensors(file, 'file').get('a')?.data ?? [])], expected[dtype]);
+    assert.deepEqual(readSafetensors(file, 'file', { isOwned: true }), readSafetensors(file, 'file'));
   }
 });
 

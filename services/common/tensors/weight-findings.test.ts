@@ -6,10 +6,12 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { digestOf } from '../data/digest.ts';
 import { knownDigestOf } from '../data/digest-of-file.ts';
 import { KeptFindings } from '../data/kept-findings.ts';
+import { viewBytes } from '../data/view-bytes.ts';
 import type { Weights } from '../model/graph.ts';
+import { largeTensor } from './large-tensor.ts';
 import { writeSafetensors } from './safetensors.ts';
 import { openSafetensors } from './safetensors-file.ts';
-import { foundOnce, weightFindings } from './weight-findings.ts';
+import { foundOnce, tensorDigest, weightFindings } from './weight-findings.ts';
 
 const length = 2 ** 21;
 const bytesOf = (value: number): Uint8Array =>
@@ -59,4 +61,17 @@ test('a large file is read again once it has changed, and not before', async (co
   );
   await changeUnseen(file, bytesOf(2));
   assert.equal(await digest(), digestOf(bytesOf(2)));
+});
+
+test('the digest of a tensor is found again by its origin, and computed where it has none', async (context) => {
+  const findings = weightFindings({ cacheDirectory: await temporaryFolder(context), keepsDigests: false });
+  const found = (value: number, origin?: string): string =>
+    `sha256:${tensorDigest(
+      largeTensor([1], { type: 'F32', origin }, () => Float32Array.of(value)),
+      findings,
+    )}`;
+  assert.deepEqual(
+    [found(1, 'a'), found(2, 'a'), found(3, 'b'), found(4), found(5)],
+    [1, 1, 3, 4, 5].map((value) => digestOf(viewBytes(Float32Array.of(value)))),
+  );
 });
