@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
+import { Readable } from 'node:stream';
 import { it, type TestContext } from 'node:test';
 import { status } from '@grpc/grpc-js';
 import { digestOf } from '@thaw/common/data/digest.ts';
@@ -37,7 +38,7 @@ async function aService(context: TestContext) {
     context.after(() => server.close());
     return `127.0.0.1:${server.port}`;
   };
-  return { folder, store, traffic, ask, listen };
+  return { folder, store, traffic, blobs, ask, listen };
 }
 
 async function storeAt(address: string, ...chunks: string[]): Promise<unknown> {
@@ -138,4 +139,28 @@ it('a pulled blob is not kept if its chunks leave a gap, are too many, or end ea
     await assert.rejects(ask('Pull', { name, holder: peer('a', `:${trainer.port}`) }), { details });
   }
   assert.deepEqual(await readdir(path.join(folder, 'blobs')), []);
+});
+
+it('nothing is left of a blob whose sender breaks off', async (context) => {
+  const { folder, traffic, blobs } = await aService(context);
+  async function* chunks() {
+    yield { data: Buffer.from('half') };
+    throw new Error('cut off');
+  }
+  const refusal = await new Promise((reply) => blobs.Store(chunks() as never, reply));
+  assert.match((refusal as Error).message, /cut off/);
+  assert.deepEqual([await readdir(path.join(folder, 'blobs')), traffic], [[], []]);
+});
+
+it('a blob whose sender has cancelled is not taken for a whole one', async (context) => {
+  const { store, blobs } = await aService(context);
+  const writer = await store.writer();
+  const call = Object.assign(Readable.from([{ data: Buffer.from('half') }]), { cancelled: true });
+  // Nobody is answered, so that only the end of the writer tells that the service is done.
+  const outcome = await new Promise((resolve) => {
+    const abort = () => writer.abort().then(() => resolve('aborted'));
+    context.mock.method(store, 'writer', async () => ({ ...writer, abort }));
+    blobs.Store(call as never, () => resolve('answered'));
+  });
+  assert.deepEqual([outcome, await store.has(digestOf('half'))], ['aborted', false]);
 });

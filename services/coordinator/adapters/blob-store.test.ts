@@ -111,3 +111,29 @@ it('hands out no offered blob that has another digest, and leaves no half of one
   store.offer(digest, () => [Buffer.from('hello')]);
   await assert.rejects(store.verify(digest), { code: 'BlobCorrupt' });
 });
+
+it('says what a digest looks like, and shows little of what is none', async () => {
+  await assert.rejects(store.verify('x'.repeat(999)), {
+    message: /^found "x{100}"; expected sha256: and 64 hex digits$/,
+  });
+});
+
+it('leaves a blob that is being written while it removes the others', async () => {
+  const writer = await store.writer();
+  await writer.write(Buffer.from('late'));
+  await store.removeOthers(new Set());
+  assert.equal(await store.verify((await writer.finish()).digest), 4);
+});
+
+it('keeps nothing of a blob that reads back with other bytes', async () => {
+  const blobs = path.join(folder, 'blobs');
+  const writer = await store.writer();
+  await writer.write(Buffer.from('right'));
+  const temporary = path.join(blobs, ...(await readdir(blobs)));
+  await writeFile(temporary, 'wrong');
+  await assert.rejects(writer.finish(), {
+    code: 'BlobCorrupt',
+    message: `${temporary} reads back with digest ${digestOf('wrong')}; expected ${digestOf('right')}`,
+  });
+  assert.deepEqual(await readdir(blobs), []);
+});

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
+import { type AddressInfo, createServer } from 'node:net';
 import path from 'node:path';
 import { it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { NatsConnection } from '@nats-io/transport-node';
+import type { NatsConnection, Status } from '@nats-io/transport-node';
 import { startCollectiveHost } from '@thaw/trainer/collective/host.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type NatsServer, natsServerFile, startNatsServer } from '../../../test/support/nats-server.ts';
@@ -80,4 +82,47 @@ it('is lost when the client has closed the connection by itself', async () => {
     'the connection to nats-server was closed: no server left',
   ]);
   assert.deepEqual(await closed(), []);
+});
+
+it('tries a broker that hangs up again while it has patience, and shows no password', async (context) => {
+  const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  context.after(() => void server.close());
+  await once(server, 'listening');
+  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const failures: Error[] = [];
+  context.mock.method(performance, 'now', () => 5000 + 600 * failures.length);
+  const connecting = connectBroker({
+    ...{ url: `nats://coordinator:secret@${address}`, name: 'test', certificates: null },
+    ...{ patienceMilliseconds: 600, failed: (error: Error) => failures.push(error) },
+  });
+  await assert.rejects(connecting, {
+    code: 'BrokerLost',
+    message: new RegExp(`^cannot reach nats-server at ${address}: `),
+  });
+  assert.equal(failures.length, 1);
+});
+
+/** What is said of a connection without patience. A timer of it that is due has run after a `pause`. */
+async function saidAfter(...statuses: (object | 'pause')[]): Promise<string[]> {
+  const said: string[] = [];
+  async function* status() {
+    for (const one of statuses) {
+      if (one === 'pause') await delay(0);
+      else yield one as Status;
+    }
+  }
+  await watchBroker({ status, closed: async () => undefined }, 0, (message) => said.push(message));
+  await delay(0);
+  return said;
+}
+
+it('is lost once where it stays silent or refuses a permission, not where it is back in time', async () => {
+  const [stale, gone, back] = [{ type: 'staleConnection' }, { type: 'disconnect' }, { type: 'reconnect' }];
+  const error = (name: string) => ({ type: 'error', error: { name, message: 'no' } });
+  const silent = 'nats-server cannot be reached for 0 s';
+  assert.deepEqual(await saidAfter(stale, 'pause'), [silent]);
+  assert.deepEqual(await saidAfter(gone, error('Other'), back, gone, 'pause'), [silent]);
+  const refused = await saidAfter(error('PermissionViolationError'), gone, 'pause');
+  assert.deepEqual(refused, ['nats-server refused a permission: no']);
+  assert.deepEqual(await saidAfter(stale, gone, back, 'pause', gone), []);
 });

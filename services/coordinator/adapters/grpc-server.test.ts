@@ -4,11 +4,12 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, before, it } from 'node:test';
-import { credentials, type ServiceError, status } from '@grpc/grpc-js';
+import { credentials, makeGenericClientConstructor, type ServiceError, status } from '@grpc/grpc-js';
 import { channelOptions, connectJobs } from '@thaw/common/wire/client/connect.ts';
 import { messageBytesMax } from '@thaw/common/wire/message-size.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import { loadThawProto } from '@thaw/proto/load.ts';
+import { loadHealthService } from '@thaw/proto/load-health.ts';
 import { openAccess } from '../testing/open-access.ts';
 import { quietServices } from '../testing/quiet-services.ts';
 import { type GrpcServer, startGrpcServer } from './grpc-server.ts';
@@ -84,4 +85,23 @@ it('lets a watcher read its last update before it closes', async () => {
   } finally {
     watcher.close();
   }
+});
+
+it('tells a probe whether the coordinator is healthy', async (context) => {
+  const answers = [true, false];
+  const probed = await startGrpcServer(
+    '127.0.0.1:0',
+    { ...quietServices(), healthy: () => answers.shift() ?? false },
+    openAccess,
+  );
+  const Health = makeGenericClientConstructor(loadHealthService(), 'Health');
+  const probe = new Health(`127.0.0.1:${probed.port}`, credentials.createInsecure(), channelOptions);
+  context.after(() => {
+    probe.close();
+    return probed.close();
+  });
+  const check = () =>
+    new Promise((resolve) => probe.Check?.({}, (error: unknown, reply: unknown) => resolve(error ?? reply)));
+  // These are SERVING and NOT_SERVING of grpc.health.v1.
+  assert.deepEqual([await check(), await check()], [{ status: 1 }, { status: 2 }]);
 });

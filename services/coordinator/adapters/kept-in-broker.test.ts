@@ -9,6 +9,7 @@ import type { NatsConnection } from '@nats-io/transport-node';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { natsServerFile, startNatsServer } from '../../../test/support/nats-server.ts';
 import { initialState } from '../core/state/initial-state.ts';
+import { linesMax } from '../runtime/publisher.ts';
 import { aPlan } from '../testing/builders.ts';
 import { connectBroker } from './broker.ts';
 import { openEventStream } from './event-stream.ts';
@@ -79,5 +80,34 @@ describe('what a coordinator keeps in its broker', () => {
     assert.deepEqual([lines.map((line) => JSON.parse(line).sequence), state.messages], [[1, 2, 3], 3]);
     const blocked = await openEventStream(broker, 'CUT', path.join(file, 'below-a-file'));
     await assert.rejects(blocked.project(event(4)), { code: 'StorageFailed', message: /writing the event log/ });
+  });
+
+  it('holds only the last lines of a long event log', async () => {
+    const file = path.join(folder, 'long.jsonl');
+    await appendFile(file, Array.from({ length: linesMax + 2 }, (_, i) => `{"sequence":${i + 1}}\n`).join(''));
+    const { lines, written } = await openEventStream(broker, 'CUT', file);
+    assert.deepEqual([lines[0], lines.length, written], ['{"sequence":3}', linesMax, linesMax + 2]);
+  });
+
+  it('gives two coordinators that begin together a term each, and lets only the later one write', async () => {
+    const options = { uid: 'RACE', monotonic: () => 0, isAlone: true };
+    const keys = [await openJobKey(broker, options), await openJobKey(broker, options)];
+    const states = await Promise.all(keys.map((key, i) => key.take(stateOf('RACE', `reign${i}`))));
+    assert.deepEqual(states.map(({ term }) => term).sort(), [1, 2]);
+    for (const [i, state] of states.entries()) {
+      const saving = async () => keys[i]?.save({ ...state, write: state.write + 1 });
+      if (state.term === 2) await saving();
+      else await assert.rejects(saving, { code: 'TermSuperseded' });
+    }
+  });
+
+  it('is taken over once the coordinator before has written nothing for three seconds', async () => {
+    const times: number[] = [];
+    const key = await openJobKey(broker, { uid: 'SILENT', monotonic: () => times.shift() ?? 0 });
+    await key.take(stateOf('SILENT', 'a'));
+    // The last write is seen at 1000, and the new coordinator begins its own at 4001.
+    times.push(0, 1000, 3999, 4000, 4001, 9999);
+    const { term, reign } = await key.take(stateOf('SILENT', 'b'));
+    assert.deepEqual([term, reign, times], [2, 'b', [9999]]);
   });
 });

@@ -1,7 +1,10 @@
 // Over a real gRPC server on loopback that misbehaves the way networks and disks do.
 
 import assert from 'node:assert/strict';
+import { syncBuiltinESMExports } from 'node:module';
+import { Writable } from 'node:stream';
 import { afterEach, it } from 'node:test';
+import timers from 'node:timers/promises';
 import { type handleServerStreamingCall, Server, ServerCredentials, status } from '@grpc/grpc-js';
 import type { BlobsClient, BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { FetchChunk } from '@thaw/proto/gen/thaw/v1/FetchChunk.ts';
@@ -9,7 +12,7 @@ import type { FetchRequest__Output } from '@thaw/proto/gen/thaw/v1/FetchRequest.
 import type { StoreChunk__Output } from '@thaw/proto/gen/thaw/v1/StoreChunk.ts';
 import { loadThawProto } from '@thaw/proto/load.ts';
 import { digestOf } from '../../data/digest.ts';
-import { blobChunkBytes, fetchBlob, keepBlob, storeBlob } from './blob-client.ts';
+import { blobChunkBytes, fetchBlob, keepBlob, retried, storeBlob } from './blob-client.ts';
 import { connectBlobs } from './connect.ts';
 
 const closing: (() => void)[] = [];
@@ -199,7 +202,52 @@ for (const [what, chunk, code] of [
     });
     await assert.rejects(fetchBlob(client, digestOf(blob)), {
       code,
-      message: /a chunk of 3000 bytes|ended after 3000/,
+      message:
+        /a chunk of 3000 bytes at (1; expected 0 of 3001|0; expected 0 of 2999)$|ended after 3000 of 3001 bytes$/,
     });
   });
 }
+
+it('tries again after what may pass, for as long as it has patience where the peer is away', async (context) => {
+  const pause = context.mock.method(timers, 'setTimeout', async () => undefined);
+  syncBuiltinESMExports();
+  context.after(() => {
+    pause.mock.restore();
+    syncBuiltinESMExports();
+  });
+  for (const [failure, patienceSeconds, bringingBytes, code, expected] of [
+    [status.UNAVAILABLE, 4, 0, 'CoordinatorLost', 20],
+    [status.UNAVAILABLE, 0, 0, 'CoordinatorLost', 5],
+    [status.INTERNAL, 4, 0, 'CoordinatorLost', 5],
+    [status.CANCELLED, 4, 7, 'CoordinatorLost', 7 + 5],
+    [status.DATA_LOSS, 4, 0, 'BlobCorrupt', 1],
+    [status.UNAUTHENTICATED, 4, 0, 'AccessDenied', 1],
+    [status.PERMISSION_DENIED, 4, 0, 'AccessDenied', 1],
+  ] as const) {
+    let attempts = 0;
+    const attempt = () => Promise.reject({ code: failure, details: `attempt ${++attempts}` });
+    const received = () => Math.min(attempts, bringingBytes);
+    await assert.rejects(retried('asking', { attempt, received, patienceSeconds }), {
+      code,
+      message: `asking: attempt ${expected}`,
+    });
+  }
+});
+
+it('sends the next chunk only when the connection has taken the one before', async () => {
+  const bytes = new Uint8Array(2 * blobChunkBytes + 1);
+  const waiting: number[] = [];
+  const store = (answer: (error: null, reply: object) => void) =>
+    new Writable({
+      objectMode: true,
+      highWaterMark: 1,
+      write(_chunk, _encoding, taken) {
+        setImmediate(() => {
+          waiting.push(this.writableLength);
+          taken();
+        });
+      },
+    }).on('finish', () => answer(null, { digest: digestOf(bytes) }));
+  await storeBlob({ store } as unknown as BlobsClient, bytes);
+  assert.deepEqual(waiting, [1, 1, 1]);
+});

@@ -77,16 +77,23 @@ test('a sample that the coordinator cannot read, at once or in its middle, leave
   assert.deepEqual(texts(samples), [unreadable, unreadable, 'five']);
 });
 
-for (const [what, parts] of [
-  ['another row than the next one', [{ row: 3, totalBytes: 1, data: Buffer.from('x') }]],
-  ['more bytes than there are', [{ row: 7, totalBytes: 1, data: Buffer.from('xy') }]],
-  ['too few samples', [{ row: 7, totalBytes: 1, data: Buffer.from('x') }]],
+const aPart = (row: number, totalBytes: number, text: string) => ({ row, totalBytes, data: Buffer.from(text) });
+
+for (const [what, parts, message] of [
+  [
+    'another row than the next one',
+    [aPart(3, 1, 'x')],
+    /^found 1 of 1 bytes of row 3 of the set train; expected row 7/,
+  ],
+  ['more bytes than there are', [aPart(7, 1, 'xy')], /^found 2 of 1 bytes of row 7 .*expected row 7/],
+  ['a length that changes', [aPart(7, 3, 'x'), aPart(7, 2, 'y')], /^found 2 of 2 bytes of row 7 .*expected row 7/],
+  ['too few samples', [aPart(7, 1, 'x')], /with 2 of its samples still to come$/],
 ] as const) {
   test(`${what}: refused`, async (context) => {
     const fetching = fetchedFrom(context, (call) => {
       call.write({ parts: [...parts] });
       call.end();
     });
-    await assert.rejects(fetching, { code: 'ProtocolViolation', message: /expected row 7|still to come/ });
+    await assert.rejects(fetching, { code: 'ProtocolViolation', message });
   });
 }

@@ -7,6 +7,7 @@ const cases: readonly (readonly [url: string, expected: ReturnType<typeof parseS
   ['tls://broker.local:7', { host: 'broker.local', port: 7, isSecured: true, credentials: {} }],
   ['nats://t%20k@[::1]:7', { host: '::1', port: 7, isSecured: false, credentials: { auth_token: 't k' } }],
   ['nats://a:b@h:7', { host: 'h', port: 7, isSecured: false, credentials: { user: 'a', pass: 'b' } }],
+  ['nats://a:b%40c@h:7', { host: 'h', port: 7, isSecured: false, credentials: { user: 'a', pass: 'b@c' } }],
 ];
 for (const [url, expected] of cases) {
   it(`reads ${url}`, () => assert.deepEqual(parseServerAddress(url), expected));

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import {
   decodeAnnouncement,
   encodeAnnouncement,
+  fitsAnnouncement,
   fromFixedPoint,
   notANumber,
   sumVectors,
@@ -11,6 +12,10 @@ import {
 
 test('a value is rounded to 2^-24, and one beyond 2^27 is no number', () => {
   assert.deepEqual([1.5, -0.75 * 2 ** -24, 2 ** 27].map(toFixedPoint), [3n << 23n, -1n, 1n << 51n]);
+  assert.deepEqual(
+    [0.75, -0.25].map((units) => toFixedPoint(units * 2 ** -24)),
+    [1n, 0n],
+  );
   for (const odd of [2 ** 27 + 1, -(2 ** 27) - 1, Number.NaN]) assert.equal(toFixedPoint(odd), notANumber);
   assert.deepEqual([3n << 23n, notANumber].map(fromFixedPoint), [1.5, Number.NaN]);
 });
@@ -30,4 +35,15 @@ test('an announcement comes back as it was, and is refused with another length',
   for (const other of [bytes.subarray(0, 3), bytes.subarray(0, -1), Buffer.concat([bytes, Buffer.alloc(1)])]) {
     assert.throws(() => decodeAnnouncement(other), { code: 'ProtocolViolation' });
   }
+  assert.throws(() => decodeAnnouncement(bytes.subarray(0, 80)), {
+    message: 'an announcement of 3 tensors and 1 statistics has 80 bytes; it has to have 100',
+  });
+});
+
+test('an announcement fits into a frame up to its last byte', () => {
+  const tensors = (512 * 1024 - 80 - 8 * 1000) / 4;
+  assert.deepEqual(
+    [tensors, tensors + 1].map((count) => fitsAnnouncement({ tensors: count, statistics: 1000 })),
+    [true, false],
+  );
 });

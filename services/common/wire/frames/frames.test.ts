@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { messageBytesNeeded, requireLargeMessages } from './broker-limit.ts';
-import { decodeFrame, encodeHeader, type FrameHeader, identity64, phases } from './frame.ts';
+import { decodeFrame, encodeHeader, type FrameHeader, identity64, payloadBytesMax, phases } from './frame.ts';
 import { decodeLoan, encodeLoan } from './loan.ts';
 import { decodeNack, encodeNack, missingPerNackMax } from './nack.ts';
 import { generationSubjects } from './subjects.ts';
@@ -34,23 +34,39 @@ test('a frame says what was put into it', () => {
 test('a frame is refused for the first thing that is wrong with it', () => {
   const damaged = framed();
   damaged[damaged.length - 1] = 0;
-  const cases: readonly (readonly [Uint8Array, string])[] = [
-    [framed().subarray(0, 47), 'notAFrame'],
-    [Buffer.alloc(60), 'notAFrame'],
-    [framed({ runToken: 1n, incarnation: 1n }), 'foreignToken'],
-    [framed({ incarnation: 1n, generation: 1 }), 'unknownIncarnation'],
-    [damaged, 'corrupt'],
-    [framed({ generation: 2, stage: 1 }), 'staleGeneration'],
-    [framed({ source: 0 }), 'malformed'],
-    [framed({ stage: 4 }), 'staleStep'],
-    [framed({ stage: 6 }), 'aheadStep'],
-    [framed({ phase: 5 as never }), 'malformed'],
-    [framed({ phase: 0 as never }), 'malformed'],
+  const cases: readonly (readonly [Uint8Array, refused: string, message: string])[] = [
+    [framed().subarray(0, 47), 'notAFrame', '47 bytes; a frame has 48 or more'],
+    [Buffer.alloc(60), 'notAFrame', 'the first four bytes are not "THAW"'],
+    [framed({ runToken: 1n, incarnation: 1n }), 'foreignToken', 'the frame belongs to another run'],
+    [framed({ incarnation: 26n, generation: 1 }), 'unknownIncarnation', 'no member has incarnation 1a'],
+    [framed().fill(6, 20, 21), 'versionUnknown', 'frame version 6; this Thaw knows version 7'],
+    [damaged, 'corrupt', 'the checksum of a frame from member 1 does not match'],
+    [framed().fill(9, 43, 44), 'corrupt', 'the checksum of a frame from member 1 does not match'],
+    [framed({ generation: 2, stage: 1 }), 'staleGeneration', 'generation 2; this member is in 3'],
+    [framed({ source: 0 }), 'malformed', 'member 1 claims to be member 0'],
+    [framed({ stage: 4 }), 'staleStep', 'a step of stage 4; this member is in stage 5'],
+    [framed({ stage: 6 }), 'aheadStep', 'a step of stage 6; this member is in stage 5'],
+    [framed({ phase: 5 as never }), 'malformed', 'phase 5'],
+    [framed({ phase: 0 as never }), 'malformed', 'phase 0'],
   ];
-  for (const [bytes, refused] of cases) {
-    const found = decodeFrame(bytes, expected);
-    assert.equal('refused' in found && found.refused, refused);
-  }
+  for (const [bytes, refused, message] of cases) assert.deepEqual(decodeFrame(bytes, expected), { refused, message });
+});
+
+test('any member may send a frame of any phase, from no payload up to the largest', () => {
+  const lengthRead = (bytes: number, phase: FrameHeader['phase']) => {
+    const load = new Uint8Array(bytes);
+    const own = { ...header, incarnation: 9n, source: 0, phase };
+    const found = decodeFrame(Buffer.concat([encodeHeader(own, load), load]), expected);
+    return 'refused' in found ? found.message : found.payload.length;
+  };
+  assert.deepEqual([lengthRead(0, phases.announce), lengthRead(payloadBytesMax, phases.nack)], [0, 524_288]);
+  assert.equal(lengthRead(payloadBytesMax + 1, phases.part), 'payload of 524289 bytes');
+});
+
+test('a header has its fields where docs/collective.md says', () => {
+  const who = ['54484157', '1032547698badcfe', '0700000000000000'];
+  const what = ['07', '83', '0500', '03000000', '70110100', '0100', '0400', '80380100', '02000000'];
+  assert.equal(framed({}, true).toString('hex', 0, 44), [...who, ...what].join(''));
 });
 
 test('an identity is 16 hex digits', () => {
@@ -63,21 +79,25 @@ test('an identity is 16 hex digits', () => {
 test('a loan says where the chunks lie, also far into a large file', () => {
   const loan = { pid: 70_000, descriptor: 21, name: 0xffffffffffffffffn, position: 2 ** 40 + 4 };
   assert.deepEqual(decodeLoan(encodeLoan(loan)), loan);
-  assert.throws(() => decodeLoan(encodeLoan({ ...loan, position: 6 })), /multiple of 4/);
-  assert.throws(() => decodeLoan(encodeLoan(loan).subarray(1)), /21 bytes/);
+  assert.throws(() => decodeLoan(encodeLoan({ ...loan, position: 6 })), /begins at 6; it has to be a multiple of 4/);
+  assert.throws(() => decodeLoan(encodeLoan(loan).subarray(1)), /has 21 bytes; it has to have 22$/);
 });
 
 test('a NACK lists what is missing, and asks for no NACK', () => {
   const missing = [
     { phase: phases.part, slice: 1, chunk: 2 },
     { phase: phases.announce, slice: 3, chunk: 0 },
+    { phase: phases.sum, slice: 0, chunk: 70_000 },
   ];
   assert.deepEqual(decodeNack(encodeNack(missing)), missing);
   const many = Array(missingPerNackMax).fill(missing[0]);
   assert.equal(decodeNack(encodeNack(many)).length, missingPerNackMax);
   assert.throws(() => decodeNack(encodeNack([...many, missing[0] as never])), { code: 'ProtocolViolation' });
   assert.throws(() => decodeNack(encodeNack([{ phase: phases.nack, slice: 0, chunk: 0 }])), /asks for phase 4/);
-  assert.throws(() => decodeNack(Buffer.alloc(13)), { code: 'ProtocolViolation' });
+  assert.throws(() => decodeNack(Buffer.concat([encodeNack(missing), Buffer.alloc(1)])), {
+    code: 'ProtocolViolation',
+    message: 'a NACK has 37 bytes; it has to have a multiple of 12, for at most 1024',
+  });
 });
 
 test('subjects are of one job, generation and stage', () => {
@@ -89,5 +109,8 @@ test('subjects are of one job, generation and stage', () => {
 test('a broker has to take the largest frame to the byte', () => {
   assert.equal(messageBytesNeeded, 48 + 512 * 1024);
   requireLargeMessages(messageBytesNeeded, 'here');
-  assert.throws(() => requireLargeMessages(messageBytesNeeded - 1, 'here'), { code: 'SetupMissing' });
+  assert.throws(() => requireLargeMessages(messageBytesNeeded - 1, 'here'), {
+    code: 'SetupMissing',
+    message: /at here: found max_payload 524335; expected 524336 bytes/,
+  });
 });

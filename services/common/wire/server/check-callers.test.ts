@@ -12,13 +12,15 @@ const rules: Rules = {
   '/change': { role: ['coordinator', 'operator'], token: 'always' },
 };
 
-function reasonOf(
+function refusalFor(
   call: Partial<Parameters<typeof refusalOf>[0]>,
   given: Partial<Parameters<typeof refusalOf>[1]> = {},
 ) {
   const options = { rules, job: 'u1', isSecured: false, token: 'secret', ...given };
-  return refusalOf({ method: '/join', identity: null, token: undefined, ...call }, options)?.reason ?? null;
+  return refusalOf({ method: '/join', identity: null, token: undefined, ...call }, options);
 }
+
+const reasonOf = (...given: Parameters<typeof refusalFor>) => refusalFor(...given)?.reason ?? null;
 
 test("without encryption the job's token opens every method that somebody may call", () => {
   assert.deepEqual(
@@ -43,11 +45,33 @@ test('with certificates the role and the job in them count, and a token only whe
   assert.equal(reasonOf({ method: '/change', identity: operator, token: 'secret' }, secured), null);
 });
 
+test('a refusal says what was found, with a status that tells a wrong token from a wrong certificate', () => {
+  const trainer = { role: 'trainer', job: 'u2' } as const;
+  const ofToken = "expected the one in .thaw/token of the job's output folder";
+  for (const [call, details] of [
+    [{}, `/join: found no token; ${ofToken}`],
+    [{ token: 'other' }, `/join: found another token; ${ofToken}`],
+  ] as const) {
+    assert.deepEqual(refusalFor(call)?.status, { code: status.UNAUTHENTICATED, details });
+  }
+  for (const [call, details] of [
+    [{ method: '/open' }, '/open: found a certificate without a role; expected one'],
+    [
+      { method: '/change', identity: trainer },
+      '/change: found a certificate of the role trainer; expected coordinator or operator',
+    ],
+    [{ identity: trainer }, '/join: found a certificate of the role trainer for job u2; expected one for job u1'],
+  ] as const) {
+    assert.deepEqual(refusalFor(call, { isSecured: true })?.status, { code: status.PERMISSION_DENIED, details });
+  }
+});
+
 test('errors of blobs have statuses by which callers know what to do', () => {
   const codes = (['BlobNotFound', 'BlobCorrupt', 'StorageFailed', 'OutOfMemory'] as const).map(
     (code) => errorStatus(new ThawError(code, 'x')).code,
   );
   assert.deepEqual(codes, [status.NOT_FOUND, status.DATA_LOSS, status.RESOURCE_EXHAUSTED, status.INTERNAL]);
+  assert.equal(errorStatus(new ThawError('BlobNotFound', 'it is gone')).details, 'it is gone');
 });
 
 test('a blob has a digest for each mebibyte, however it comes', async () => {

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
+import { EventEmitter } from 'node:events';
+import { Readable } from 'node:stream';
 import { it } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { FetchChunk__Output } from '@thaw/proto/gen/thaw/v1/FetchChunk.ts';
 import { loadThawProto } from '@thaw/proto/load.ts';
 import { connectBlobs } from '../client/connect.ts';
-import { sendChunks } from './send-chunks.ts';
+import { drained, type FetchCall, sendChunks } from './send-chunks.ts';
 import { startServer } from './start-server.ts';
 
 const blob = Buffer.from('0123456789');
@@ -50,4 +53,22 @@ it('sends what there is from an offset on, and opens nothing where there is noth
   assert.deepEqual([await fetched(0), await fetched(7)], ['0123456789', '789']);
   assert.deepEqual([await fetched(10), await fetched(99)], ['', '']);
   assert.deepEqual([opened, sent], [[0, 7], 13]);
+});
+
+it('waits until the other side has taken a chunk, and stops when it is gone', async () => {
+  const call = Object.assign(new EventEmitter(), {
+    ...{ request: { offset: 0 }, cancelled: false },
+    ...{ write: () => false, end: () => assert.fail('the call was ended') },
+  });
+  const sent: number[] = [];
+  const data = () => Readable.from(['a', 'bb', 'ccc'].map((text) => Buffer.from(text)));
+  const sending = sendChunks(call as unknown as FetchCall, { totalBytes: 6, data, sent: (bytes) => sent.push(bytes) });
+  await nextTurn();
+  assert.deepEqual(sent, [1]);
+  call.emit('drain');
+  await nextTurn();
+  call.cancelled = true;
+  call.emit('cancelled');
+  await Promise.all([sending, drained(call)]);
+  assert.deepEqual([sent, call.eventNames()], [[1, 2], []]);
 });
