@@ -5,9 +5,16 @@ import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { planSummary } from './plan-summary.ts';
+
+/** The job with two clips of three crops for each sample of the test set. */
+function withTestViews({ job, ...others }: PreparedJob): PreparedJob {
+  const data = { ...job.data, testViews: { clips: 2, crops: 3 } };
+  return { ...others, job: { ...job, data, output: { ...job.output, calibrate: 'none' } } };
+}
 
 test('a stage of ranked blocks is planned by bounds, and its boundary is not foreseen', async (context) => {
   const folder = await temporaryFolder(context);
@@ -20,7 +27,7 @@ test('a stage of ranked blocks is planned by bounds, and its boundary is not for
       baseDir: folder,
       cacheDirectory: path.join(os.tmpdir(), 'none'),
     });
-  const { stages } = planSummary(await planned({}));
+  const { stages, testViews } = planSummary(withTestViews(await planned({})));
   const [head, one, , all] = stages;
   assert.deepEqual(
     stages.map(({ ranked }) => ranked?.blocks),
@@ -30,7 +37,7 @@ test('a stage of ranked blocks is planned by bounds, and its boundary is not for
   assert.deepEqual(one?.trainableLayers, head?.trainableLayers, 'only the head is sure');
   assert.ok((one?.ranked?.parametersMin ?? 0) < (one?.trainableParameters ?? 0));
   assert.equal(all?.ranked?.parametersMin, all?.trainableParameters, 'all three blocks are all there are');
-  assert.deepEqual([one?.cacheBytes, one?.storedBefore], [0, false]);
+  assert.deepEqual([one?.cacheBytes, one?.storedBefore, testViews?.cacheBytes], [0, false, 0]);
   assert.equal(one?.trainerBytesAtMin, all?.trainerBytesAtMin, 'the measurement differentiates every block');
   await assert.rejects(
     planned({ cutmix: { at: 'boundary' } }),
@@ -67,4 +74,24 @@ test('a stage is told by what it trains, and by what trainers send for it', asyn
   assert.equal(rounded?.brokerBytesPerStep, 3.5 * head.gradientBytes);
   const [large] = (await planned({ replicas: 1 }, { microBatch: 100 })).stages;
   assert.deepEqual([large?.globalBatch, large?.stepsPerEpoch], [48, 1]);
+});
+
+test('the job and the views of its test take less time at a faster pace, and none is told without a pace', async (context) => {
+  const baseDir = await temporaryFolder(context);
+  await writeTinyJob(baseDir, { images: { classes: ['circle', 'square'], perClass: 4 } });
+  const options = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir, cacheDirectory: path.join(baseDir, 'cache') };
+  const prepared = withTestViews(await prepareJob(options));
+  const { usualTimes: _, ...untimed } = prepared.plan;
+  const unknown = planSummary({ ...prepared, plan: untimed }, 4);
+  assert.deepEqual([unknown.seconds, unknown.testViews?.seconds], [null, null]);
+  const usualTimes = { stages: untimed.stages.map(() => ({ passSeconds: 10, shardSeconds: 1 })), testSeconds: 12 };
+  const pace = { unit: 'token', ofSample: 16 };
+  const windows = { train: 9, validation: 5, test: 4, ofSample: 3, seconds: 2 };
+  const timed = { ...prepared, plan: { ...untimed, usualTimes, pace, windows } };
+  const { seconds, testViews, stages, data } = planSummary(timed, 4);
+  assert.equal(4 * (seconds ?? 0), planSummary(timed).seconds);
+  const rows = 2 * 3 * data.samples.test;
+  const cacheBytes = rows * (stages.at(-1)?.boundaryBytesPerSample ?? 0);
+  assert.deepEqual(testViews, { clips: 2, crops: 3, rows, cacheBytes, seconds: 3 });
+  assert.deepEqual([data.pace, data.windows], [pace, windows]);
 });

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { uploadBegins, uploadIsWhole } from '@thaw/fetching/begun-uploads.ts';
 import { HubUnreachable } from '@thaw/fetching/hub/hub-listing.ts';
+import { PackageUnreachable } from '@thaw/fetching/packages/fetch-package.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { orNotUploaded, requireUploads } from './require-uploads.ts';
@@ -42,6 +43,8 @@ test('a path that was mistyped is told what lies there', async (context) => {
   assert.equal(await said('file:imgaes'), 'it has images, labels');
   assert.equal(await said('file:images/dogs'), 'images has cats');
   assert.equal(await said('file:pictures/of/dogs'), 'it has images, labels');
+  for (const name of [...'gfedcba', 'zebra']) await mkdir(path.join(baseDir, 'labels', name));
+  assert.equal(await said('file:labels/zebru'), 'labels has zebra, a, b, c, d, and 3 more');
 });
 
 test('what nobody uploads is not waited for: results of other jobs, and other volumes', async (context) => {
@@ -59,4 +62,9 @@ test('a model that no hub could be asked for may come by an upload', () => {
   assert.match(error.message, /^job\.yaml:7:5: .*; `thaw upload JOB` brings it/);
   const other = new ThawError('SourceNotFound', 'the model is not there');
   assert.equal(orNotUploaded(other), other);
+});
+
+test('so may an example whose package could not be fetched', () => {
+  const found = new ThawError('SourceNotFound', 'no example', { cause: new PackageUnreachable('nobody answers') });
+  assert.equal((orNotUploaded(found) as ThawError).code, 'NotUploaded');
 });

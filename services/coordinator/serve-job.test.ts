@@ -15,8 +15,12 @@ import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
+import { freePorts } from '../../test/support/free-ports.ts';
 import { natsServerFile, startNatsServer } from '../../test/support/nats-server.ts';
 import { diskBlobStore } from './adapters/blob-store.ts';
+import { connectBroker } from './adapters/broker.ts';
+import { openJobKey } from './adapters/job-key.ts';
+import type { JobState } from './core/state/state.ts';
 import { runningMark, writeMark } from './output/output-folder.ts';
 import type { Announcement, WaysToEnd } from './run-job.ts';
 import { type ServeOptions, serveJob } from './serve-job.ts';
@@ -47,12 +51,24 @@ function start(run: string, changes: Partial<ServeOptions> = {}) {
   });
   const ready = Promise.race([announced, ended.then(() => announced)]).then(([one]) => one as Announcement);
   ready.catch(() => undefined);
+  const ways = endable.then(([given]) => given as WaysToEnd);
   const cancel = async () => {
     await ready;
-    ((await endable)[0] as WaysToEnd).cancel('seen enough');
+    (await ways).cancel('seen enough');
     return ended;
   };
-  return { ready, ended, cancel };
+  return { ready, ended, ways, cancel };
+}
+
+/** Leaves a run as a coordinator does that was killed in such a state. */
+async function leaveAs(last: JobState, changes: Partial<JobState>): Promise<void> {
+  const broker = await connectBroker({ url: natsUrl, name: 'test', certificates: null, patienceMilliseconds: 0 });
+  try {
+    const key = await openJobKey(broker, { uid: last.uid, monotonic: () => 0, isAlone: true });
+    await key.save({ ...(await key.take(last)), ...changes, write: 2 });
+  } finally {
+    await broker.close();
+  }
 }
 
 async function markOf(run: string) {
@@ -95,7 +111,8 @@ describe('a coordinator', () => {
 
   it('serves trainers, users, metrics and its page, and says where for as long as it does', async (context) => {
     const files = resultFiles(path.join(folder, 'served'));
-    const run = start('served', { pageListen: '127.0.0.1:0' });
+    const viewListen = `127.0.0.1:${await freePorts()}`;
+    const run = start('served', { pageListen: '127.0.0.1:0', viewListen });
     context.after(run.cancel);
     const { grpcPort, metricsAddress, pageAddress } = await run.ready;
     const { address, page, pid } = JSON.parse(await readFile(files.coordinator, 'utf8'));
@@ -104,6 +121,8 @@ describe('a coordinator', () => {
     const read = async (url: string) => (await fetch(url, { headers: { connection: 'close' } })).text();
     assert.match(await read(`http://${pageAddress}/`), /<h1>tiny<\/h1>/);
     assert.match(await read(`http://${metricsAddress}/metrics`), /finetunejob="tiny"/);
+    const viewer = connectJobs(viewListen, { certificates: null, token: null });
+    await logged(viewer, 'jobStarted').finally(() => viewer.close());
     const [sessions, jobs] = [connectSession(address, access), connectJobs(address, access)];
     const session = sessions.open().on('error', () => undefined);
     session.write({ hello: aHello(0) });
@@ -150,6 +169,26 @@ describe('a coordinator', () => {
     assert.deepEqual(held, ['taken', 'Running', process.pid]);
     assert.deepEqual(await markOf('taken'), ['taken', 'Cancelled', null]);
     assert.deepEqual(await eventsOf('taken'), ['jobStarted', 'coordinatorReplaced', 'jobCancelled']);
+  });
+
+  it('that takes over an export resumes the run as it was, and one that takes over a success removes its states', async (context) => {
+    const first = start('left');
+    const [{ stop }] = await Promise.all([first.ways, first.ready]);
+    // The timer that cancels a job which takes too long to stop is not to outlive this test.
+    context.mock.timers.enable({ apis: ['setTimeout'] });
+    stop('SIGTERM');
+    context.mock.timers.reset();
+    const stopped = await first.ended;
+    assert.deepEqual([stopped.phase, stopped.reason], ['Cancelled', 'SIGTERM']);
+    await leaveAs(stopped, { phase: 'Exporting', wanted: 3 });
+    const resumed = await start('left', { takeOver: true, given: null }).cancel();
+    assert.deepEqual([resumed.plan.replicas, resumed.runToken], [3, stopped.runToken]);
+    assert.deepEqual((await eventsOf('left')).slice(2), ['jobResumed', 'jobCancelled']);
+    await leaveAs(resumed, { phase: 'Succeeded' });
+    const { blobs } = resultFiles(path.join(folder, 'left'));
+    assert.equal(existsSync(blobs), true);
+    await start('left', { takeOver: true, given: null }).ended;
+    assert.deepEqual([await markOf('left'), existsSync(blobs)], [['left', 'Succeeded', null], false]);
   });
 
   for (const [code, isReplaced, state] of [

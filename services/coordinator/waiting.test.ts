@@ -43,7 +43,10 @@ it('tries again while files are missing, and for no other error', async () => {
     new ThawError('JobInvalid', 'c'),
   ];
   await assert.rejects(untilUploaded(waiting, 0, () => Promise.reject(errors.shift())), { code: 'JobInvalid' }); // biome-ignore format: one line
-  assert.deepEqual(told.map(({ message }) => message), ['a', 'b']); // biome-ignore format: one line
+  assert.deepEqual(told, [
+    { reason: 'NotUploaded', message: 'a' },
+    { reason: 'NotUploaded', message: 'b' },
+  ]);
 });
 
 it('tells of a broker that does not answer what went wrong, and what may help', () => {

@@ -27,3 +27,12 @@ it('large weights of texts come first, and a blob takes no more of them from 2^2
     ...[source, [...drawn, 'head/g']],
   ]);
 });
+
+it('the kernels of adapters are drawn too', () => {
+  const kernels = ['text_adapter_down/kernel', 'text_adapter_up/kernel'];
+  const specs = kernels.map((name) => ({ name, shape: [4], role: 'kernel' as const }));
+  const layer: Layer = { path: 'text', kind: 'Dense', config: {}, inputs: [], weights: specs, outputShape: [4] };
+  const adapted = { ...graph, layers: [...graph.layers, layer], adapters: [{ layer: 'text', rank: 1, scale: 1 }] };
+  const all = new Map([...weights, ...kernels.map((name) => [name, hollow(4)] as const)]);
+  assert.deepEqual(namesIn(adapted, all), [source, [...drawn, ...kernels]]);
+});

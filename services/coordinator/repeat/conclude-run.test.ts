@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, readdir, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -41,10 +41,17 @@ it('old runs are removed, but not the served one, one under way, its own, or wha
     writeRun(at('beasts-300101-020000')),
     ...[runOf(9), `${runOf(10)}.removed`, 'beasts-300102-020000.removed'].map((name) => mkdir(at(name))),
   ]);
+  await rm(resultFiles(at(runOf(6))).jobMark);
   await serveRun(at('films'), runOf(2));
   await concludeRun(at(runOf(4)), { job: nightly.job, hasSucceeded: false, log });
   assert.deepEqual((await readdir(folder)).sort(), [
     ...['beasts-300101-020000', 'beasts-300102-020000.removed', 'films'],
     ...[2, 3, 4, 5, 7, 8, 9].map(runOf),
   ]);
+});
+
+it('a run in a folder that is not named as one is left as it is', async (context) => {
+  const folder = await temporaryFolder(context);
+  await concludeRun(await writeRun(path.join(folder, 'mine')), { job: nightly.job, hasSucceeded: true, log });
+  assert.deepEqual(await readdir(folder), ['mine']);
 });

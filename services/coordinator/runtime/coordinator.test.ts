@@ -4,71 +4,15 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it, mock } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { createLogger } from '@thaw/common/system/logger.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import type { CoreEvent } from '../core/state/events.ts';
 import type { JobState } from '../core/state/state.ts';
 import { aHello, aPlan, aStage, aTaken, incarnationOf, Play } from '../testing/builders.ts';
-import { Coordinator, type CoordinatorPorts, type FirstEvent } from './coordinator.ts';
+import type { CoordinatorPorts, FirstEvent } from './coordinator.ts';
 import { inboxEventsMax } from './inbox.ts';
 import { hungMilliseconds } from './liveness.ts';
-
-interface World {
-  readonly coordinator: Coordinator;
-  /** What happened at the ports, in order. */
-  readonly journal: string[];
-  readonly saved: JobState[];
-}
-
-function aWorld(taken: JobState, changes: Partial<CoordinatorPorts> = {}, firstEvent?: FirstEvent): World {
-  const journal: string[] = [];
-  const saved: JobState[] = [];
-  const ports: CoordinatorPorts = {
-    clock: { monotonic: () => 0, wall: () => 5_000_000 },
-    log: createLogger({ name: 'test', level: 'silent' }),
-    natsUrl: 'nats://nowhere',
-    store: {
-      async save(state) {
-        journal.push(`store ${state.phase}`);
-        saved.push(state);
-      },
-    },
-    stream: {
-      append: async ({ entry }) => void journal.push(`stream ${entry.kind}`),
-      project: async ({ entry }) => void journal.push(`file ${entry.kind}`),
-    },
-    sessions: {
-      send: (to, { welcome, directive, plan }) => {
-        const what = plan
-          ? `plan ${plan.number}`
-          : welcome
-            ? 'welcome'
-            : directive?.finish
-              ? `finish ${directive.finish.outcome}`
-              : 'directive';
-        journal.push(`${what} to ${Number.parseInt(to, 16)}`);
-      },
-      disconnect: (to) => void journal.push(`disconnect ${Number.parseInt(to, 16)}`),
-      refuse: (_, code) => void journal.push(`refuse ${code}`),
-      open: () => 0,
-      closeAll: () => void journal.push('close sessions'),
-    },
-    exporter: {
-      async export() {
-        journal.push('export');
-        return { weightsDigest: 'sha256:w' };
-      },
-    },
-    withdraw: async () => void journal.push('withdraw'),
-    discard: () => async () => undefined,
-    takeUp: async () => ({ snapshot: null, restorePoints: [], badSamples: [], damaged: [] }),
-    snapshots: { keep: async () => `sha256:${'5'.repeat(64)}` },
-    stages: { find: async () => ({ results: [], badSamples: [] }), keep: async () => undefined },
-    ...changes,
-  };
-  return { coordinator: new Coordinator(taken, ports, firstEvent), journal, saved };
-}
+import { aWorld, settled } from './testing/a-world.ts';
 
 /** An export that ends when it is told to. */
 function aSlowExport(journal: () => string[]) {
@@ -93,11 +37,6 @@ function aJobNearItsEnd(): { readonly state: JobState; readonly last: readonly C
   while (!(play.kind() === 'evaluate' && play.work('evaluate').split === 'test')) play.answer();
   const last = [...play.reports()].map(([from, report]) => ({ kind: 'report', from, report }) as const);
   return { state: { ...play.state, outbox: [] }, last };
-}
-
-/** Lets everything that is due happen, without real time. */
-async function settled(): Promise<void> {
-  for (let i = 0; i < 20; i++) await new Promise((resolve) => setImmediate(resolve));
 }
 
 const freshState = (): JobState => new Play(aPlan()).state;
@@ -143,6 +82,12 @@ describe('a turn', () => {
     const final = await run;
     assert.deepEqual([final.phase, final.failure?.code], ['Failed', 'StorageFailed']);
     assert.deepEqual(journal, ['file jobFailed', 'close sessions']);
+  });
+
+  it('that a full disk did not take ends the job, also where another process would follow', async () => {
+    const store = { save: () => Promise.reject(new ThawError('StorageFailed', 'disk full')) };
+    const { coordinator } = aWorld(freshState(), { store, isReplaced: true });
+    assert.equal((await coordinator.run()).failure?.code, 'StorageFailed');
   });
 
   it('that another coordinator overtook ends this one, and touches nothing', async () => {
@@ -369,6 +314,41 @@ describe('snapshots', () => {
     const { run } = await aLongEpoch(() => Promise.reject(new ThawError('StorageFailed', 'disk full')));
     const { failure, restorePoints } = await run;
     assert.deepEqual([failure?.code, restorePoints], ['StorageFailed', []]);
+  });
+});
+
+describe('what was trained', () => {
+  it('is kept at the end of a stage, with the samples that could not be read', async () => {
+    const play = new Play(aPlan({ stages: [aStage({ steps: 4 })] })).gather(2);
+    let [before, reports] = [play.state, play.reports()];
+    for (; play.kept().length === 0; play.answer()) [before, reports] = [play.state, play.reports()];
+    const kept: unknown[] = [];
+    const stages: CoordinatorPorts['stages'] = {
+      find: async () => ({ results: [], badSamples: [] }),
+      keep: async ({ stageName }, badSamples) => void kept.push([stageName, badSamples]),
+    };
+    const { coordinator } = aWorld({ ...before, outbox: [] }, { stages });
+    const samples = [{ split: 'train', id: 'a', reason: 'torn' }];
+    coordinator.message(incarnationOf(0), { badSamples: { samples } } as TrainerMessage__Output);
+    for (const [from, report] of reports) coordinator.message(from, { report } as TrainerMessage__Output);
+    coordinator.post({ kind: 'cancel', reason: 'seen enough' });
+    await coordinator.run();
+    assert.deepEqual(kept, [['head', samples]]);
+  });
+
+  it('is taken up only when the snapshot that is being written counts', async () => {
+    const play = new Play(aPlan({ replicas: 1, stages: [aStage({ stepsPerEpoch: 100, steps: 100 })] })).gather(1);
+    const taken = aTaken(play.state, { step: 10, member: 0 });
+    const [keep] = play.tell({ kind: 'snapshotTaken', from: incarnationOf(0), taken });
+    assert.ok(keep?.kind === 'keepSnapshot');
+    const takeUp = ({ restorePoints }: JobState) =>
+      Promise.reject(new ThawError('StorageFailed', `asked for [${restorePoints.map(({ step }) => step)}]`));
+    const { coordinator } = aWorld({ ...play.state, outbox: [] }, { takeUp });
+    const run = coordinator.run();
+    coordinator.post({ kind: 'exited', name: 'trainer-0', pid: 100, reason: 'killed' });
+    await settled();
+    coordinator.post({ kind: 'snapshotKept', digest: `sha256:${'5'.repeat(64)}`, snapshot: keep.snapshot });
+    assert.equal((await run).failure?.message, 'asked for [10]');
   });
 });
 

@@ -18,4 +18,17 @@ it('trainers that are gone are counted by name and reason, and those of a job th
   for (let i = 0; i < 200; i++) departures.heard(lost(`pod-${i}`));
   const all = departures.all();
   assert.deepEqual([all.length, all.at(-1)], [101, { trainer: 'others', how: 'lost', reason: 'others', count: 103 }]);
+  departures.heard(lost('trainer-0'));
+  assert.equal(departures.all()[0]?.count, 3, 'a kind that is known is counted on');
+});
+
+it('a refusal is told by its code, and a long reason by its first 200 characters', () => {
+  const refused = { kind: 'trainerRefused', trainer: 'a', pid: 1, code: 'AccessDenied', message: 'no token' } as const;
+  assert.deepEqual(
+    createDepartures([refused, { kind: 'trainerLeft', trainer: 'b', pid: 2, reason: 'x'.repeat(201) }]).all(),
+    [
+      { trainer: 'a', how: 'refused', reason: 'AccessDenied', count: 1 },
+      { trainer: 'b', how: 'left', reason: 'x'.repeat(200), count: 1 },
+    ],
+  );
 });

@@ -33,6 +33,14 @@ it("gives back the time by which the coordinator's own check was late", () => {
   assert.equal(liveness.check(9000, 0).length, 1);
 });
 
+it('gives that time back to a trainer whose session has closed too', () => {
+  const liveness = createLiveness();
+  liveness.heard('a', 0);
+  liveness.closed('a', 100);
+  assert.deepEqual(liveness.check(3099, 2000), []);
+  assert.equal(liveness.check(3100, 0).length, 1);
+});
+
 it('knows nobody that it never heard, or was told to forget', () => {
   const liveness = createLiveness();
   liveness.closed('a', 0);
@@ -82,6 +90,22 @@ describe('a trainer whose heartbeats go on', () => {
     );
     const losses = watched(10 * limit, (second) => ({ waitingFor: second < 100 ? 'trainer-1' : '' }));
     assert.deepEqual(losses, [`${100 + limit} s: hung in compute: no progress for ${limit} s`]);
+  });
+
+  it('gets no more time for having stood still before it waited', () => {
+    const losses = watched(3 * limit, (second) => ({ waitingFor: second === 50 ? 'trainer-1' : '' }));
+    assert.deepEqual(losses, [`${51 + limit} s: hung in compute: no progress for ${limit} s`]);
+  });
+
+  it('gets no more time for a block of its probe during which the coordinator was late', () => {
+    const liveness = createLiveness();
+    const says = (second: number, phase: string, ticks: number) =>
+      liveness.heard('a', 1000 * second, { phase, ticks, waitingFor: '' });
+    for (const ticks of [0, 1]) says(ticks, 'loading', ticks);
+    liveness.check(101_000, 100_000);
+    says(102, 'loading', 2);
+    for (const second of [103, 103 + limit]) says(second, 'features', 2);
+    assert.equal(liveness.check(1000 * (103 + limit), 0).length, 1);
   });
 
   it('counts anew in another phase', () => {

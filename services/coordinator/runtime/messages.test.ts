@@ -24,6 +24,15 @@ test('a message becomes an event where a decision depends on it', () => {
   assert.deepEqual(event({ hello }), { kind: 'hello', hello });
   assert.deepEqual(event({ leaving: { reason: 'a' } }), { kind: 'leaving', from: 'x', reason: 'a' });
   assert.deepEqual(event({ goodbye: { reason: 'b' } }), { kind: 'goodbye', from: 'x', reason: 'b' });
+  const said = { step: 7 };
+  for (const [kind, field] of [
+    ['ready', 'ready'],
+    ['report', 'report'],
+    ['snapshotTaken', 'taken'],
+    ['failure', 'failure'],
+  ] as const) {
+    assert.deepEqual(event({ [kind]: said }), { kind, from: 'x', [field]: said });
+  }
   assert.equal(event({ heartbeat: {} }), null);
   const samples = [bad('train', 'a'), bad('train', 'b')];
   assert.deepEqual(event({ badSamples: { samples } }), { kind: 'badSamples', from: 'x', samples: samples.slice(1) });
@@ -60,6 +69,19 @@ test('a directive is repeated to those who have not acknowledged it', () => {
   directives.acknowledged(incarnationOf(1), revision);
   directives.resend(state);
   assert.equal(directives.resent, 1);
+});
+
+test('an open plan goes to members alone, and is repeated also to those who have their directive', () => {
+  const play = new Play(aPlan({ replicas: 1 })).gather(1);
+  play.tell({ kind: 'snapshotDue' });
+  const sent: string[] = [];
+  const send = (to: string, message: object) => sent.push(`${Object.keys(message)} to ${Number(to)}`);
+  const directives = createDirectives({ send } as never);
+  directives.sendPlan(play.state, incarnationOf(5));
+  directives.send(play.state, incarnationOf(0));
+  directives.acknowledged(incarnationOf(0), play.state.directive?.revision ?? 0);
+  directives.resend(play.state);
+  assert.deepEqual(sent, ['directive to 0', 'plan to 0', 'plan to 0']);
 });
 
 test('a number of trainers is advised once all of them work, and never while the job is suspended', () => {

@@ -82,3 +82,15 @@ it('keeps the newest lines for those who watch', async () => {
   assert.deepEqual(publisher.lines(next).lines, []);
   assert.equal(publisher.lines(next - 2).lines.length, 2);
 });
+
+it('begins with the newest lines of an earlier process', () => {
+  const nothing = async () => undefined;
+  const before = Array.from({ length: linesMax + 2 }, (_, i) => String(i));
+  const publisher = createPublisher(
+    { append: nothing, project: nothing },
+    { published: nothing, failed: nothing },
+    before,
+  );
+  const { lines, next } = publisher.lines(0);
+  assert.deepEqual([lines[0], lines.length, next], ['2', linesMax, linesMax]);
+});

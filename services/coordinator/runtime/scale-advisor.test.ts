@@ -66,3 +66,34 @@ it('advice holds through an evaluation, and not through a suspension', () => {
   advisor.observe({ ...play.state, suspended: 'asked for' }, beats());
   assert.equal(advisor.advice, null);
 });
+
+/** Heartbeats of which only the second one has these changes. */
+const unlike = (changes: Partial<Heartbeat__Output>) => [...beats().slice(1), ...beats(changes).slice(1)];
+
+it('one trainer that has not timed a step is waited for, and one that lags or counts something is not', () => {
+  const play = aJob();
+  for (const changes of [{ generation: 0 }, { ownSeconds: 0 }]) assert.equal(adviceOn(play, unlike(changes)), null);
+  for (const changes of [{ step: 90 }, { total: 50 }, { phase: 'features' }]) {
+    assert.deepEqual(adviceOn(play, unlike(changes)), adviceOn(play, beats()));
+  }
+  assert.equal(adviceOn(play, beats({ step: 999 })), null, 'the last step is over before another trainer has started');
+});
+
+it('a pass is under way as long as one trainer is in it', () => {
+  const heard = unlike({ phase: 'features', total: 1030, done: 30 }).map((beat) => {
+    return { ...beat, done: beat.done ?? 0, phaseSeconds: 3, waitedSeconds: 0 };
+  });
+  assert.deepEqual(adviceOn(aJob(sharing), heard), {
+    trainers: 8,
+    savedSeconds: 0.75 * (50 - 4),
+    limit: 'frozen layers',
+  });
+});
+
+it('a number of trainers that was faster before is advised again', () => {
+  const advisor = scaleAdvisor(4);
+  advisor.observe(aJob(sharing).answer().state, beats());
+  const four = new Play({ ...aJob(sharing).state.plan, replicas: 4 }).gather(4).answer();
+  advisor.observe(four.state, [...beats({ ownSeconds: 8 }), ...beats({ ownSeconds: 8 })]);
+  assert.deepEqual(advisor.advice, { trainers: 2, savedSeconds: 900 * (8 - 4), limit: 'computing' });
+});

@@ -13,3 +13,10 @@ test('names settings by their places, and leaves out what lets others in', () =>
   assert.equal(found['train.seed'], job.train.seed);
   assert.ok(Object.values(found).every((value) => typeof value !== 'object'));
 });
+
+test('writes a list without names as JSON, and leaves out what is empty', () => {
+  const { job } = aPreparedJob({ stages: [aStage()] });
+  const found = jobParameters(job);
+  assert.equal(found['stages.head.select'], '["head/**"]');
+  for (const name of ['apiVersion', 'data.augment', 'train.mixup']) assert.equal(name in found, false, name);
+});

@@ -56,3 +56,14 @@ test('a place that is none is a warning, which does not show its password', asyn
   assert.match(warnings.join(), /MLflow.*expected the address of a server/);
   assert.doesNotMatch(warnings.join(), /secret/);
 });
+
+test('an address is that of a server, which is not asked for anything yet', async () => {
+  for (const trackingUri of ['http://127.0.0.1:5000', 'https://127.0.0.1:5000'])
+    await assert.doesNotReject(openStore({ trackingUri, credentialsFile: '' }, systemClock));
+});
+
+test('a folder that takes no run is a warning, as is the end that it has missed', async (context) => {
+  const { out, warnings } = await tracked(context, (folder) => resultFiles(folder).events);
+  const missed = `MLflow at ${resultFiles(out).events} was not told how the run ended; the output folder has it`;
+  assert.deepEqual([warnings.length, warnings.at(-1)], [2, missed]);
+});

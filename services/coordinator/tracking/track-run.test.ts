@@ -32,7 +32,7 @@ function aRun(trackers: Readonly<Record<string, Tracker>>) {
     sequence += 1;
     return appendFile(eventsFile, `${JSON.stringify({ sequence, at: '2026-01-04T10:00:00.000Z', ...event })}\n`);
   };
-  return { run, progress, warnings, write };
+  return { run, job, progress, warnings, write };
 }
 
 function listener(): Tracker & { readonly heard: RunNews[] } {
@@ -69,6 +69,22 @@ test('notes the losses of steps, and of a long run only some', async () => {
   assert.deepEqual(steps.slice(0, 4), [1, 2, 3, 4]);
   assert.ok(steps.length < 3000, `${steps.length} points`);
   assert.ok((steps.at(-1) ?? 0) >= 4994);
+});
+
+test('notes no loss that is none, and none while the job does not train', async () => {
+  const tool = listener();
+  const { run, job, progress } = aRun({ losses: tool });
+  for (const [phase, loss] of [
+    ['Training', 0],
+    ['Training', Number.NaN],
+    ['Exporting', 2],
+    ['Training', 3],
+  ] as const) {
+    Object.assign(job.state, { phase });
+    Object.assign(progress, { step: progress.step + 1, loss });
+    await run.tell();
+  }
+  assert.deepEqual(tool.heard, [{ events: [], losses: [{ at: 0, step: 4, loss: 3 }] }]);
 });
 
 test('a tool that fails is left alone, and the others hear on', async () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
@@ -26,4 +26,21 @@ test("writes the files of MLflow's own store", async () => {
   const meta = await read('meta.yaml');
   for (const line of ['status: 3', 'end_time: 9', 'start_time: 1', `experiment_id: "${experimentId}"`])
     assert.ok(meta.split('\n').includes(line), `${line} is not in\n${meta}`);
+});
+
+test('has the experiment 0 as its default, numbers for how runs end, and no run that it did not begin', async () => {
+  const root = path.join(folder, 'default');
+  const store = mlflowFolder(root, () => 5);
+  assert.deepEqual([await store.experimentOf('Default'), await readdir(root)], ['0', ['0']]);
+  const id = await store.createRun({ experimentId: '0', name: 'digits', user: 'ann', startTime: 1 });
+  assert.equal(await readFile(path.join(root, '0', id, 'tags', 'mlflow.runName'), 'utf8'), 'digits');
+  for (const [status, number] of [
+    ['RUNNING', 1],
+    ['FAILED', 4],
+    ['KILLED', 5],
+  ] as const) {
+    await store.updateRun(id, status, null);
+    assert.match(await readFile(path.join(root, '0', id, 'meta.yaml'), 'utf8'), new RegExp(`^status: ${number}$`, 'm'));
+  }
+  await assert.rejects(store.logBatch('other', {}), { message: `${root} holds no run other` });
 });

@@ -13,7 +13,7 @@ let folder = '';
 let address = '';
 const asked: { readonly what: string; readonly as: string | undefined }[] = [];
 const bodies: string[] = [];
-const answers: (readonly [status: number, body: object])[] = [];
+const answers: (readonly [status: number, body?: object])[] = [];
 const server = createServer(async (request: IncomingMessage, response) => {
   bodies.push(await text(request));
   asked.push({ what: `${request.method} ${request.url}`, as: request.headers.authorization });
@@ -56,7 +56,8 @@ test("shows credentials in the order of MLflow's client: user and password, toke
   assert.equal(await shown({}, `http://ann:p%40ss@${address}`), basic('ann:p@ss'));
   assert.equal(await shown({ token: 'T' }), 'Bearer T');
   assert.equal(await shown({ token: 'T', username: 'ann', password: 'word' }), basic('ann:word'));
-  await writeFile(credentialsFile, '[mlflow]\nmlflow_tracking_username = bob\nmlflow_tracking_password = deep=er\n');
+  assert.equal(await shown({ token: 'T', username: 'ann' }), 'Bearer T');
+  await writeFile(credentialsFile, '[mlflow]\nMLFLOW_TRACKING_USERNAME = bob\nmlflow_tracking_password = deep=er\n');
   assert.equal(await shown({ token: 'T' }), basic('bob:deep=er'));
 });
 
@@ -67,6 +68,25 @@ test('tells what is refused from what may pass', async () => {
     return thrown instanceof MlflowRefusal && thrown.message === 'HTTP status 400: Invalid value';
   });
   await assert.rejects(store.logBatch('a', {}), (thrown: unknown) => !(thrown instanceof MlflowRefusal));
+});
+
+test('takes an empty answer, quotes 300 characters of another, and tries again where rights may be given', async () => {
+  const store = await mlflowServer({ trackingUri: `http://${address}`, credentialsFile: '' });
+  answers.push([200]);
+  await store.logBatch('a', {});
+  for (const [status, isRefused] of [
+    [413, true],
+    [422, true],
+    [401, false],
+    [403, false],
+  ] as const) {
+    answers.push([status, { message: 'x'.repeat(301) }]);
+    const thrown = await store.logBatch('a', {}).catch((error: Error) => error);
+    assert.deepEqual(
+      [thrown instanceof MlflowRefusal, thrown?.message],
+      [isRefused, `HTTP status ${status}: ${'x'.repeat(300)}`],
+    );
+  }
 });
 
 test('finds an experiment, also one that another run has made a moment ago, unless the server is away', async () => {

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import type { RunNews, Tracker } from '../tracker.ts';
-import { type MlflowBatch, MlflowRefusal, type MlflowStore } from './mlflow-store.ts';
-import { showInMlflow } from './show-in-mlflow.ts';
+import { type MlflowBatch, MlflowRefusal, type MlflowStore, type NewRun } from './mlflow-store.ts';
+import { type MlflowOptions, showInMlflow } from './show-in-mlflow.ts';
 
 let folder = '';
 before(async () => {
@@ -16,13 +16,15 @@ after(() => rm(folder, { recursive: true, force: true }));
 /** A tracking server in memory, which fails as long as there is a reason for it. */
 class Server implements MlflowStore {
   readonly runs = new Map<string, { batches: MlflowBatch[]; status: string }>();
+  readonly begun: NewRun[] = [];
   reason: Error | null = null;
 
   async experimentOf(): Promise<string> {
     return '1';
   }
-  async createRun(): Promise<string> {
+  async createRun(run: NewRun): Promise<string> {
     this.#orFail();
+    this.begun.push(run);
     const id = `run-${this.runs.size}`;
     this.runs.set(id, { batches: [], status: 'RUNNING' });
     return id;
@@ -59,13 +61,18 @@ const succeeded: RunNews = {
   losses: [],
 };
 
-function show(server: Server, name: string): Promise<Tracker> & { readonly warnings: string[] } {
+function show(
+  server: Server,
+  name: string,
+  changes: Partial<MlflowOptions> = {},
+): Promise<Tracker> & { readonly warnings: string[] } {
   const warnings: string[] = [];
   const tracker = showInMlflow({
     ...{ open: async () => server, place: 'http://mlflow', runId: undefined, experiment: { name: 'pets' } },
     ...{ job: { uid: name, name, digest: 'sha256:0' }, user: 'ann', startedAt: 0, out: '/out' },
     ...{ record: path.join(folder, `${name}.json`), parameters: { seed: 7 }, warn: (text) => void warnings.push(text) },
     ...{ paceMilliseconds: 1, retryMilliseconds: 5 },
+    ...changes,
   });
   return Object.assign(tracker, { warnings });
 }
@@ -172,4 +179,47 @@ test('more figures than one request takes all arrive, in their order', async () 
     server.metrics().map(([, step]) => step),
     losses.map(({ step }) => step),
   );
+});
+
+async function showToEnd(...given: Parameters<typeof show>): Promise<void> {
+  const tracker = await show(...given);
+  await tracker.add(succeeded);
+  await tracker.close();
+}
+
+test('another job, or another place, begins a run of its own: in the experiment of a name, an id, or the default', async () => {
+  const server = new Server();
+  const job = { uid: 'other', name: 'films', digest: 'sha256:0' };
+  await showToEnd(server, 'own', { startedAt: 7, experiment: { id: '5', name: 'pets' } });
+  await showToEnd(server, 'own', { job, experiment: { id: '5' } });
+  await showToEnd(server, 'own', { job, place: 'http://elsewhere', experiment: {} });
+  assert.deepEqual(server.begun, [
+    { experimentId: '1', name: 'own', user: 'ann', startTime: 7 },
+    { experimentId: '5', name: 'films', user: 'ann', startTime: 0 },
+    { experimentId: '0', name: 'films', user: 'ann', startTime: 0 },
+  ]);
+});
+
+test('a run that somebody has begun gets the settings a hundred at a time, as MLflow takes names and values', async () => {
+  const server = new Server();
+  const runId = await server.createRun({ experimentId: '0', name: 'mine', user: 'bob', startTime: 0 });
+  const numbers = Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`n${i}`, i]));
+  const parameters = { ...numbers, 'a.b/c (d)': 'x'.repeat(500), long: 'x'.repeat(501) };
+  await showToEnd(server, 'given', { runId, parameters });
+  const [described, ...others] = server.runs.get(runId)?.batches ?? [];
+  assert.deepEqual(
+    described?.tags?.map(({ key, value }) => `${key}=${value}`),
+    [
+      ...['mlflow.source.name=thaw', 'mlflow.source.type=LOCAL', 'mlflow.user=ann'],
+      ...['thaw.uid=given', 'thaw.job=sha256:0', 'thaw.out=/out'],
+    ],
+  );
+  assert.deepEqual(
+    others.map(({ params = [] }) => params.length),
+    [100, 100, 2, 0],
+  );
+  assert.deepEqual(others[2]?.params, [
+    { key: 'a.b/c _d_', value: 'x'.repeat(500) },
+    { key: 'long', value: `${'x'.repeat(499)}…` },
+  ]);
 });

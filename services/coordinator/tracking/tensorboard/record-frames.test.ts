@@ -17,3 +17,12 @@ test('reads whole records, up to one that is damaged or cut off', () => {
   file.write('x', 12);
   assert.deepEqual(read(file), []);
 });
+
+test('frames a record with its length in eight bytes, and a checksum of each', () => {
+  const frame = framed(Buffer.from('one'));
+  const length = Buffer.of(3, 0, 0, 0, 0, 0, 0, 0);
+  assert.deepEqual(
+    [frame.subarray(0, 8), frame.readUInt32LE(8), frame.toString('utf8', 12, 15), frame.readUInt32LE(15), frame.length],
+    [length, maskedCrc32c(length), 'one', maskedCrc32c(Buffer.from('one')), 19],
+  );
+});

@@ -1,10 +1,19 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
+import {
+  type Field,
+  type Fields,
+  fieldsOf,
+  messagesOf,
+  textsOf,
+} from '../../../../test/support/exported/protobuf-fields.ts';
+import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { curvesIn } from '../../testing/curves-in.ts';
 import type { RunNews } from '../tracker.ts';
+import { recordsIn } from './record-frames.ts';
 import { openTensorboard } from './tensorboard-folder.ts';
 
 let folder = '';
@@ -50,6 +59,47 @@ test('a process that goes on with a run adds what is not there yet, in a later f
 });
 
 test('another job in the folder begins anew', async () => {
+  await run('A', epochs(0, 1));
   await run('B', epochs(0));
+  assert.deepEqual(await readdir(path.join(folder, 'train')), ['events.out.tfevents.5.thaw.B']);
   assert.deepEqual(await curvesIn(path.join(folder, 'train')), { epoch_loss: [[0, 0.5]], batch_loss: [[10, 2]] });
+});
+
+/** The events in the file of a run, by the numbers that their fields have in TensorBoard's protocol. */
+async function eventsIn(run: string): Promise<Fields[]> {
+  return recordsIn(await readFile(path.join(run, 'events.out.tfevents.5.thaw.A'))).map(fieldsOf);
+}
+
+const doubleOf = ([field]: readonly Field[]): number => Buffer.from(field as Uint8Array).readDoubleLE();
+
+/** The message that these fields lead to, one within the other. */
+function inner(message: Fields | undefined, ...fields: readonly number[]): Fields {
+  return fields.reduce((outer, field) => messagesOf(outer(field))[0] as Fields, message as Fields);
+}
+
+test('a file names its version once, then has each step once with its time in seconds; a set without any has none', async (context) => {
+  const own = await temporaryFolder(context);
+  const board = await openTensorboard({ folder: own, uid: 'A', now: 5000, parameters: {} });
+  for (const news of [epochs(1), epochs(1, 2)]) await board.add(news);
+  await board.close();
+  assert.deepEqual(
+    (await eventsIn(path.join(own, 'train'))).map((event) => [doubleOf(event(1)), ...event(2), ...textsOf(event(3))]),
+    [[1, 'brain.Event:2'], [1, 1], [1, 20], [2, 2], [2, 30]],
+  ); // biome-ignore format: an event after the other
+  assert.deepEqual((await readdir(own)).sort(), ['events.out.tfevents.5.thaw.A', 'train']);
+});
+
+test('how a run has ended is told as a status of its session', async (context) => {
+  for (const [kind, status] of [
+    ['jobSucceeded', 1],
+    ['jobFailed', 2],
+  ] as const) {
+    const own = await temporaryFolder(context);
+    const board = await openTensorboard({ folder: own, uid: 'A', now: 5000, parameters: {} });
+    await board.add({ events: [{ event: { kind } as never, at: 9000, points: [] }], losses: [] });
+    await board.close();
+    const value = inner((await eventsIn(own)).at(-1), 5, 1);
+    const end = inner(value, 9, 1, 2, 4);
+    assert.deepEqual([textsOf(value(1)), end(1), doubleOf(end(2))], [['_hparams_/session_end_info'], [status], 9]);
+  }
 });

@@ -1,0 +1,66 @@
+// A coordinator whose ports are all in memory, and write down what happens at them.
+
+import { createLogger } from '@thaw/common/system/logger.ts';
+import type { JobState } from '../../core/state/state.ts';
+import { Coordinator, type CoordinatorPorts, type FirstEvent } from '../coordinator.ts';
+
+interface World {
+  readonly coordinator: Coordinator;
+  /** What happened at the ports, in order. */
+  readonly journal: string[];
+  readonly saved: JobState[];
+}
+
+export function aWorld(taken: JobState, changes: Partial<CoordinatorPorts> = {}, firstEvent?: FirstEvent): World {
+  const journal: string[] = [];
+  const saved: JobState[] = [];
+  const ports: CoordinatorPorts = {
+    clock: { monotonic: () => 0, wall: () => 5_000_000 },
+    log: createLogger({ name: 'test', level: 'silent' }),
+    natsUrl: 'nats://nowhere',
+    store: {
+      async save(state) {
+        journal.push(`store ${state.phase}`);
+        saved.push(state);
+      },
+    },
+    stream: {
+      append: async ({ entry }) => void journal.push(`stream ${entry.kind}`),
+      project: async ({ entry }) => void journal.push(`file ${entry.kind}`),
+    },
+    sessions: {
+      send: (to, { welcome, directive, plan }) => {
+        const what = plan
+          ? `plan ${plan.number}`
+          : welcome
+            ? 'welcome'
+            : directive?.finish
+              ? `finish ${directive.finish.outcome}`
+              : 'directive';
+        journal.push(`${what} to ${Number.parseInt(to, 16)}`);
+      },
+      disconnect: (to) => void journal.push(`disconnect ${Number.parseInt(to, 16)}`),
+      refuse: (_, code) => void journal.push(`refuse ${code}`),
+      open: () => 0,
+      closeAll: () => void journal.push('close sessions'),
+    },
+    exporter: {
+      async export() {
+        journal.push('export');
+        return { weightsDigest: 'sha256:w' };
+      },
+    },
+    withdraw: async () => void journal.push('withdraw'),
+    discard: () => async () => undefined,
+    takeUp: async () => ({ snapshot: null, restorePoints: [], badSamples: [], damaged: [] }),
+    snapshots: { keep: async () => `sha256:${'5'.repeat(64)}` },
+    stages: { find: async () => ({ results: [], badSamples: [] }), keep: async () => undefined },
+    ...changes,
+  };
+  return { coordinator: new Coordinator(taken, ports, firstEvent), journal, saved };
+}
+
+/** Lets everything that is due happen, without real time. */
+export async function settled(): Promise<void> {
+  for (let i = 0; i < 20; i++) await new Promise((resolve) => setImmediate(resolve));
+}
