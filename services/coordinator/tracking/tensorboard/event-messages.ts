@@ -48,12 +48,12 @@ const root = protobuf.Root.fromJSON({
     },
     SessionEnd: { fields: { status: { type: 'int32', id: 1 }, endSeconds: { type: 'double', id: 2 } } },
     Entry: { fields: { key: { type: 'string', id: 1 }, value: { type: 'HParam', id: 2 } } },
-    /** Any of google.protobuf.Value. */
+    /** Any of google.protobuf.Value. Its fields are called as `typeof` calls their values. */
     HParam: {
       fields: {
         number: { type: 'double', id: 2 },
         string: { type: 'string', id: 3 },
-        bool: { type: 'bool', id: 4 },
+        boolean: { type: 'bool', id: 4 },
       },
     },
   },

@@ -103,3 +103,34 @@ test('how a run has ended is told as a status of its session', async (context) =
     assert.deepEqual([textsOf(value(1)), end(1), doubleOf(end(2))], [['_hparams_/session_end_info'], [status], 9]);
   }
 });
+
+test('settings are there from the start, as a table for people and with their types for comparisons', async (context) => {
+  const own = await temporaryFolder(context);
+  const parameters = { seed: 7, select: 'a|b', nesterov: true, useBias: false, l2: 0 };
+  await (await openTensorboard({ folder: own, uid: 'A', now: 5000, parameters })).close();
+  const [, event] = await eventsIn(own);
+  const [settings, table] = messagesOf(inner(event, 5)(1));
+  assert.deepEqual(
+    [settings, table].map((value) => [
+      ...textsOf(inner(value)(1)),
+      ...textsOf(inner(value, 9, 1)(1)),
+      ...inner(value, 8)(1),
+    ]),
+    [
+      ['_hparams_/session_start_info', 'hparams', 1],
+      ['job', 'text', 7],
+    ],
+  );
+  assert.match(
+    textsOf(inner(table, 8)(8)).join(),
+    /^\| \| \|\n\| --- \| --- \|\n\| seed \| 7 \|\n\| select \| a\\\|b \|\n/,
+  );
+  const start = inner(settings, 9, 1, 2, 3);
+  assert.deepEqual([doubleOf(inner(event)(1)), doubleOf(start(5))], [5, 5]);
+  const typed = messagesOf(start(1)).map((entry) => {
+    const value = inner(entry, 2);
+    const [numbers, texts, truths] = [value(2).map((one) => doubleOf([one])), textsOf(value(3)), value(4).map(Boolean)];
+    return [...textsOf(entry(1)), ...numbers, ...texts, ...truths];
+  });
+  assert.deepEqual(typed, Object.entries(parameters));
+});
