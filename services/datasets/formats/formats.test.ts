@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { listPlace } from '../list-samples.ts';
-import { findData } from './formats.ts';
+import { findData, fitColumns, fitTars, formats, writersOf } from './formats.ts';
 import { ListedPlace } from './listed-place.ts';
 
 type Task = Parameters<typeof modalityOf>[0];
@@ -76,4 +76,34 @@ for (const [task, name, files, needed] of [
 test('a folder without texts is refused with what it has', async (context) => {
   await assert.rejects(listed(context, 'languageModeling', {}), /: found no file; expected \.txt/);
   await assert.rejects(listed(context, 'languageModeling', { 'a.doc': '' }), /: found no text \(1 \.doc\); expected/);
+});
+
+test('points are asked for as such, and a kind of labels with one format by that alone', async (context) => {
+  const place = await ListedPlace.at(await temporaryFolder(context), 'data');
+  const of = modalityOf('objectDetection');
+  await assert.rejects(
+    findData(place, { of, labels: 'points' }),
+    /found nothing; expected points, which are read from these exports alone: COCO.* or YOLO/,
+  );
+  await assert.rejects(findData(place, { of, labels: 'tags' }), /found nothing; expected a list of samples$/);
+});
+
+test('each kind of labels has the columns, tars and writers that fit it', () => {
+  const kinds = Object.keys(formats) as (keyof typeof formats)[];
+  assert.deepEqual(
+    kinds.filter((kind) => fitColumns(kind)),
+    ['classes', 'tags', 'numbers', 'none'],
+  );
+  assert.deepEqual(
+    kinds.filter((kind) => fitTars(kind)),
+    ['classes', 'numbers', 'none'],
+  );
+  const namesOf = (kind: keyof typeof formats): string =>
+    writersOf(kind)
+      .map(({ name }) => name)
+      .join(' ');
+  assert.deepEqual(
+    [namesOf('classes'), namesOf('entities'), namesOf('numbers')],
+    ['folders csv doccano labelstudio', 'doccano conll labelstudio', ''],
+  );
 });

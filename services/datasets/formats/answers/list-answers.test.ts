@@ -5,17 +5,18 @@ import { unpackRegions } from '@thaw/common/data/regions.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listPlace } from '../../list-samples.ts';
+import { answers as format } from './list-answers.ts';
 
 /** The questions of a folder, with a line such as `a.csv:2 Rome` for each; `-` stands for no answer. */
-async function listed(context: TestContext, files: Readonly<Record<string, string | Buffer>>) {
+async function listed(context: TestContext, files: Readonly<Record<string, string | Buffer>>, isAsked = false) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, files);
   const written: string[] = [];
   const add = (text: string) => ({ file: path.join(folder, 'texts'), offset: written.push(text), bytes: text.length });
-  const found = await listPlace(folder, 'data', { of: texts, labels: 'answers', written: { add } });
+  const found = await listPlace(folder, 'data', { of: texts, labels: 'answers', written: { add }, isAsked });
   const lines = found.samples.map(({ id, regions }, i) => {
     const labels = unpackRegions(regions as Uint8Array);
-    const boxes = labels.kind === 'boxes' ? labels.boxes : [];
+    const boxes = labels.kind === 'boxes' ? labels.boxes.filter(({ isIgnored }) => !isIgnored) : [];
     return [id, ...boxes.map(({ label, edges }) => (label === 0 ? written[i]?.slice(edges[0], edges[2]) : '-'))].join(
       ' ',
     );
@@ -77,4 +78,15 @@ test('a folder without a list, and a list in a code page, are refused', async (c
     ],
   ] as const)
     await assert.rejects(listed(context, files), { code: 'DataInvalid', message });
+});
+
+test('a list is known by a question or by the data of SQuAD, and lacks answers only where it is asked', async (context) => {
+  assert.deepEqual(
+    [{ question: 'Who?' }, { data: [] }, { data: {} }].map((first) => format.begins?.(first)),
+    [true, true, false],
+  );
+  const files = { 'a.csv': 'question,context\nWho?,Ada' };
+  await assert.rejects(listed(context, files), /a\.csv:2: found a question without answers/);
+  const { lines, column } = await listed(context, files, true);
+  assert.deepEqual([lines, column.regionNames], [['a.csv:2 -'], ['answer', 'no answer']]);
 });

@@ -14,6 +14,7 @@ test('what data sets write of one question is the same', () => {
   const qas = [{ id: 'x1', question, answers: [{ text: 'London', answer_start: 15 }] }];
   for (const [place, text] of [
     ['x1', JSON.stringify({ version: '1.1', data: [{ title: 'Ada', paragraphs: [{ context, qas }] }] })],
+    ['1', JSON.stringify({ data: [{ paragraphs: [{ context, qas: [{ ...qas[0], id: undefined }] }] }] })],
     ['1', JSON.stringify({ question, context, answers: { text: ['London'], answer_start: [15] } })],
     ['1', JSON.stringify([{ question, context, answers: [{ text: ' London', answer_start: 14 }] }])],
     ['1', JSON.stringify({ question, context, answer: 'London', answer_start: 15 })],
@@ -32,6 +33,7 @@ test('places count characters as Python does, and line ends as they are read', (
     JSON.stringify({ question, context: windows, answers: { text: ['Three'], answer_start: [13] } }),
   );
   assert.deepEqual([answersOf(found as ListedQuestion), found?.misplaced], [['Three'], []]);
+  assert.equal(found?.context, 'One.\nTwo. 🙂 Three.');
   const [asked] = read(JSON.stringify({ question, context: windows }), false);
   assert.equal(asked?.context, windows, 'who asks is told places in the text as it was given');
 });
@@ -61,6 +63,8 @@ test('an answer counts where it stands, and nowhere else', () => {
     [{ text: ['Ada'] }, ['Ada'], null],
     [{ text: ['London'] }, [], /^has the answer "London", which stands 2 times in the text$/],
     [{ text: ['Rome'] }, [], /^has the answer "Rome", which stands 0 times/],
+    [{ text: ['x'.repeat(40)] }, [], /^has the answer "x{40}", which/],
+    [{ text: ['lived'], answer_start: [' '] }, ['lived'], null],
     [{ text: [], answer_start: [] }, [], null],
   ];
   for (const [answers, expected, said] of cases) {
@@ -69,13 +73,21 @@ test('an answer counts where it stands, and nowhere else', () => {
     if (said) assert.match(found?.misplaced.join() ?? '', said);
     else assert.deepEqual(found?.misplaced, []);
   }
-  const [none] = read(JSON.stringify({ question, context, is_impossible: true, answers: [], plausible_answers: [{}] }));
-  assert.deepEqual([none?.answers, none?.misplaced], [[], []]);
+  for (const fields of [
+    { is_impossible: true, answers: [], plausible_answers: [{}] },
+    { is_impossible: true, answers: ['Ada'] },
+    { answer: ' ' },
+  ]) {
+    const [none] = read(JSON.stringify({ question, context, ...fields }));
+    assert.deepEqual([none?.answers, none?.misplaced], [[], []]);
+  }
 });
 
 test('what is no question is refused with its place', () => {
   for (const [object, message] of [
     [{ context }, /^a\.json:1: found no question; expected "question", "context" and "answers"/],
+    [{ question: ' ', context }, /found no question/],
+    [{ question, context: ' ' }, /found a question without a context/],
     [{ question }, /found a question without a context/],
     [{ question, context }, /found a question without answers/],
   ] as const)

@@ -80,3 +80,17 @@ it('keeps the groups that a list names, however large they are', () => {
   const named = Array.from({ length: 9 }, (_, i) => ({ group: i < 6 ? 'a' : undefined, paragraphs: i > 6 ? [1] : [] }));
   assert.deepEqual(conversationGroups(named), [0, 0, 0, 0, 0, 0, undefined, 7, 7]);
 });
+
+it('takes a line of a hundred characters for a long paragraph, however it ends', () => {
+  const keysOf = (content: string) =>
+    longParagraphs(conversationIn({ prompt: content, completion: 'a' }) as readonly Turn[]);
+  const line = 'x'.repeat(100);
+  assert.deepEqual([keysOf(line.slice(1)).length, keysOf(line).length], [0, 1]);
+  assert.deepEqual(keysOf(`${line}\r\rWhat?`), keysOf(line));
+});
+
+it('joins by the rarer paragraph first, and no further where a chain would be more than a fifth', () => {
+  const chain = [[1], [1], [1, 2], [2]];
+  const groups = conversationGroups(Array.from({ length: 15 }, (_, i) => ({ paragraphs: chain[i] ?? [] })));
+  assert.deepEqual(groups.slice(0, 5), [undefined, undefined, 2, 2, undefined]);
+});

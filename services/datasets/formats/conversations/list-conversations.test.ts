@@ -5,7 +5,8 @@ import { splitNames } from '@thaw/common/data/manifest.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { indexDataSet } from '../../index-data-set.ts';
-import type { DataSpec } from '../../list-samples.ts';
+import { type DataSpec, listPlace } from '../../list-samples.ts';
+import type { SampleWishes } from '../sample-format.ts';
 
 const split = { kind: 'hash', train: 0.6, validation: 0.2, test: 0.2 } as const;
 const lines = (count: number, fieldsOf: (i: number) => object): string =>
@@ -88,5 +89,40 @@ test('a conversation without an answer is left out as far as the job allows it',
   await assert.rejects(divided(context, files, { missingMax: 0.04 }), {
     code: 'DataInvalid',
     message: /1 of 20 conversations has no answer/,
+  });
+});
+
+/** The set and the group of each conversation in a folder, `-` for none. */
+async function listed(
+  context: TestContext,
+  files: Readonly<Record<string, string>>,
+  wishes: Partial<SampleWishes> = {},
+) {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, files);
+  const { samples } = await listPlace(folder, 'data', { of: texts, labels: 'replies', ...wishes });
+  return samples.map(({ set = '-', group = '-' }) => `${set} ${group}`);
+}
+
+test('files that are named after sets decide them, whatever fields and groups say', async (context) => {
+  const list = lines(1, () => ({ split: 'val', topic: 'a' }));
+  assert.deepEqual(await listed(context, { 'test.jsonl': list, 'train.jsonl': list }, { group: 'topic' }), [
+    'test a',
+    'train a',
+  ]);
+});
+
+test('conversations without a value of the group, or of a job that wants none, may lie in any set', async (context) => {
+  const files = { 'a.jsonl': lines(3, (i) => ({ split: ['test', 'train', 'val'][i], topic: i === 2 ? 'a' : '' })) };
+  assert.deepEqual(await listed(context, files, { group: 'topic' }), ['test -', 'train -', 'validation a']);
+  assert.deepEqual(await listed(context, files, { group: 'path' }), ['test -', 'train -', 'validation -']);
+});
+
+test('a line that is no conversation, and a field of sets that none has, are refused', async (context) => {
+  await assert.rejects(listed(context, { 'a.jsonl': '{"messages": [{"role": "cat", "content": "Miaow"}]}' }), {
+    message: /a\.jsonl:1: found the role "cat", .*; expected JSON lines with conversations: /,
+  });
+  await assert.rejects(listed(context, { 'a.jsonl': lines(1, () => ({})) }, { columns: { split: 'part' } }), {
+    message: /a\.jsonl:1: part: found none; expected train/,
   });
 });

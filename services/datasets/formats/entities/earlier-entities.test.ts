@@ -75,6 +75,7 @@ test('what those rules refused is refused with its line', () => {
   for (const object of [
     ...names.map((name) => ({ text: 'Ada', entities: [name] })),
     ...[{ text: 'Ada' }, { entities: [] }, { tokens: ['a'], tags: [] }, { tokens: ['a'], tags: [0] }],
+    ...[{ tokens: ['a'] }, { tokens: ['a', 'b'], tags: ['O', 0] }],
   ])
     assert.throws(() => ofEarlierObject(object, 4), refusedIn(4), JSON.stringify(object));
 });

@@ -8,13 +8,14 @@ import { modalityOf } from '@thaw/common/tasks.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { ListedPlace } from '../listed-place.ts';
 import type { SampleWishes } from '../sample-format.ts';
-import { entities } from './list-entities.ts';
+import { beginsWithTags, entities } from './list-entities.ts';
 
 interface Named {
   /** Each name as `PER Ada`. */
   readonly names: readonly (readonly string[])[];
   readonly misplaced: readonly string[];
   readonly warnings: readonly string[];
+  readonly form: string | undefined;
 }
 
 /** The names that are read from a list, text by text. */
@@ -36,7 +37,12 @@ async function named(
     const text = plainLines(texts[i] as string);
     return boxes.map(({ label, edges: [start, , end] }) => `${samples.regionNames[label]} ${text.slice(start, end)}`);
   });
-  return { names, warnings, misplaced: samples.misplaced.map(({ id, reason }) => `${id} ${reason}`) };
+  return {
+    names,
+    warnings,
+    form: samples.labelForm,
+    misplaced: samples.misplaced.map(({ id, reason }) => `${id} ${reason}`),
+  };
 }
 
 const ada = 'Ada Lovelace saw Rome';
@@ -259,6 +265,36 @@ test('a row without its word or its tag, and a name without a text or a class, a
     ['a.jsonl', '{"entities": []}', /a\.jsonl:1: found an object without a text/],
     ['a.jsonl', '{"text": "a", "entities": [[0, 1, []]]}', /found the entity \[0,1,\[\]\]/],
     ['a.jsonl', '{"text": "a", "entities": [[0, 1, 7]]}', /found the entity \[0,1,7\]/],
+    ['a.jsonl', '{"text": "a", "entities": [[0, 0.5, "X"]]}', /found the entity \[0,0\.5,"X"\]/],
+    ['a.jsonl', '{"text": "a", "entities": [["", 1, "X"]]}', /found the entity \["",1,"X"\]/],
+    ['a.jsonl', '{"text": "a", "label": "X"}', /found a text without entities/],
+    ['a.jsonl', '{"tokens": ["a"]}', /found 1 tokens without a tag for each/],
   ] as const)
     await assert.rejects(named(context, list, { file }), { code: 'DataInvalid', message });
+});
+
+test('a list is known by what it holds, whatever it is called, and tells what writes its like', async (context) => {
+  for (const [list, form] of [
+    [[{ text: ada, label: labels }], 'doccano'],
+    [[{ data: { text: ada }, annotations: [{ result }] }], 'labelstudio'],
+    ['Ada B-PER\nLovelace I-PER\nsaw O\nRome B-LOC', 'conll'],
+  ] as const) {
+    const found = await named(context, list, { file: 'a.txt' });
+    assert.deepEqual([found.names, found.form], [[both], form]);
+  }
+});
+
+test('words with tags are told by two lines of them, or by a header', () => {
+  for (const text of ['-DOCSTART-\n# id 1\nAda B-PER\n \nsaw O', 'Word,Tag'])
+    assert.equal(beginsWithTags(text), true, text);
+  for (const text of ['Ada B-PER', 'Ada B-PER\nsaw O\nIt rained.', 'text,tag'])
+    assert.equal(beginsWithTags(text), false, text);
+});
+
+test('a blank stands between two words unless both are of a writing without any', async (context) => {
+  const tagged = {
+    tokens: ['北', '京', 'IBM', '京', 'a', 'b', 'c', 'd'],
+    tags: ['X', 'X', 'X', 'X', 'o', '0', '_', ''],
+  };
+  assert.deepEqual((await named(context, [tagged])).names, [['X 北京 IBM 京']]);
 });

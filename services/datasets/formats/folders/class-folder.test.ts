@@ -221,3 +221,13 @@ test('a folder that may not be read is refused', async (context) => {
     await chmod(path.join(root, 'b'), 0o700);
   }
 });
+
+test('five classes without samples are named with what they have, and only samples are missed beside the classes', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'a/1.png': '', 'notes.doc': '', 'z.png': '' });
+  const { warnings } = await listPlace(root, field, { of: pictures });
+  assert.match(warnings.join(), /^1 picture lies in .* itself, .*: z\.png$/);
+  await writeFiles(root, { 'b/1.tga': '' });
+  for (const name of 'cdefg') await mkdir(path.join(root, name));
+  await assert.rejects(listed(root), /found no picture in "b" \(1 \.tga\), "c", "d", "e", "f"; expected/);
+});

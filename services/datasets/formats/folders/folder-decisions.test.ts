@@ -4,7 +4,7 @@ import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { nameWarnings } from './class-names.ts';
 import { fileKinds, passedOverWarnings } from './passed-over.ts';
-import { requireNoSets, setsAmong } from './set-folders.ts';
+import { requireNoSets, setsAmong, setsBeside } from './set-folders.ts';
 import { setNamed } from './set-words.ts';
 
 test('names that are hardly meant are said, three of each kind', () => {
@@ -23,6 +23,7 @@ test('files are counted by kind, the most frequent first', () => {
     fileKinds(['a.HEIC', 'b.heic', 'c', 'd.gif', 'e.gif', 'f.gif']),
     '3 .gif, 2 .HEIC, 1 without an extension',
   );
+  assert.equal(fileKinds(['a.HEIC', 'b.heic', 'c.Heic']), '3 .HEIC');
   const kinds = (count: number) => Array.from({ length: count }, (_, i) => `a.x${i}`);
   assert.doesNotMatch(fileKinds(kinds(5)), /other kinds/);
   assert.match(fileKinds(kinds(7)), /^1 \.x0, .*1 \.x4 and 2 other kinds$/);
@@ -58,6 +59,17 @@ test('folders are sets by their names and what they hold, and a class may be cal
   });
   assert.equal(among('test/1', 'rest/1'), null);
   assert.equal(among('test_tube/1', 'train_station/1'), null);
+  for (const [ids, train] of [
+    ['my_train/a/1 my_train/b/1 my_test/a/1 my_test/c/1', 'my_train'],
+    ['my_train/a/1 my_train/b/1 my_test/c/1 my_test/d/1', undefined],
+    ['my_train/a/1 my_train/b/1 my_test/a/1', undefined],
+    ['my_train/1.png my_train/2.png my_test/1.png my_test/2.png', undefined],
+    ['train/1 test_tube/1', undefined],
+    ['train/1 training/1 test/1 cat/1', 'train'],
+    ['train/a/x/1 train/a/2 test/1', 'train'],
+    ['train/a/x/1 old/train/b/1 test/1', 'train/a'],
+  ] as const)
+    assert.equal(among(...ids.split(' '))?.train, train, ids);
   assert.deepEqual(['Train', 'VAL', 'valid', 'testing', 'dev', 'trains'].map(setNamed), [
     'train',
     'validation',
@@ -86,4 +98,11 @@ test('sets that cannot be read as such are refused with what to write in the job
     /expected one of them as source, which is then divided, such as "file:\/d\/train";/,
   );
   assert.throws(refuse('test', 'val'), /such as "file:\/d\/test";/);
+});
+
+test('a set lies beside the classes where all its folders are among them', () => {
+  const beside = (...ids: readonly string[]) =>
+    [...setsBeside(['cat', 'test_images', 'val'], ['val/cat/1', ...ids])].join(' ');
+  assert.equal(beside('test_images/cat/1'), 'test_images,test val,validation');
+  for (const id of ['test_images/bird/1', 'test_images/val/1']) assert.equal(beside(id), 'val,validation');
 });

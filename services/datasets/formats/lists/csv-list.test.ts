@@ -4,9 +4,10 @@ import { type TestContext, test } from 'node:test';
 import { clips } from '@thaw/common/modalities/clips/clips.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
+import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { ListedSample } from '../../sample-list.ts';
-import { readCsvList } from './csv-list.ts';
+import { type CsvReading, readCsvList } from './csv-list.ts';
 
 async function listed(
   context: TestContext,
@@ -286,4 +287,87 @@ test('by earlier rules a list in a field of JSON is no value, and columns have t
   await assert.rejects(read('a.jsonl', 3), /a\.jsonl:2: column "label" is empty/);
   await assert.rejects(read('a.csv', 2), /found columns file, class; expected a column "path"/);
   assert.deepEqual((await read('a.csv', 3)).samples.labels, ['cat']);
+});
+
+/** Reads a list beside these other files. */
+async function readBeside(
+  context: TestContext,
+  files: Readonly<Record<string, string | Buffer>>,
+  wishes: Partial<CsvReading> = {},
+  field = 'spec.data.source',
+) {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, files);
+  return readCsvList(path.join(folder, 'set.csv'), field, { of: pictures, ...wishes });
+}
+
+test('a list of which no row can be used is read, and a row without a path is known by its line', async (context) => {
+  const { samples } = await readBeside(context, { 'set.csv': 'path,label\ngone.png,cat\n,dog\n' }, { mayMiss: true });
+  assert.deepEqual([samples.missing, samples.lacking], [['gone.png'], [{ id: 'set.csv:3', column: 'path', line: 3 }]]);
+});
+
+test('a path from Windows finds its file, and leaves the id that the list gives', async (context) => {
+  const { samples } = await readBeside(context, { 'set.csv': 'id,path,label\n7,in\\a.png,cat\n', 'in/A.png': '' });
+  assert.deepEqual(
+    Array.from(samples, ({ id, file }) => [id, file.split(path.sep).slice(-2)]),
+    [['7', ['in', 'A.png']]],
+  );
+});
+
+test('tasks that learn several labels are named for a list of labels alone', async (context) => {
+  for (const [fields, message] of [
+    [{ label: ['a', 'b'] }, /expected one value; imageTagging, videoTagging and textTagging learn several labels$/],
+    [{ label: { a: 1 } }, /"label" holds an object with a; expected one value$/],
+    [{ path: ['a.png', 'b.png'] }, /"path" holds a list of 2 values .*; expected one value$/],
+  ] as const)
+    await assert.rejects(listed(context, JSON.stringify({ path: 'a.png', label: 'a', ...fields })), { message });
+});
+
+test('a video is asked for its length by its name on this disk, and not at all where the list is elsewhere', async (context) => {
+  const list = 'path,label,time_start,time_end\na.mp4,run,1,2\n';
+  const asked: string[] = [];
+  const of = { ...clips, secondsOf: async (file: unknown) => asked.push(path.basename(String(file))) };
+  await readBeside(context, { 'set.csv': list, 'A.MP4': '' }, { of });
+  await readBeside(context, {}, { of, remote: { bytes: Buffer.from(list), root: 'there' } });
+  assert.deepEqual(asked, ['A.MP4']);
+});
+
+test('only the source of a job is searched for groups, and told of the field for a code page', async (context) => {
+  const files = {
+    'set.csv': ['path,label,patient', ...Array.from({ length: 12 }, (_, i) => `${i}.png,${i % 2},${i >> 2}`)].join(
+      '\n',
+    ),
+  };
+  const groupIn = async (field: string) => (await readBeside(context, files, {}, field)).samples.groupColumn;
+  assert.deepEqual([await groupIn('spec.data.source'), await groupIn('DATA')], ['patient', undefined]);
+  await assert.rejects(readBeside(context, { 'set.csv': Buffer.from('path,label\né.png,cat', 'latin1') }, {}, 'DATA'), {
+    message: /set\.csv:2: found letters that are not UTF-8; expected a CSV in UTF-8 \("CSV UTF-8" in Excel\)$/,
+  });
+});
+
+test('a note above a table is no header, though it has the word label', async (context) => {
+  const { samples } = await readBeside(
+    context,
+    { 'set.csv': 'Pets\nlabel,what it is\ntext|label\nHi|ham' },
+    { of: texts },
+  );
+  assert.deepEqual(
+    Array.from(samples, ({ id, label }) => [id, label]),
+    [['set.csv:4', 'ham']],
+  );
+});
+
+test('rows between two quotation marks are one text by earlier rules', async (context) => {
+  const files = { 'set.csv': 'text\tlabel\n"Go\tham\naway"\tspam' };
+  assert.deepEqual((await readBeside(context, files, { of: texts })).samples.labels, ['ham', 'spam']);
+  assert.deepEqual((await readBeside(context, files, { of: texts, dataRules: 3 })).samples.labels, ['spam']);
+});
+
+test('a line is refused for several labels only where all are numbers, and is quoted without its blanks', async (context) => {
+  for (const [line, message] of [
+    [' a.mp4 1 3 ', /found "a\.mp4 1 3", a path with 2 labels;/],
+    [' run/a 60 0 ', /found "run\/a 60 0", as lists of folders with frames have it;/],
+    ['a.mp4 1 run', /found columns a\.mp4 1 run; expected a column "path"/],
+  ] as const)
+    await assert.rejects(listed(context, line, undefined, clips), { message });
 });

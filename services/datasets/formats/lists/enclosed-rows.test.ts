@@ -52,3 +52,12 @@ test('the marks may stand in a later column, and a column of more than a thousan
   ]);
   assert.deepEqual(lastOf(1001), [[1003, '1', 'Go\n2,away']]);
 });
+
+test('between tabs rows need no known classes, but two columns; between commas an empty value is no class', () => {
+  assert.deepEqual(rowsOf('text\tlabel\n"Go \t x\naway"\ty', '\t').slice(1), [
+    [2, '"Go', 'x'],
+    [3, 'away"', 'y'],
+  ]);
+  assert.deepEqual(rowsOf('text\n"Go\naway"', '\t').slice(1), [[2, 'Go\naway']]);
+  assert.deepEqual(rowsOf('text,note\nHi,\n"Go,\naway",', ',').slice(2), [[3, 'Go,\naway', '']]);
+});

@@ -76,6 +76,7 @@ test('times are seconds, or hours, minutes and seconds', () => {
     ['0:00:12.5', 12.5],
     ['1:02:03', 3723],
     ['', Number.NaN],
+    [' ', Number.NaN],
     ['1:30', Number.NaN],
     ['0:60:00', Number.NaN],
   ] as const) {
@@ -131,12 +132,13 @@ test('a number is read in each notation that allows it', () => {
     ["1'234", 1234, 1234, ''],
     ['−3', -3, -3, ''],
     ['€ 1.50', 1.5, null, '€'],
+    [' +1.234,5 zł', null, 1234.5, 'zł'],
     ['50%', 50, 50, '%'],
     ['1e3', 1000, 1000, ''],
   ] as const) {
     assert.deepEqual(writtenNumber(text), { english, european, unit }, text);
   }
-  for (const text of ['', 'many', '1,2,3', '1 2', '12 kg']) assert.equal(writtenNumber(text), null, text);
+  for (const text of ['', ' ', 'many', '1,2,3', '1 2', '12 kg']) assert.equal(writtenNumber(text), null, text);
 });
 
 test('a number is far where it is ten times as far from the middle as the next one', () => {
@@ -147,4 +149,28 @@ test('a number is far where it is ten times as far from the middle as the next o
   assert.deepEqual(far(100_000, 200_000, 300_000), [100_000, 200_000, 300_000]);
   assert.deepEqual(far(100_000, 200_000, 300_000, 400_000), []);
   assert.deepEqual(farNumbers(Float64Array.of(1, 2, 3, 4, 5, 6, 7, 8, 1e6)), []);
+});
+
+test('numbers are far on either side, and count once however often they come', () => {
+  const far = (...others: readonly number[]) =>
+    farNumbers(Float64Array.of(...Array.from({ length: 11 }, (_, i) => 100 + i), ...others));
+  assert.deepEqual(far(-1e5, -2e5, -3e5), [-1e5, -2e5, -3e5]);
+  assert.deepEqual(far(170, 170, 170, 170, 170), [170]);
+  assert.deepEqual(far(156), [], 'the middle is 106, and 100 is 6 away from it');
+  assert.deepEqual(far(166), [166]);
+});
+
+test('nines are a code where they are more than twice the next number, and -1 where nothing else is negative', () => {
+  const far = (...others: readonly number[]) =>
+    farNumbers(Float64Array.of(...Array.from({ length: 11 }, (_, i) => 400 * i), ...others));
+  assert.deepEqual([far(9999), far(-1), far(9999, -99)], [[9999], [-1], [9999, -99]]);
+  assert.deepEqual([far(9998), far(5000, 9999), far(4999.5, 9999), far(-2), far(-9, -1)], [[], [], [], [], []]);
+});
+
+test('eight files from all over a list are asked for their lengths, and times that are none tell nothing', async () => {
+  const rows = Array.from({ length: 20 }, (_, line) => ({ values: ['2', '1', String(line)], line }));
+  const asked: string[] = [];
+  const columns = { path: 2, stretch: { start: 0, end: 1, isCertain: false } } as never;
+  assert.equal(await areStretches(rows, columns, async (file) => asked.push(file)), null);
+  assert.equal(asked.join(), '0,2,5,7,10,12,15,17');
 });

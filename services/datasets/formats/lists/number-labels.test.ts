@@ -24,7 +24,7 @@ const columns: readonly (readonly [what: string, labels: readonly string[], sepa
     ';',
     {
       values: [1.25, 23.125],
-      says: /^list\.csv:2: the label "1\.250" is read as 1\.25, .*if 1250 is meant, write it without/,
+      says: /^list\.csv:2: the label "1\.250" is read as 1\.25, .* the decimal one; if 1250 is meant, write it without/,
     },
   ],
   ['weights, typed by hand', ['1', '2', '3', '1.250', '2.500'], ',', { values: [1, 2, 3, 1.25, 2.5] }],
@@ -34,7 +34,7 @@ const columns: readonly (readonly [what: string, labels: readonly string[], sepa
     ';',
     {
       values: [90, 450, 720, 990, 1080, 2460],
-      says: /:6: the label "1\.080" is read as 1080, .* 1\.08 is meant, write "1\.0800"/,
+      says: /:6: the label "1\.080" is read as 1080, .* that of thousands; if 1\.08 is meant, write "1\.0800"/,
     },
   ],
   ['dots for thousands beside a million', ['250.000', '1.250.000'], ';', { values: [250_000, 1_250_000] }],
@@ -154,4 +154,24 @@ test('a dot and a comma that could both be either are refused', () => {
     () => readNumbers(column(['1.250', '2,375'], ','), 'x'),
     /:2: found the label "1\.250", which is 1\.25 or 1250;/,
   );
+});
+
+test('the other labels and the separator of the list tell whether three digits are thousands, and how surely', () => {
+  for (const [labels, separator, last, isSaid] of [
+    ['1,250 2,375', ';', 2.375, false],
+    ['1,250 2,375', ',', 2375, false],
+    ['5 1,250', ',', 1250, true],
+    ['1.250', '\t', 1.25, false],
+    ['90 450 720 1.080 1.085', ';', 1085, true],
+    ['90 450 720 1.085', ';', 1.085, true],
+    ['0 450 720 1.080', ';', 1.08, true],
+    ['90 450 720 1000 1.080', ';', 1.08, true],
+    ['5 20 10 1.000', ',', 1000, true],
+    ['5 20 9 1.000', ',', 1, false],
+    ['30 40 50 5.500', ',', 5.5, false],
+  ] as const) {
+    const all = labels.split(' ');
+    const { numberOf, warnings } = readNumbers(column(all, separator), 'x');
+    assert.deepEqual([numberOf(all.at(-1) ?? ''), warnings.length > 0], [last, isSaid], labels);
+  }
 });

@@ -1,18 +1,17 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { clips } from '@thaw/common/modalities/clips/clips.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { Listed } from '../../sample-list.ts';
-import { readCsvList } from './csv-list.ts';
+import { type CsvReading, readCsvList } from './csv-list.ts';
 
 const actions = ['run', 'jump', 'stand', 'turn'];
 
 /** A list of 160 clips of four actions, with a further column; of files in order, or in that of their actions. */
 async function listWith(
   columns: Readonly<Record<string, (i: number) => string | number>>,
-  { isByAction = false, dataRules }: { readonly isByAction?: boolean; readonly dataRules?: EarlierRules } = {},
+  { isByAction = false, ...wishes }: { readonly isByAction?: boolean } & Pick<CsvReading, 'dataRules' | 'labels'> = {},
 ): Promise<Listed> {
   const endings: (() => Promise<void>)[] = [];
   const folder = await temporaryFolder({ after: (ending: () => Promise<void>) => void endings.push(ending) });
@@ -20,7 +19,7 @@ async function listWith(
   const rows = order.map((i) => [`${i}.mp4`, actions[i % 4], ...Object.values(columns).map((value) => value(i))]);
   const lines = [['file', 'action', ...Object.keys(columns)], ...rows].map((row) => row.join(';'));
   await writeFiles(folder, { 'films.csv': lines.join('\n') });
-  const list = await readCsvList(path.join(folder, 'films.csv'), 'spec.data.source', { of: clips, dataRules });
+  const list = await readCsvList(path.join(folder, 'films.csv'), 'spec.data.source', { of: clips, ...wishes });
   for (const ending of endings) await ending();
   return list;
 }
@@ -35,6 +34,9 @@ const found: readonly (readonly [what: string, ...list: Parameters<typeof listWi
   ['the same in a list that has the actions one after the other', { Aufnahme: film }, { isByAction: true }],
   ['numbered ones', { Halbzeit: (i) => Math.floor(i / 8) }],
   ['few athletes', { athlete: (i) => `A${mixed(i, 4)}` }],
+  ['five parts', { Teil: (i) => Math.floor(i / 32) }],
+  ['videos, of which some are not known', { Vorlage: (i) => (i % 9 ? `${mixed(i, 7)}.MP4` : '') }],
+  ['athletes with one number each, which is no class', { athlete: (i) => `A${i % 4}` }, { labels: 'numbers' }],
   ['days', { date: (i) => `2026-03-${10 + Math.floor(i / 20)}` }],
 ];
 for (const [what, columns, how] of found) {
@@ -54,6 +56,12 @@ const others: typeof found = [
   ['a measure', { frames: (i) => 40 + mixed(i, 30) }],
   ['a trait with few values', { foot: (i) => (mixed(i, 2) ? 'left' : 'right') }],
   ['remarks', { remark: (i) => (i % 17 === 0 ? 'blurred' : '') }],
+  ['a measure with gaps', { Gewicht: (i) => (i % 9 ? `${mixed(i, 23)},5` : '') }],
+  ['four parts', { Teil: (i) => Math.floor(i / 40) }],
+  ['what few files share', { Notiz: (i) => `N${i < 38 ? i >> 1 : i}` }],
+  ['an athlete for each file', { athlete: (i) => `A${i}` }],
+  ['two athletes and none', { athlete: (i) => ['A', 'B', ''][Math.floor(i / 54)] ?? '' }],
+  ['an athlete for each class', { athlete: (i) => `A${i % 4}` }],
   ['another label', { rating: film }],
 ];
 for (const [what, columns, how] of others) {
@@ -80,4 +88,19 @@ test('a column that may be a trait is named, and keeps nothing together', async 
 test('clips of a few videos are groups in any order, where a column names the files', async () => {
   const { samples } = await listWith({ Vorlage: (i) => `${mixed(i, 7)}.mp4` });
   assert.equal(samples.groupColumn, 'Vorlage');
+});
+
+test('places in no order are groups, unless the list has sets or a better column, and times never are', async () => {
+  const Ort = (i: number): string => `O${mixed(i, 23)}`;
+  const split = (i: number): string => (i < 120 ? 'train' : 'test');
+  for (const [columns, expected] of [
+    [{ Ort }, 'Ort'],
+    [{ Ort, split }, undefined],
+    [{ Ort, Durchgang: film }, 'Durchgang'],
+  ] as const) {
+    const { samples, warnings } = await listWith(columns);
+    assert.deepEqual([samples.groupColumn, warnings], [expected, []]);
+  }
+  const times = await listWith({ begin: (i) => i >> 3, end_frame: (i) => i >> 3 });
+  assert.equal(times.samples.groupColumn, undefined);
 });

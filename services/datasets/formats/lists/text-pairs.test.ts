@@ -98,3 +98,13 @@ test('a job that names the second text alone has the usual first one', async (co
   );
   assert.deepEqual((await read(context, 'text,more,label', { columns: { textPair: 'more' } })).written, both);
 });
+
+test('a column holds texts where more than half of its values have three words, and more than half of those differ', () => {
+  const holdsTexts = (values: readonly string[], name = 'note'): boolean =>
+    otherTexts({ header: [name], rows: values.map((value, line) => ({ values: [value], line })) }, new Set()).length >
+    0;
+  const [rain, sun] = ['it is raining', 'the sun shines'];
+  assert.deepEqual([holdsTexts([rain, sun, 'no']), holdsTexts([rain, sun, 'no', 'no'])], [true, false]);
+  assert.deepEqual([holdsTexts([rain, sun, sun]), holdsTexts([rain, rain, sun, sun])], [true, false]);
+  assert.equal(holdsTexts([rain, sun], ''), false, 'no job could name it');
+});

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { hasEntities, ofObject } from './read-entities.ts';
+
+const answered = (...result: readonly object[]) => ({ data: { text: 'Ada' }, annotations: [{ result }] });
+
+test('an object is of a list of names where it has some or none, and no other labels', () => {
+  for (const [object, expected] of [
+    [{ tokens: ['Ada'], tags: ['O'] }, true],
+    [{ tokens: ['Ada'] }, false],
+    [{ text: 'Ada', entities: [[0, 3, 'PER']] }, true],
+    [{ text: 'Ada', entities: [] }, true],
+    [{ entities: [[0, 3, 'PER']] }, false],
+    [{ text: 'Ada', label: 'calm' }, false],
+    [{ text: 'Ada', label: [[0, 3, 'PER'], 'calm'] }, false],
+    [answered(), true],
+    [answered({ value: { start: 0, end: 3, labels: ['PER'] } }), true],
+    [answered({ value: { choices: ['calm'] } }), false],
+  ] as const)
+    assert.equal(hasEntities(object), expected, JSON.stringify(object));
+});
+
+test('lists of Doccano count units of UTF-16, and others characters', () => {
+  for (const [names, counting] of [
+    [{ label: [[0, 3, 'PER']] }, 'units'],
+    [{ entities: [{ start_offset: 0, end_offset: 3, label: 'PER' }] }, 'units'],
+    [{ entities: [[0, 3, 'PER']] }, 'characters'],
+    [{ spans: [{ start: 0, end: 3, type: 'PER' }] }, 'characters'],
+    [{ completions: [{ result: [{ value: { start: 0, end: 3, labels: ['PER'] } }] }] }, 'characters'],
+  ] as const) {
+    const expected = { line: 4, text: 'Ada', names: [{ classes: ['PER'], start: 0, end: 3 }], counting };
+    assert.deepEqual(ofObject({ text: 'Ada', ...names }, { file: 'a', line: 4 }), expected);
+  }
+});

@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { isTagged, readTaggedLines } from './read-tagged-lines.ts';
+
+const read = (text: string): string[] =>
+  Array.from(
+    readTaggedLines(text, 'a.txt'),
+    ({ line, words, tags }) => `${line}: ${words.map((word, i) => `${word}/${tags[i]}`)}`,
+  );
+
+for (const [what, text, ...sentences] of [
+  ['blanks at the ends of lines', 'Ada B-PER \nsaw O \n \nRome B-LOC ', '1: Ada/B-PER,saw/O', '4: Rome/B-LOC'],
+  ['the sign of comments as a word', '# one\n# O \n# two O', '2: #/O,#/O'],
+  ['a tab before the tag alone', 'Ada NNP\tB-PER\nsaw VB\tO', '1: Ada/B-PER,saw/O'],
+  ['words that count as numbers of words would', '1 O\n2 O', '1: 1/O,2/O'],
+] as const) {
+  test(`words are read with ${what}`, () => assert.deepEqual([isTagged(text), read(text)], [true, sentences]));
+}
+
+test('a hundred lines tell what divides columns, and a later one may have blanks in place of a tab', () => {
+  const sentences = read(`${'a\tO\n'.repeat(99)}\nNew York\tB-LOC\nsleeps O`);
+  assert.equal(sentences[1], '101: New York/B-LOC,sleeps/O');
+});
+
+test('a line without a word, or with several as its tag, is refused by its first forty characters', () => {
+  for (const line of ['\tO', `Rome\told ${'town '.repeat(10)}`]) {
+    const message = `a.txt:2: found "${line.slice(0, 40)}"; expected a word and its tag, such as "Paris B-LOC", or an empty line`;
+    assert.throws(() => read(`saw\tO\n${line}`), { code: 'DataInvalid', message });
+  }
+});

@@ -1,0 +1,130 @@
+// Which column of a header is taken for what, and what is said where none fits.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { clips } from '@thaw/common/modalities/clips/clips.ts';
+import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import type { ListColumns } from './column-names.ts';
+import { type ColumnWishes, findColumns } from './list-columns.ts';
+
+/** `table`: a header and rows, with a line end between them and a bar between their values. */
+function columnsOf(table: string, wishes: Partial<ColumnWishes> = {}): ListColumns {
+  const [header = [], ...rows] = table.split('\n').map((line) => line.split('|'));
+  const list = { header, rows: rows.map((values, i) => ({ values, line: i + 2 })) };
+  return findColumns(list, { file: 'a.csv', field: 'spec.data.source', of: clips, ...wishes });
+}
+
+const ofTexts = { of: texts };
+const unlabelled = { of: texts, hasLabels: false };
+const sentences = 'It is raining today|The sun has gone';
+
+const taken: readonly (readonly [
+  what: string,
+  table: string,
+  wishes: Partial<ColumnWishes>,
+  found: Partial<ListColumns>,
+])[] = [
+  ['the group "path" is the column of files', 'label|file', { group: 'path' }, { group: 1 }],
+  ['a named column of sets counts', 'path|label|split|Part', { named: { split: 'PART' } }, { split: 3 }],
+  ['a "Split" of other things names no sets', 'path|label|Split\na|b|1', {}, { split: undefined }],
+  ['folds with numbers are not warned of', 'path|label|fold\na|b|1', {}, { warnings: [] }],
+  [
+    'sets of a list that nobody divides are not warned of',
+    'path|label|subset\na|b|test',
+    { field: 'DATA' },
+    { warnings: [] },
+  ],
+  [
+    'texts without labels come alone',
+    `question|sentence\n${sentences}`,
+    unlabelled,
+    { path: 1, textPair: undefined, warnings: [] },
+  ],
+  [
+    'a named column of files goes before texts',
+    'text|text_pair|name|label',
+    { ...ofTexts, named: { path: 'name' } },
+    { path: 2, holdsSamples: false },
+  ],
+  [
+    'a column with files goes before a title',
+    'file|title|label\na.txt|Rain|b',
+    ofTexts,
+    { path: 0, holdsSamples: false },
+  ],
+  [
+    'of two starts the one in seconds counts',
+    'path|label|start_time|begin|stop\na|b|0:10|1|2',
+    {},
+    { stretch: { start: 3, end: 4, isCertain: false } },
+  ],
+  [
+    'the end beside a "start" counts whatever it holds',
+    'path|label|start|stop\na|b|1|x',
+    {},
+    { stretch: { start: 2, end: 3, isCertain: true } },
+  ],
+  [
+    'earlier rules know no other names of times',
+    'path|label|begin|stop\na|b|1|2',
+    { dataRules: 2 },
+    { stretch: undefined },
+  ],
+];
+
+for (const [what, table, wishes, found] of taken) {
+  test(what, () => {
+    const columns = columnsOf(table, wishes);
+    assert.deepEqual(columns, { ...columns, ...found });
+  });
+}
+
+test('a start without an end is named in a warning', () => {
+  assert.match(
+    columnsOf('path|label|begin\na|b|1').warnings.join(),
+    /^samples are whole files, because "begin" cannot be read/,
+  );
+});
+
+test('columns are known by the names that data sets give them', () => {
+  const known = {
+    path: 'files filepath filepaths relative_path rel_path image images img image_file image_name image_path img_path picture photo video videos video_file video_name clip_name clip_path link uri',
+    label:
+      'labels label_name classes class_label tag action activity label_id label_index class_index category_id target_id y sentiment intent topic emotion genre language stars rating is_duplicate score similarity',
+    text: 'texts content contents body sentence sentences review review_text document article message comment tweet utterance question title headline description',
+    group: 'group groups group_id group_name',
+  };
+  for (const name of known.path.split(' ')) assert.equal(columnsOf(`label|${name}`).path, 1, name);
+  for (const name of known.label.split(' ')) assert.equal(columnsOf(`path|${name}`).label, 1, name);
+  for (const name of known.text.split(' ')) assert.equal(columnsOf(`label|${name}`, ofTexts).path, 1, name);
+  for (const name of known.group.split(' ')) assert.equal(columnsOf(`path|label|${name}`).likelyGroup, 2, name);
+  const pairs =
+    'text_a|text_b text1|text2 sentence_a|sentence_b question1|question2 question|answer query|passage query|document claim|evidence';
+  for (const pair of pairs.split(' ')) assert.equal(columnsOf(`${pair}|label`, ofTexts).textPair, 1, pair);
+});
+
+test('a column that is missing or in doubt is refused with the remedy that helps', () => {
+  const remedy = (column: string) =>
+    `expected a column "${column}", or data.columns with its name here: {${column}: NAME}`;
+  const sample = 'in the first line, which looks like a sample and not like names';
+  const [twenty, long] = [Array.from({ length: 20 }, (_, i) => `c${i}`), 'x'.repeat(60)];
+  const doubt = 'the columns "class" and "tag", either of which may be the label';
+  for (const [table, wishes, message] of [
+    ['path|a,b', {}, `columns path, "a,b"; ${remedy('label')}`],
+    [`label|${long}`, ofTexts, `columns label, ${long}; ${remedy('text')}`],
+    [`${long}x`, {}, `columns ${long}x ${sample}; ${remedy('path')}`],
+    ['A.MP4', {}, `columns A.MP4 ${sample}; ${remedy('path')}`],
+    [twenty.join('|'), {}, `columns ${twenty.join(', ')}; ${remedy('path')}`],
+    ['path|lable', {}, 'columns path, lable; expected a column "label"; is "lable" meant?'],
+    ['path', { field: 'DATA' }, 'columns path; expected a column "label"'],
+    ['path', { named: { label: 'kind' }, mayLackNamed: true }, 'columns path; expected a column "label"'],
+    ['path|label', { group: 'owner' }, 'columns path, label; expected a column "owner"'],
+    ['path|class|tag', { field: 'DATA' }, `${doubt}; expected one column called "label"`],
+    [
+      'path|label|groups|group_id',
+      {},
+      'the columns "groups" and "group_id", either of which may be the group; expected spec.data.split.group to name the right one',
+    ],
+  ] as const)
+    assert.throws(() => columnsOf(table, wishes), { code: 'DataInvalid', message: `a.csv: found ${message}` });
+});

@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { taskColumns } from './answered-tasks.ts';
+import { objectsOf } from './json-objects.ts';
+import { objectRows, structureText } from './json-rows.ts';
+
+test('objects are found behind blank lines, also those that are empty or have nothing but null', () => {
+  for (const text of ['\n {"a": null}\n{}', '\n [{"a": null},\n{}]']) {
+    assert.deepEqual(
+      [...objectsOf(text, 'a')],
+      [
+        { object: { a: null }, line: 2 },
+        { object: {}, line: 3 },
+      ],
+    );
+  }
+});
+
+test('a line that is no object is refused by its first forty characters', () => {
+  for (const [line, shown] of [
+    ['[1]', '[1]'],
+    ['null', 'null'],
+    ['1'.repeat(40), '1'.repeat(40)],
+    ['1'.repeat(41), `${'1'.repeat(40)}…`],
+  ]) {
+    assert.throws(() => [...objectsOf(`{}\n${line}`, 'a', 'expected more')], {
+      message: `a:2: found ${shown}, which is no sample; expected more`,
+    });
+  }
+});
+
+test('numbers and truths are values, and null is none', () => {
+  const { header, rows, labelForm } = objectRows('{"a": 1.5, "b": false, "c": null}', { file: 'a' });
+  assert.deepEqual(
+    [header, [...rows], labelForm],
+    [['a', 'b', 'c'], [{ values: ['1.5', 'false', ''], line: 1 }], 'doccano'],
+  );
+});
+
+test('tasks of Label Studio are known as such, but not by earlier rules', () => {
+  const text = '{"data": {"text": "Hi"}, "annotations": []}';
+  const { header, labelForm } = objectRows(text, { file: 'a' });
+  assert.deepEqual([header, labelForm], [['text', 'label'], 'labelstudio']);
+  assert.deepEqual(objectRows(text, { file: 'a', dataRules: 3 }).header, ['data', 'annotations']);
+});
+
+test('the label of a task is its choice, rating or number, and nothing else that was answered', () => {
+  const others = [
+    null,
+    { from_name: 'note', type: 'textarea', value: { textarea: 'a' } },
+    { from_name: 'x', type: 'rating' },
+  ];
+  const columnsOf = (result: unknown) => taskColumns({ data: { text: 'Hi' }, annotations: [null, { result }] });
+  for (const type of ['choices', 'rating', 'number']) {
+    assert.deepEqual(columnsOf([...others, { from_name: 'mood', type, value: { [type]: 4 } }]), {
+      text: 'Hi',
+      mood: 4,
+      label: 4,
+    });
+  }
+  assert.deepEqual(columnsOf(undefined), { text: 'Hi', label: [] });
+  for (const row of [{ data: { text: 'Hi' } }, { data: [], annotations: [] }, { data: null, annotations: [] }])
+    assert.equal(taskColumns(row), row);
+});
+
+test('a list or an object is told by three of its parts', () => {
+  for (const [value, expected] of [
+    [{ a: 1, b: 1, c: 1, d: 1 }, 'an object with a, b, c'],
+    [[], 'an empty list'],
+    [[1, 2, 3], 'a list of 3 values ("1", "2", "3")'],
+    [[1, 2, 3, 4], 'a list of 4 values ("1", "2", "3", …)'],
+    [[1, {}], 'a list of 2 objects'],
+  ] as const)
+    assert.equal(structureText(value), expected);
+});

@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { allowing, isNothing, lackText, misplacedWarnings, missingText, requireNoGaps, wholeRows } from './missing.ts';
+
+const columns = { path: 0, label: 1, holdsSamples: false, warnings: [] };
+const gap = (line: number) => ({ id: `r${line}`, column: 'label', line });
+
+test('an empty row is nothing, except as a text of a list without labels', () => {
+  const row = { values: ['\u00A0', ''], line: 2 };
+  const kinds = [{}, { label: undefined }, { holdsSamples: true }, { label: undefined, holdsSamples: true }];
+  assert.deepEqual(
+    kinds.map((kind) => isNothing(row, { ...columns, ...kind })),
+    [true, true, true, false],
+  );
+});
+
+test('whole rows have a sample, and a label that somebody has given', () => {
+  const rows = [
+    ['a', 'x'],
+    ['b', ''],
+    ['', 'x'],
+  ].map((values, line) => ({ values, line }));
+  const unanswered = { values: ['c', ''], line: 3, structures: new Map([[1, []]]) };
+  assert.deepEqual([...wholeRows([...rows, unanswered], columns)], [rows[0]]);
+});
+
+test('what is left out is counted by its kind, and a gap is told with what is known of it', () => {
+  assert.equal(
+    missingText({ length: 7, missing: ['a'], lacking: [gap(2), gap(3)] }),
+    '3 of 10 listed samples cannot be used: 1 is not there (a), and 2 lack a value (r2 has no "label" in line 2, r3 has no "label" in line 3)',
+  );
+  assert.match(missingText({ length: 7, missing: [], lacking: [gap(2)] }), /cannot be used: 1 lacks a value/);
+  assert.equal(lackText({ id: 'a', column: 'cls', why: 'which tars need' }), 'has no "cls", which tars need');
+  assert.throws(() => requireNoGaps({ lacking: [gap(2)] }, 'a.csv'), {
+    message: 'a.csv:2: column "label" is empty; expected a value in every row',
+  });
+});
+
+test('the limit that is suggested has two digits, and is never below the part', () => {
+  assert.deepEqual(
+    [0.07, 1 / 3, 0.999].map(allowing),
+    ['0.07', '0.34', '1'].map((limit) => `data.maxBadSamples=${limit}`),
+  );
+});
+
+test('what is misplaced is counted among all of its kind, whether its sample stays or not', () => {
+  const samples = { length: 8, momentCount: 40, misplaced: ['a', 'b'].map((id) => ({ id, reason: 'is off' })) };
+  for (const [labels, found, limit] of [
+    ['entities', '2 of 10 texts have a name that does not stand where the list says: a is off, b is off', 0.2],
+    ['answers', '2 of 8 questions have an answer that does not stand where the list says: a is off, b is off', 0.25],
+    ['replies', '2 of 10 conversations have no answer: a, b', 0.2],
+    ['moments', '2 of 40 moments cannot be used: a is off, b is off', 0.05],
+  ] as const) {
+    const message = new RegExp(`^spec.data.source: ${found}; expected at most 1 % .*maxBadSamples=${limit}\``);
+    assert.throws(() => misplacedWarnings(samples, { labels, missingMax: 0.01 }), { message });
+  }
+});

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { CountList, TextList } from '@thaw/common/data/columns.ts';
+import { SampleList } from '../../sample-list.ts';
+import { tellGroupsOfTexts, withOwnIds } from './shared-ids.ts';
+
+test('written texts that share an id are known by their lines, and keep their groups and the names of their labels', () => {
+  const written = [0, 5].map((offset) => ({
+    id: '7',
+    file: '/cache/texts',
+    label: '',
+    offset,
+    bytes: 5,
+    likelyGroup: 'a',
+  }));
+  const samples = Object.assign(new SampleList('/d', written), { groupColumn: 'group', regionNames: ['calm'] });
+  const [lines, places] = [new CountList(), new TextList()];
+  for (const line of [2, 4]) lines.push(line);
+  const named = withOwnIds(samples, { file: '/d/a.csv', root: '/d', lines, places, column: 'id' });
+  assert.deepEqual(
+    Array.from(named, ({ id, likelyGroup }) => `${id} of ${likelyGroup}`),
+    ['a.csv:2 of a', 'a.csv:4 of a'],
+  );
+  assert.deepEqual([named.groupColumn, named.regionNames], ['group', ['calm']]);
+});
+
+test('texts are not alike for having no group', () => {
+  const samples = new SampleList(
+    '/d',
+    ['a', 'b'].map((id) => ({ id, file: '/d/a.csv', label: '' })),
+  );
+  samples.groupColumn = 'group';
+  tellGroupsOfTexts(samples);
+  assert.equal(samples.alike, undefined);
+});
