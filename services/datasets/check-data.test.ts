@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { openPretrained } from '@thaw/plan/open-pretrained.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
+import { chatChanges, writeTinyChat } from '../../test/support/fixtures/tiny-texts.ts';
 import { checkData } from './check-data.ts';
 
 /** Texts in two classes, one after the other in the three sets. Binary files are no texts. */
@@ -107,4 +110,18 @@ test('moments that do not fit are counted among all moments, and not among the v
   const { samples, missing, moments, over } = await checkData(parseJobFile(job, 'job.yaml').job.spec, places, () => {});
   assert.deepEqual([samples, missing, over], [1, [], [{ of: 'moments', bad: 2, samples: 4, allowed: 1 }]]);
   assert.deepEqual([moments?.listed, moments?.unusable.map(({ id }) => id)], [4, ['list.csv:5', 'list.csv:4']]);
+});
+
+test('a conversation that the model would see only the beginning of is doubtful, and no fault', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyChat(folder);
+  const lines = Array.from({ length: 10 }, (_, i) => ({ prompt: `Q${i}`, completion: 'a'.repeat(i === 6 ? 50 : 1) }));
+  await writeFiles(folder, { 'chat.jsonl': lines.map((one) => JSON.stringify(one)).join('\n') });
+  const parsed = parseJobFile(aTinyJob({ spec: chatChanges }), 'job.yaml');
+  const { spec } = parsed.job;
+  const places = { baseDirectory: folder, cacheDirectory: `${folder}/cache` };
+  const model = await openPretrained({ parsed, spec }, places);
+  const { doubtful = [], isEnough } = await checkData(spec, { ...places, model }, () => {});
+  assert.deepEqual([doubtful.map(({ id }) => id), isEnough], [['chat.jsonl:7'], true]);
+  assert.match(doubtful[0]?.reason ?? '', /^is cut off after 40 tokens/);
 });

@@ -15,4 +15,7 @@ test('cutting is told every few seconds, and never where it is done soon', () =>
   const soon = cutProgress({ total: 9, noun: 'text', cutting: (how) => told.push(how), clock });
   soon();
   assert.equal(told.length, 3);
+  now += 5000;
+  soon();
+  assert.equal(told.at(-1), '2 of 9 texts');
 });

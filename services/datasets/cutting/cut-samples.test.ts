@@ -3,11 +3,16 @@ import { readdir, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
+import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
+import type { Cutter } from '@thaw/common/modalities/modality.ts';
+import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields } from '../../../test/support/fixtures/tiny-job.ts';
 import { textChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
+import { type CutOptions, cutSamples, type UncutData } from './cut-samples.ts';
 
 async function aFolder(context: TestContext): Promise<string> {
   const folder = await temporaryFolder(context);
@@ -90,4 +95,57 @@ test('three of the texts that are left out are named, and a set whose texts fill
     code: 'DataInvalid',
     message: /found no row in the \w+ set: its texts are too short to fill one; expected more of them/,
   });
+});
+
+/** Cuts texts of a server into a row each. A text is its name and its look there, and the one called `bad` is none. */
+function cutOfServer(cacheDirectory: string, looksDigest: string, changes: Partial<Cutter> = {}) {
+  const setOf = (...ids: string[]) => ({
+    ids,
+    paths: ids,
+    labels: ids.map(() => 0),
+    byteLengths: [],
+    looks: ids.map(() => looksDigest),
+  });
+  const sets = { train: setOf('a', 'b', 'bad', 'c'), validation: setOf('d'), test: setOf(...'efghij') };
+  const read = async ({ path: name, look }: { path: string; look: string }) => {
+    if (name === 'bad') throw new BadSample('is torn');
+    return Buffer.from(`${name}${look} `);
+  };
+  const data = { manifest: { classes: [], sets, digest: 'd', looksDigest }, root: '/', warnings: [], remote: { read } };
+  const cutter: Cutter = {
+    settings: {},
+    key: 'k',
+    begin: () => (id, bytes) => [{ id, bytes }],
+    said: () => [],
+    ...changes,
+  };
+  const { spec } = parseJobFile(aTinyJob({ spec: { ...textChanges, data: { maxBadSamples: 0.25 } } }), 'job.yaml').job;
+  const modality = { ...texts, openCutter: async () => cutter };
+  const options = { modality, spec, source: { tokenizer: {} }, cacheDirectory } as unknown as CutOptions;
+  return cutSamples({ data, samples: { settings: {} } } as unknown as UncutData, options);
+}
+
+test('texts of a server become rows on this machine, again when they look changed, with as many bad ones as allowed', async (context) => {
+  const cache = await temporaryFolder(context);
+  for (const look of ['1', '2']) {
+    const { data } = await cutOfServer(cache, look);
+    const row = await readSampleFile(sampleFile(data.manifest, data.root, { set: 'train', index: 2 }));
+    assert.deepEqual(
+      [String(row), data.remote, data.warnings],
+      [`c${look} `, undefined, ['1 text is left out: bad: is torn']],
+    );
+  }
+});
+
+test('prompts are spread over the test set, and texts that give no prompt or question are passed over', async (context) => {
+  const { prompts, questions } = await cutOfServer(await temporaryFolder(context), '1', {
+    promptOf: (bytes) => (String(bytes) === 'h1 ' ? [] : [...bytes.subarray(0, 1)]),
+    questionOf: () => null,
+  });
+  assert.deepEqual([prompts?.map((tokens) => String.fromCharCode(...tokens)), questions], [['f', 'j'], []]);
+});
+
+test('a set without rows is refused with the reason that the cutter knows', async (context) => {
+  const cutting = cutOfServer(await temporaryFolder(context), '1', { begin: () => () => [], lacking: 'no answer' });
+  await assert.rejects(cutting, { message: 'spec.data.source: found no row in the train set: no answer' });
 });

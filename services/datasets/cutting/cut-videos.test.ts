@@ -9,11 +9,18 @@ const windowing = { seconds: 2, count: 4, settings: {} };
 
 /** Videos, each with how long it lasts and its moments, in seconds. */
 function videosOf(
-  ...videos: readonly { seconds: number; moments: readonly (readonly [number, number])[] }[]
+  ...videos: readonly {
+    seconds: number;
+    moments: readonly (readonly [start: number, end: number, isIgnored?: boolean])[];
+  }[]
 ): SampleColumns {
   const regions = new PieceList();
   for (const { seconds, moments } of videos) {
-    const boxes = moments.map(([start, end]) => ({ label: 1, isIgnored: false, edges: [start, 0, end, 1] as const }));
+    const boxes = moments.map(([start, end, isIgnored = false]) => ({
+      label: 1,
+      isIgnored,
+      edges: [start, 0, end, 1] as const,
+    }));
     regions.push(packRegions({ kind: 'boxes', width: Math.ceil(seconds), height: 1, boxes }));
   }
   const names = videos.map((_, i) => `${i}.mp4`);
@@ -77,4 +84,30 @@ test('a part has the size and the digest of its video, and its name has hours an
     [paths, byteLengths, contents, looks].map((column) => [...column].join()),
     ['1.mp4,1.mp4,0.mp4', '7,7,5', 'y,y,x', 'w,w,v'],
   );
+});
+
+test('a moment that ends where its part does is whole there and in no other, and one that is ignored stays so', () => {
+  const video = videosOf({ seconds: 7.5, moments: [[0, 4.5], [4.5, 6], [6, 7.5, true]] }); // biome-ignore format: one video
+  assert.deepEqual(partsOf(partsIn(video, 'test', { ...windowing, seconds: 1.5, count: 3 })), [
+    ['0.mp4 from 00:00:00', { start: 0, end: 4.5 }, [[0, 3]]],
+    ['0.mp4 from 00:00:04', { start: 4.5, end: 7.5 }, [[0, 1], [1, 2, 'ignored'], [2, 3, 'ignored']]],
+  ]); // biome-ignore format: a part in a line
+});
+
+test('parts of an odd number of windows overlap by less than half, and the shortest video has one', () => {
+  const two = videosOf({ seconds: 10, moments: [] }, { seconds: 0.5, moments: [] });
+  const { ids, byteLengths } = partsIn(two, 'train', { ...windowing, count: 3 });
+  assert.deepEqual(
+    [[...ids], byteLengths],
+    [['0.mp4 from 00:00:00', '0.mp4 from 00:00:04', '1.mp4 from 00:00:00'], []],
+  );
+});
+
+test('other videos or other windows are other data, and windows need not last whole milliseconds', () => {
+  const sets = { train: videosOf({ seconds: 2, moments: [] }), validation: videosOf(), test: videosOf() };
+  const cut = (digest: string, changes = {}) => cutVideos({ classes: [], sets, digest }, { ...windowing, ...changes });
+  const all = [cut('a'), cut('a'), cut('b'), cut('a', { seconds: 3 }), cut('a', { count: 5 })];
+  assert.equal(new Set(all.map(({ digest }) => digest)).size, 4);
+  const odd = { ...windowing, seconds: 16 / 15 };
+  assert.equal(windowCounts(cut('a', odd), odd).train, 2);
 });

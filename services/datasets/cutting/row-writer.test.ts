@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { appendFile, readdir, readFile, writeFile } from 'node:fs/promises';
+import { appendFile, readdir, readFile, stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -87,6 +87,8 @@ test('rows of more than a megabyte are written once each', async (context) => {
   const all = [Buffer.alloc(2 ** 20, 'a'), Buffer.from('last')];
   const rows = await openRows(folder, digest);
   for (const [label, bytes] of all.entries()) await rows.add('train', { id: String(label), label, bytes });
+  const [unfinished = ''] = await readdir(folder);
+  assert.equal((await stat(path.join(folder, unfinished))).size, 2 ** 20, 'a megabyte does not wait in memory');
   await rows.finish();
   await rows.close();
   assert.ok((await readFile(path.join(folder, rowsFile(digest)))).equals(Buffer.concat(all)));
@@ -99,4 +101,16 @@ test('a folder that takes no rows is said with what was being done', async (cont
     code: 'StorageFailed',
     message: /writing samples as rows/,
   });
+});
+
+test('rows and their manifest lie in a new folder under the digest, and have the time of their last use', async (context) => {
+  const folder = path.join(await temporaryFolder(context), 'cut');
+  await keepCut(folder, {
+    manifest: { classes: ['x', 'y', 'z'], sets: await threeRows(folder), digest },
+    warnings: [],
+  });
+  const files = ['manifest', 'rows'].map((ending) => path.join(folder, `${'0123456789abcdef'.repeat(2)}.${ending}`));
+  for (const file of files) await utimes(file, 1, 1);
+  await findKept(folder, digest);
+  for (const file of files) assert.ok((await stat(file)).mtimeMs > 1000, file);
 });

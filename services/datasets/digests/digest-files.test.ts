@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -43,12 +44,14 @@ test('what was digested before is not read again, unless it looks changed', asyn
   assert.deepEqual(await digested(), [{ bytes: 3, sha256: forged }, { bytes: 3, sha256: forged }, factsOf('three')]);
   await writeFile(files[1] as string, 'six');
   assert.deepEqual(await digested(), [{ bytes: 3, sha256: forged }, factsOf('six'), factsOf('three')]);
+  await forge(await kept(), 'six');
+  assert.equal((await digested())[1]?.sha256, forged, 'what was read anew is kept too');
 });
 
 test('pieces of one file are digested by themselves, and known again by their places', async (context) => {
   const { files, cacheDirectory, kept } = await begun(context);
   await writeFile(files[2] as string, 'onetwosix');
-  const places = ['one', 'two', 'six'].map((_, i) => [3 * i, 3] as const);
+  const places = ['one', 'two', 'six'].map((_, i) => [3 * i, 3]);
   const options = {
     source: 'a',
     cacheDirectory,
@@ -64,6 +67,8 @@ test('pieces of one file are digested by themselves, and known again by their pl
   assert.deepEqual(await digested(), ['one', 'two', 'six'].map(factsOf));
   await forge(await kept(), 'two');
   assert.deepEqual(await digested(), [factsOf('one'), { bytes: 3, sha256: forged }, factsOf('six')]);
+  places.splice(0, 3, [6, 3], [1, 3], [3, 3]);
+  assert.deepEqual(await digested(), [factsOf('six'), factsOf('net'), { bytes: 3, sha256: forged }]);
 });
 
 test('a file that has just changed is read again: the next change might have the same time', async (context) => {
@@ -99,4 +104,18 @@ test('digests that are used again have the time of that use', async (context) =>
   const tomorrow = 1000 * (Math.floor(Date.now() / 1000) + 86_400);
   await digested(tomorrow);
   assert.equal((await stat(await kept())).mtimeMs, tomorrow);
+});
+
+test('a file that changes between the look at it and its reading is not kept', async (context) => {
+  const {
+    files: [file = ''],
+    cacheDirectory,
+  } = await begun(context);
+  const versions = ['before', 'and after'];
+  const at = (): string => {
+    writeFileSync(file, versions.shift() ?? '');
+    return file;
+  };
+  const found = await digestFiles({ length: 1, at }, { source: 'a', cacheDirectory, now: later() });
+  assert.deepEqual([[...found], await readdir(cacheDirectory).catch(() => [])], [[factsOf('and after')], []]);
 });

@@ -15,7 +15,7 @@ test('clips are taken from their list with their kinds and scenes', async (conte
 });
 
 test('a film has fourteen moves, with one to four clips that stand still before, between and after them', () => {
-  const clips = ['pan', 'still', 'zoom'].map(clip);
+  const clips = ['still', 'pan', 'zoom'].map(clip);
   const filmOf = (draw: (from: number, to: number) => number) =>
     shotsOf(clips, draw)
       .map(({ label }) => label[0])

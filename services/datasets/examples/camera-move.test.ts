@@ -40,12 +40,13 @@ for (const [move, place, size] of changes) {
 }
 
 /** The middle of the window in a frame and the angle of its upper edge, clockwise, by the formulas of the filter. */
-function windowIn(move: MoveName, frame: number) {
-  const formulas = cameraMove(ramp, move, { frames, number: 0 }).match(/(?<=[=:]')[^']+/g) ?? [];
+function windowIn(move: MoveName, frame: number, footage = ramp) {
+  const formulas = cameraMove(footage, move, { frames, number: 0 }).match(/(?<=[=:]')[^']+/g) ?? [];
   const [left, top, right, topRight, , , farX, farY] = formulas.map((formula) =>
     Function(`const { min, pow, sin, cos, PI } = Math; return ${formula.replace(/\bin\b/g, String(frame))}`)(),
   );
-  return { x: (left + farX) / 2, y: (top + farY) / 2, angle: Math.atan2(topRight - top, right - left) };
+  const width = Math.hypot(topRight - top, right - left);
+  return { width, x: (left + farX) / 2, y: (top + farY) / 2, angle: Math.atan2(topRight - top, right - left) };
 }
 
 test('a tilt moves the window up or down, and a roll turns it where it is', () => {
@@ -62,5 +63,15 @@ test('a tilt moves the window up or down, and a roll turns it where it is', () =
       expected,
       move,
     );
+  }
+});
+
+test('a window is a part of the shorter side, and moves by 0.4 to 0.8 of its width or of 70 degrees', () => {
+  const wide = { ...ramp, width: 720 };
+  for (const move of ['tilt-up', 'tilt-down', 'roll-left', 'roll-right'] as const) {
+    const [first, last] = [windowIn(move, 0, wide), windowIn(move, frames - 1, wide)];
+    assert.ok(first.width >= 0.34 * 360 && first.width <= 0.44 * 360, `${move}: ${first.width} pixels`);
+    const speed = Math.abs((last.y - first.y) / first.width + ((last.angle - first.angle) * 180) / Math.PI / 70);
+    assert.ok(speed >= 0.4 && speed <= 0.8, `${move}: ${speed}`);
   }
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type Country, countriesIn, questionsAbout } from './countries.ts';
+import { type Country, countriesIn, factAsked, questionsAbout } from './countries.ts';
 
 const countries = Array.from({ length: 41 }, (_, i): Country => ({ name: `Land${i}`, capital: `City${i}`, language: `Tongue${i}`, money: `coin${i}`, continent: 'Asia' })); // biome-ignore format: one line
 
@@ -11,6 +11,7 @@ it('asks four questions about each two countries, whose answers stand where they
   const lacking = questions.filter(({ answers }) => answers.text.length === 0);
   assert.ok(lacking.length > 2 && lacking.length < 25, `${lacking.length} of 80 have no answer`);
   for (const { question, context, answers } of questions) {
+    assert.match(context, /^Land\d+ lies in Asia\.( [A-Z][^.]+\.)* Land\d+ lies in Asia\.( [A-Z][^.]+\.)*$/);
     const country = /Land\d+/.exec(question)?.[0];
     const [answer] = answers.text;
     if (answer === undefined) continue;
@@ -32,4 +33,10 @@ it('takes the first language and currency of a country, and no country of which 
   assert.deepEqual(countriesIn(all, names), [
     { name: 'Peru', capital: 'Lima', language: 'Spanish', money: 'sol', continent: 'South America' },
   ]);
+});
+
+it('knows what a question of its own asks for, and no other question', () => {
+  assert.deepEqual(factAsked('Which city is Peru governed from?'), { country: 'Peru', fact: 'capital' });
+  for (const question of ['So: What is the capital of Peru?', 'What is the capital of Peru? Say it.'])
+    assert.throws(() => factAsked(question), { message: `"${question}" is no question of the list` });
 });

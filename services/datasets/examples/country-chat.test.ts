@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { it } from 'node:test';
 import { conversationIn } from '@thaw/common/modalities/texts/conversation.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type Country, questionsAbout } from './countries.ts';
-import { conversationAbout } from './country-chat.ts';
+import { conversationAbout, exampleCountryChat } from './country-chat.ts';
+import { fetchingNothing } from './testing/fetching-nothing.ts';
 
 it('answers each question in one form, with what the text says', () => {
   const countries = Array.from({ length: 40 }, (_, i): Country => ({ name: `Land${i}`, capital: `City${i}`, language: `Tongue${i}`, money: `coin${i}`, continent: 'Asia' })); // biome-ignore format: one line
@@ -18,4 +21,16 @@ it('answers each question in one form, with what the text says', () => {
     return found[3];
   });
   assert.deepEqual(new Set(answers), new Set(['City', 'Tongue', 'coin', undefined]));
+});
+
+it('has a line for each line of the questions', async (context) => {
+  const cache = await temporaryFolder(context);
+  const asked = { question: 'What is the capital of Peru?', context: 'It is Lima.', answers: { text: ['Lima'] } };
+  await writeFiles(cache, { 'examples/country-questions-v1/questions.jsonl': `${JSON.stringify(asked)}\n`.repeat(2) });
+  const messages = [
+    { role: 'user', content: 'It is Lima.\n\nWhat is the capital of Peru?' },
+    { role: 'assistant', content: 'Peru | capital: Lima' },
+  ];
+  const list = await readFile(await exampleCountryChat(cache, fetchingNothing), 'utf8');
+  assert.equal(list, `${JSON.stringify({ messages })}\n`.repeat(2));
 });

@@ -24,3 +24,22 @@ it('chooses as many of each class, wherever they stand', () => {
   assert.deepEqual(chosen.map(({ label }) => label), ['animal', 'food'].flatMap((label) => Array(5).fill(label))); // biome-ignore format: one line
   assert.deepEqual(chooseDefinitions(all.toReversed(), 5), chosen);
 });
+
+it('takes definitions of 20 to 120 characters, without the blanks at the end of their lines', () => {
+  const lines = [19, 20, 120, 121].map((length) => `1 05 n 01 w${length} 0 000 | ${'x'.repeat(length)}  `);
+  assert.deepEqual(
+    readDefinitions(lines.join('\n')).map(({ text }) => text.length),
+    [20, 120],
+  );
+});
+
+it('has eight classes, by the files of WordNet', () => {
+  const files = ['05', '06', '08', '13', '15', '18', '20', '27'];
+  const lines = files.map((file) => `1 ${file} n 01 w${file} 0 000 | a definition in the file ${file}`);
+  assert.equal(
+    readDefinitions(lines.join('\n'))
+      .map(({ label }) => label)
+      .join(' '),
+    'animal thing body food place person plant substance',
+  );
+});

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { it } from 'node:test';
 import { labelledTexts } from './names.ts';
 
@@ -33,4 +34,30 @@ it('labels the names that WordNet lists, and leaves out texts with a capital tha
 it('takes as many texts with each kind of name', () => {
   const kinds = labelledTexts([nouns], 1).map(({ tags }) => tags.find((tag) => tag !== 'O'));
   assert.deepEqual(kinds.toSorted(), ['B-LANDFORM', 'B-PERSON', 'B-PLACE']);
+});
+
+it('mixes texts by the digests of their words', () => {
+  const digests = labelledTexts([nouns], 10).map(({ tokens }) =>
+    createHash('sha256').update(tokens.join(' ')).digest('hex'),
+  );
+  assert.deepEqual(digests, digests.toSorted());
+});
+
+it('takes texts of 6 to 36 words, whose capitals are all names of single things of one kind', () => {
+  const more = [
+    '1 15 n 01 Peru 0 001 @i 2 n 0000 | a town',
+    '1 18 n 01 Texan 0 001 @ 2 n 0000 | a man',
+    '1 06 n 01 Mir 0 001 @i 2 n 0000 | a ship',
+  ];
+  const isTaken = (text: string): boolean =>
+    labelledTexts([nouns + more.join('\n'), `1 03 r 01 so 0 000 | thus; "${text}"  `], 10).some(
+      ({ tokens }) => tokens.join(' ') === text,
+    );
+  assert.deepEqual(
+    [5, 6, 36, 37].map((words) => isTaken(`${'to '.repeat(words - 1)}Peru`)),
+    [false, true, true, false],
+  );
+  for (const other of ['Texan', 'Mir', 'Darwin', 'Lima'])
+    assert.equal(isTaken(`they went to Peru with ${other}`), false, other);
+  assert.equal(isTaken('they went nowhere at all today'), false);
 });

@@ -38,3 +38,16 @@ test('an emoji that is joined from another one is in its set, and one that shows
     assert.deepEqual(found, [...alone, ...alone.map((unified) => `${unified}-200d-2b1b`)]);
   }
 });
+
+test('sets are rounded shares of the emoji that have a picture, in whatever order they are listed', () => {
+  const ten = list.slice(0, 10);
+  const mixed = [{ ...emoji('animal-bird', 30), has_img_google: false }, ...ten.toReversed()];
+  for (const [set, count] of [
+    ['train', 7],
+    ['valid', 1],
+    ['test', 2],
+  ] as const) {
+    const birds = emojiOf(mixed, set).get('bird');
+    assert.deepEqual([birds?.length, birds], [count, emojiOf(ten, set).get('bird')]);
+  }
+});

@@ -23,6 +23,8 @@ test('a pair stands side by side, row by row', () => {
   const { width, height, pixels } = sideBySide(column(1, 2), column(3, 4));
   assert.deepEqual([width, height], [2, 2]);
   assert.deepEqual([...pixels], [1, 1, 1, 3, 3, 3, 2, 2, 2, 4, 4, 4]);
+  const row = { width: 2, height: 1, pixels: Uint8Array.of(1, 1, 1, 2, 2, 2) };
+  assert.deepEqual(sideBySide(row, row), { width: 4, height: 1, pixels: Uint8Array.of(...row.pixels, ...row.pixels) });
 });
 
 test('a pair is a picture with the label of its folder, and ten numbers in a row are of one lesion', async (context) => {
