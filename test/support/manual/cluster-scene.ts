@@ -56,8 +56,27 @@ const sweep: readonly Step[] = [
   { command: 'thaw results digits-sweep', shownBy: ['ls out/digits-sweep-?', /report\.html/] },
 ];
 
+/** The test's cluster cannot pull Grafana's image. In its pod a server that answers everything stands in for it. */
+const standIn = {
+  name: 'grafana',
+  image: 'localhost/thaw:dev',
+  command: ['node', '-e', 'http.createServer((_, to) => to.end("in the pod of Grafana")).listen(3000)'],
+};
+const withStandIn = JSON.stringify({ spec: { template: { spec: { containers: [standIn] } } } });
+
 const monitoring: readonly Step[] = [
   { command: 'kubectl apply -k deploy/k8s/components/monitoring', says: /deployment\.apps\/grafana / },
+  {
+    command: 'kubectl -n thaw-system rollout status deploy/grafana',
+    first: `kubectl -n thaw-system patch deploy/grafana --patch '${withStandIn}'`,
+    says: /successfully rolled out/,
+  },
+  {
+    command: 'kubectl -n thaw-system port-forward svc/grafana 3000',
+    says: /Forwarding from/,
+    endsAtCtrlC: 0,
+    shownBy: ['curl http://localhost:3000', /^in the pod of Grafana$/],
+  },
   {
     command: 'kubectl -n thaw-system label podmonitor/thaw prometheusrule/thaw release=NAME',
     first: [
@@ -74,6 +93,9 @@ const monitoring: readonly Step[] = [
   },
 ];
 
+const chart =
+  'thaw deploy/helm/thaw --namespace thaw-system --create-namespace --values deploy/k8s/overlays/registry/helm-values.yaml';
+
 const otherInstallations: readonly Step[] = [
   {
     command: 'thaw k8s install --for team-a,team-b',
@@ -84,8 +106,7 @@ const otherInstallations: readonly Step[] = [
   { command: "sed -i 's#../../base#../namespaced#' deploy/k8s/overlays/team/kustomization.yaml" },
   { command: 'thaw k8s install --overlay deploy/k8s/overlays/team -n team', says: /runs in team, .*for team$/m },
   {
-    command:
-      'helm install thaw deploy/helm/thaw --namespace thaw-system --create-namespace --values deploy/k8s/overlays/registry/helm-values.yaml',
+    command: `helm install ${chart}`,
     first: [
       "thaw k8s install --for '*'",
       'thaw k8s uninstall --overlay deploy/k8s/overlays/team -n team --jobs',
@@ -96,7 +117,7 @@ const otherInstallations: readonly Step[] = [
   },
   {
     command: 'thaw k8s install --overlay deploy/k8s/overlays/dev',
-    first: 'helm uninstall thaw --namespace thaw-system --wait',
+    first: `helm upgrade ${chart} && helm uninstall thaw --namespace thaw-system --wait`,
     says: /from localhost\/thaw:dev/,
   },
 ];

@@ -2,13 +2,4 @@
 
 export const notRun: Readonly<Record<string, readonly string[]>> = {
   'runs the tests, as .ci/run does': ['npm test'],
-  "needs kind, minikube or k3s, and their nodes' images": [
-    'kind load docker-image localhost/thaw:dev localhost/thaw-trainer:dev',
-    'for image in thaw thaw-trainer; do minikube image load localhost/$image:dev; done',
-    'docker save localhost/thaw:dev localhost/thaw-trainer:dev | sudo k3s ctr images import -',
-  ],
-  "needs Grafana's image, which the test's cluster cannot pull": [
-    'kubectl -n thaw-system rollout status deploy/grafana',
-    'kubectl -n thaw-system port-forward svc/grafana 3000',
-  ],
 };
