@@ -6,11 +6,13 @@ import path from 'node:path';
 import { type ClassCounts, classCounts, classWords } from '@thaw/common/data/class-counts.ts';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
+import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { nounOf } from '@thaw/common/tasks.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { Command } from 'commander';
 import { planSweep } from '../sweep/plan-sweep.ts';
+import { readSweepFile } from '../sweep/read-sweep.ts';
 import { isForSweep } from '../sweep/sweep-command.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
@@ -42,10 +44,10 @@ export function validateCommand(world: World): Command {
     .option('--json', 'as JSON', false)
     .action(async (job: string, options: ValidateOptions) => {
       if (await isForSweep(world, job)) {
-        const { text: _text, ...plan } = await planSweep(world, job, { set: fieldsOf(options) });
+        const { facts, words } = await sweepSummary(world, job, options);
         const said = options.json
-          ? JSON.stringify({ file: job, valid: true, ...plan }, null, 2)
-          : `${job}: valid: ${plan.name}, a sweep of ${plan.trials} trials`;
+          ? JSON.stringify({ file: job, valid: true, ...facts }, null, 2)
+          : `${job}: valid: ${facts.name}, ${words}`;
         return void writeText(world.stdout, `${said}\n`);
       }
       const summary = options.syntax
@@ -58,6 +60,16 @@ export function validateCommand(world: World): Command {
       );
     });
   return addFieldOptions(command);
+}
+
+async function sweepSummary(world: World, file: string, options: ValidateOptions) {
+  const choice = { set: fieldsOf(options) };
+  if (options.syntax) {
+    const { name } = parseSweep(await readSweepFile(world, file, choice)).sweep.metadata;
+    return { facts: { name }, words: 'a sweep; model and data were not opened' };
+  }
+  const { text: _text, ...plan } = await planSweep(world, file, choice);
+  return { facts: plan, words: `a sweep of ${plan.trials} trials` };
 }
 
 function syntaxSummary({ job: { metadata, spec } }: ParsedJob): Summary {
