@@ -120,3 +120,34 @@ test('a run that a signal has stopped throws Cancelled, with the reason of the s
 test('a command that cannot be started is an error of Thaw', async () => {
   await assert.rejects(plan('a', { cwd: '/nowhere' }), { name: 'ThawError', message: /^cannot start \S+thaw: / });
 });
+
+test('a run that succeeds ends with its last event, once its process has ended by itself', async (context) => {
+  const events = [{ kind: 'x' }, { kind: 'runEnded', outcome: 'succeeded' }];
+  const said = events.map((event) => `echo '${JSON.stringify(event)}'`).join('\n');
+  const options = await shellForThaw(context, `${said}\nexec >&-\n: > ended`);
+  assert.deepEqual(await eventsOf(run('a', options)), events);
+  assert.ok((await readdir(options.cwd)).includes('ended'));
+});
+
+test('an option that a program leaves out is left to the command line', async (context) => {
+  const options = await shellForThaw(context, `printf '{"said":"%s"}\\n' "$*"`);
+  assert.match(JSON.stringify(await plan('a', options)), / plan a --json"/);
+  assert.match(JSON.stringify(await eventsOf(resume('a', options))), / run --resume a --json"/);
+});
+
+test('an error has the last 20000 characters of a command that says more', async (context) => {
+  const options = await shellForThaw(context, "printf 'first%019996dlast' 0 >&2\nexit 1");
+  await assert.rejects(plan('a', options), { code: 'Internal', message: `${'0'.repeat(19_996)}last` });
+});
+
+test('jobs that are made at once have a file each, which goes also where nothing is said of them', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const outer = withJobFile({}, cwd, (first) =>
+    withJobFile({}, cwd, (second) => {
+      assert.notEqual(second, first);
+      throw new ThawError('JobInvalid', 'no task');
+    }),
+  );
+  await assert.rejects(outer.next(), { message: 'no task' });
+  assert.deepEqual(await readdir(cwd), []);
+});

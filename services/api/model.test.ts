@@ -9,6 +9,7 @@ import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { withoutPauses } from '../cli/testing/scripted-processes.ts';
 import { shellPrograms } from '../setup/testing/shell-programs.ts';
 import { load, predict } from './model.ts';
 
@@ -82,4 +83,17 @@ test('a process that ends before it names its address is an error', async (conte
     code: 'Internal',
     message: "out/a: the model's process ended before it answered",
   });
+});
+
+test('a model whose process lives and cuts the connection is an error with the reason', async (context) => {
+  const { model } = await aModel(context, () => null);
+  withoutPauses(context);
+  const message = /^the model could not be asked: (other side closed|.*ECONNRESET)$/;
+  await assert.rejects(model.predict({ text: '' }), { code: 'Internal', message });
+});
+
+test("a result that cannot be served is an error with the command's code and message", async (context) => {
+  const node = `${version}\necho 'error [SourceNotFound] no report' >&2\nexit 1`;
+  const { PATH } = await shellPrograms(context, { node });
+  await assert.rejects(load('out/a', { env: { PATH } }), { code: 'SourceNotFound', message: 'no report' });
 });

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { utimes } from 'node:fs/promises';
+import { symlink, utimes } from 'node:fs/promises';
 import path from 'node:path';
-import { it } from 'node:test';
+import { it, type TestContext } from 'node:test';
 import { cutFolder } from '@thaw/datasets/cutting/kept-cuts.ts';
 import { writtenFolder } from '@thaw/datasets/written-samples.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { allOfThaw, readCache } from './cache-contents.ts';
+import { allOfThaw, readCache, toRemove } from './cache-contents.ts';
 
 it('lets texts go only a day after their last use, because trainers may still read them', async (context) => {
   const folder = await temporaryFolder(context);
@@ -30,4 +30,57 @@ it("counts neither the note of an upload that broke off nor a stranger's folder 
     allOfThaw(await readCache(folder, 0)).map(({ kind, name, bytes }) => [kind, name, bytes]),
     [['uploads', 'b', 3]],
   );
+});
+
+/** A cache folder with files that were last used at these seconds, each as many bytes long. */
+async function aCache(context: TestContext, files: Readonly<Record<string, number>>): Promise<string> {
+  const folder = await temporaryFolder(context);
+  for (const [name, second] of Object.entries(files)) {
+    await writeFiles(folder, { [name]: 'x'.repeat(second) });
+    await utimes(path.join(folder, name), second, second);
+  }
+  return folder;
+}
+
+it('lists blobs without their locks, the one used last first, and holds an unfinished one for an hour', async (context) => {
+  const files = { 'blobs/sha256-a': 1, 'blobs/sha256-a.lock': 4, 'blobs/sha256-b': 3, 'blobs/sha256-c.part': 2 };
+  const folder = await aCache(context, files);
+  assert.deepEqual((await readCache(folder, 3_602_000)).entries, [
+    { kind: 'blob', name: 'sha256:b', bytes: 3, usedAt: 3000, isRemovable: true },
+    { kind: 'blob', name: 'sha256-c.part (unfinished)', bytes: 2, usedAt: 2000, isRemovable: false },
+    { kind: 'blob', name: 'sha256:a', bytes: 1, usedAt: 1000, isRemovable: true },
+  ]);
+  assert.ok((await readCache(folder, 3_602_001)).entries.every(({ isRemovable }) => isRemovable));
+});
+
+it('counts the files below what set-up brought, and nothing for a link that leads nowhere', async (context) => {
+  const folder = await aCache(context, { 'engine/a/lib/1': 1, 'engine/a/2': 2, 'engine/b': 9, 'notes.txt': 7 });
+  await utimes(path.join(folder, 'engine/a'), 5, 5);
+  await symlink('nowhere', path.join(folder, 'engine/0'));
+  assert.deepEqual((await readCache(folder, 0)).entries, [
+    { kind: 'engine', name: 'b', bytes: 9, usedAt: 9000, isRemovable: false },
+    { kind: 'engine', name: 'a', bytes: 3, usedAt: 5000, isRemovable: false },
+    { kind: 'engine', name: '0', bytes: 0, usedAt: 0, isRemovable: false },
+  ]);
+});
+
+it('lets a stage and features go that cannot be read, and says so', async (context) => {
+  const key = 'a'.repeat(64);
+  const folder = await aCache(context, { [`stages/results/sha256-${key}.json`]: 1, [`features/v1/${key}/1.pack`]: 2 });
+  assert.deepEqual((await readCache(folder, 0)).entries, [
+    { kind: 'stage', name: `sha256:${key} (it is no JSON)`, bytes: 1, usedAt: 1000, isRemovable: true },
+    { kind: 'features', name: 'unreadable (aaaaaaaaaaaa)', bytes: 2, usedAt: 0, isRemovable: true },
+  ]);
+});
+
+it('removes what runs have left by its age, and what was brought only with everything', async (context) => {
+  const left = ['compiled', 'cut', 'digests', 'lengths', 'lookalikes', 'proofs', 'tars', 'written'];
+  const brought = ['engine', 'examples', 'ffmpeg', 'images', 'nats-server', 'sources', 'test-python', 'uploads'];
+  const folder = await aCache(context, Object.fromEntries([...left, ...brought].map((kind) => [`${kind}/a`, 1])));
+  const now = 2 * 86_400_000;
+  const contents = await readCache(folder, now);
+  const old = toRemove(contents, { millisecondsMax: 0, bytesMax: 1000, now });
+  assert.deepEqual(old.map(({ kind }) => kind).sort(), left);
+  await contents.remove(allOfThaw(contents));
+  assert.deepEqual((await readCache(folder, now)).entries, []);
 });

@@ -6,12 +6,14 @@ import { json } from 'node:stream/consumers';
 import { after, it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { checkCommand, checkWritten } from '../commands/model-check.ts';
+import { checkCommand, checkedEnding, checkWritten } from '../commands/model-check.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { type Spawned, scriptedModels, scriptedPrograms } from '../testing/scripted-processes.ts';
 import { writeTextResult } from '../testing/text-results.ts';
+import type { RunEnding, RunView } from '../view/run-view.ts';
 import { checkExports } from './check-exports.ts';
 import type { ProgramAnswer } from './export-program.ts';
+import { llamaCpp } from './llama-cpp.ts';
 
 const folder = await temporaryFolder({ after });
 const { out } = await writeTextResult(folder, 'chat');
@@ -173,4 +175,48 @@ it('takes the likeliest token where llama.cpp lists none unless it is made to wr
   );
   assert.equal((await check(1, 'gguf'))[0]?.outcome, 'same');
   assert.deepEqual(read, [{ question: tokensOf('u:Aa:'), answer: [y, end], listed: 8 }]);
+});
+
+it('compares the answers of one program where another one is missing', async (context) => {
+  await writeFiles('/', { [files.writerOnnx]: '' });
+  thawSaysYes(context);
+  scriptedPrograms(context, (spawned) =>
+    spawned.args.includes('python3') ? spawned.child.end(127) : answerByFiles(spawned),
+  );
+  const checks = await check(1, 'safetensors', 'onnx');
+  assert.deepEqual(
+    checks.map(({ outcome }) => outcome),
+    ['unchecked', 'same'],
+  );
+});
+
+it('asks llama.cpp for no more tokens than are wanted, or have a place', async (context) => {
+  llamaServer(context, () => completed(y));
+  const asked = [
+    { asked: 'Hi', tokensMax: 1 },
+    { asked: 'Hey', tokensMax: 9 },
+  ];
+  const { signal } = new AbortController();
+  const answers = await llamaCpp.ask({ files, questions: asked, places: 5, listed: 2, folder, env: {}, signal });
+  assert.deepEqual(
+    answers?.map(({ answer, isEnded }) => [answer, isEnded]),
+    [
+      [[y], false],
+      [[y, y], false],
+    ],
+  );
+});
+
+it('fails the command where an export differs, and says nothing of checks after a run without questions', async (context) => {
+  thawSaysYes(context);
+  scriptedPrograms(context, (spawned) => answerByFiles(spawned, [{ question: [1] }]));
+  const checking = checkCommand(aWorld()).parseAsync(['out', '--format', 'safetensors', '--engine', 'cpu'], {
+    from: 'user',
+  });
+  await assert.rejects(checking, {
+    code: 'ExportDiffers',
+    message: /in 1 of 3 questions, and the tokenizer is at fault/,
+  });
+  const ending = { kind: 'succeeded' } as RunEnding;
+  assert.deepEqual(await checkedEnding(aWorld(), folder, ending, {} as RunView), ending);
 });

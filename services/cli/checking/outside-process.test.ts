@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { scriptedPrograms } from '../testing/scripted-processes.ts';
+import { withOutsideProcess } from './outside-process.ts';
+
+const asking = { env: { LANG: 'C', HF_TOKEN: 'mine' }, signal: new AbortController().signal };
+
+it("gives a program none of the user's secrets, and ends it where the work with it fails", async (context) => {
+  const started = scriptedPrograms(context, () => undefined);
+  context.mock.method(globalThis, 'setTimeout', (done: () => void) => setImmediate(done));
+  const working = withOutsideProcess(['server'], asking, () => Promise.reject(new Error('it said no JSON')));
+  await assert.rejects(working, { code: 'ExportDiffers', message: 'server: it said no JSON' });
+  assert.deepEqual([started[0]?.env, started[0]?.child.signal], [{ LANG: 'C' }, 'SIGKILL']);
+});
+
+it('ends a program that has not answered within an hour', async (context) => {
+  scriptedPrograms(context, () => undefined);
+  context.mock.method(globalThis, 'setTimeout', (done: () => void) => setImmediate(done));
+  const late = new AbortController();
+  const timeout = context.mock.method(AbortSignal, 'timeout', () => late.signal);
+  const working = withOutsideProcess(['server'], asking, ({ exited }) => exited.then(() => assert.fail('no answer')));
+  late.abort();
+  await assert.rejects(working, { code: 'ExportDiffers', message: 'server has not answered within an hour' });
+  assert.deepEqual(timeout.mock.calls[0]?.arguments, [3_600_000]);
+});
