@@ -68,6 +68,23 @@ for (const [what, job, last, expected] of [
   ['was cancelled', failed('Cancelled'), null, { kind: 'cancelled', kept }],
   ['has failed by its condition', failed('TrainerLost'), null, refusal('TrainerLost', 'why')],
   ['has failed in the words of its coordinator', failed('Internal'), lastWords, refusal('NonFinite', 'NaN')],
+  [
+    'was cancelled before its object says so',
+    aFineTuneJob(),
+    { ...lastWords, state: 'Cancelled' } as never,
+    { kind: 'cancelled', kept },
+  ],
+  ['has no end in its object', aFineTuneJob(), null, refusal('Internal', 'it ended without a reason')],
+  [
+    'lacked a file before it began',
+    failed('SourceNotFound', { startTime: undefined }),
+    null,
+    refusal(
+      'SourceNotFound',
+      'why',
+      anew.replace('; ', '. `thaw upload job.yaml -n team` puts there what the job names; '),
+    ),
+  ],
   ['was deleted after it had failed', null, lastWords, refusal('NonFinite', 'NaN')],
   ['was deleted', null, null, refusal('NotRunning', 'the FineTuneJob digits was deleted before it was over')],
   [
@@ -81,3 +98,22 @@ for (const [what, job, last, expected] of [
     assert.deepEqual((await endingOf(context, { job, last })).ending, expected);
   });
 }
+
+test("a place in the cluster's copy of the job file is shown in the user's own", async (context) => {
+  const message = '/job/job.yaml:1:99: spec.train.schedule.stages[1].trainable[1]: no such layer';
+  const { ending } = await endingOf(context, { job: null, last: { ...lastWords, message } as never });
+  const place = parsed.where(['spec', 'train', 'schedule', 'stages', 1, 'trainable', 1]);
+  assert.deepEqual(ending, refusal('NonFinite', `${place}: no such layer`));
+});
+
+test("the report is read in the coordinator's pod while that runs, and no other pod is started", async () => {
+  const { kubectl, calls } = playedKubectl({
+    'get pods': { items: [{ metadata: { name: 'coordinator' }, status: { phase: 'Running' } }] },
+    'exec pod/coordinator --container=coordinator -- cat /workspace/jobs/team/digits/report.json': { name: 'digits' },
+  });
+  const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
+  const heard = { job: complete, last: { state: 'Succeeded' } as Heard['last'] };
+  const ended = { applied: complete, parsed, heard, view: {} as RunView };
+  const ending = await endingOnCluster(world, { name: 'digits', resource, kubectl }, ended);
+  assert.deepEqual([ending.kind === 'succeeded' && ending.report, calls.length], [{ name: 'digits' }, 2]);
+});

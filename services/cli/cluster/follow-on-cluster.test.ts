@@ -4,6 +4,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Stopping } from '../processes/signals.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { playedKubectl } from '../testing/played-kubectl.ts';
+import { withoutPauses } from '../testing/scripted-processes.ts';
 import type { RunView } from '../view/run-view.ts';
 import { resource } from './cluster-job.ts';
 import { coordinatorPod, followOnCluster } from './follow-on-cluster.ts';
@@ -30,4 +31,39 @@ test('a user who may not forward a port is told so once, and sees the trouble of
   assert.deepEqual([heard.job?.status?.conditions, heard.last], [over.status?.conditions, null]);
   assert.deepEqual(warnings, ['Unschedulable: no room', 'only the state of the FineTuneJob is shown: forbidden']);
   assert.equal(calls.filter((call) => call.startsWith('port-forward')).length, 1);
+});
+
+test('while no coordinator answers it is asked ever later, and each reason for that is said once', async (context) => {
+  const waiting = aFineTuneJob({
+    conditions: [
+      { type: 'Running', status: 'False', reason: 'Preparing' },
+      { type: 'Resizing', reason: 'Unschedulable', message: 'no room' },
+    ],
+  });
+  const { kubectl, calls } = playedKubectl({
+    [`get ${resource} digits --watch`]: { type: 'MODIFIED', object: waiting },
+    'get pods': [{ items: [] }, { items: [pod('gone')] }],
+    'port-forward pod/gone': new ThawError('ClusterFailed', 'not found'),
+  });
+  const pauses = withoutPauses(context);
+  const stopping = {
+    ...never,
+    get asked() {
+      return pauses.length === 5;
+    },
+  };
+  const said: string[] = [];
+  const view = { warn: (text) => void said.push(text), starting: (text) => void said.push(text) } as RunView;
+  await followOnCluster({ name: 'digits', resource, kubectl }, waiting, { view, stopping });
+  assert.deepEqual(said, ['Unschedulable: no room', 'Preparing']);
+  assert.deepEqual(pauses, [1000, 2000, 4000, 5000, 5000]);
+  assert.equal(calls.filter((call) => call.startsWith('port-forward')).length, 4);
+});
+
+test('a job is followed no longer once it is deleted', async (context) => {
+  withoutPauses(context);
+  const { kubectl } = playedKubectl({ 'get pods': { items: [] }, get: { type: 'DELETED' } });
+  const view = { starting: (text) => assert.notEqual(text, '') } as RunView;
+  const heard = await followOnCluster({ name: 'digits', resource, kubectl }, aFineTuneJob(), { view, stopping: never });
+  assert.deepEqual(heard, { job: null, last: null });
 });

@@ -87,3 +87,34 @@ test('a job is over by a condition that holds, and a missing one leads to the ot
   assert.match(thereIs('abcdefgh', names(10)), /^there is: 0000, .*, 9999$/);
   assert.match(thereIs('abcdefgh', names(12)), /9999, and 2 more$/);
 });
+
+test('a job that repeats wants trainers only while one of its runs is under way', () => {
+  const wanted = (isUnderWay: boolean) => jobFacts(aFineTuneJob({ status: { repeat: { isUnderWay } } })).trainersWanted;
+  assert.deepEqual([wanted(true), wanted(false)], [2, 0]);
+});
+
+test('progress has what the job says of it, and no field for anything else', () => {
+  const progressOf = (more: object) => {
+    const progress = { stage: 'head', epoch: 2, step: 7, percent: 50, ...more };
+    return jobFacts(aFineTuneJob({ status: { progress } as never })).progress;
+  };
+  const least = { stageName: 'head', epochInStage: 1, step: 7, ratio: 0.5, metrics: {} };
+  assert.deepEqual(progressOf({}), least);
+  const more = { now: 'validating', advice: 'more trainers' };
+  assert.deepEqual(progressOf(more), { ...least, ...more });
+});
+
+test('a sweep that no operator has seen has no trials, and a later one names the best', () => {
+  const sweep = { ...aFineTuneJob({ status: null }), kind: 'FineTuneSweep' };
+  const pending = { running: true, name: 'digits', namespace: 'team', state: 'Pending', trials: [] };
+  assert.deepEqual(sweepFacts(sweep as never), pending);
+  const best = { job: 'digits-2' };
+  assert.deepEqual(sweepFacts({ ...sweep, status: { conditions: [], best } } as never), { ...pending, best });
+});
+
+test('a job that is to be suspended, or waits for trainers that come or go, is in no trouble', () => {
+  assert.equal(waitingWords(aFineTuneJob({ spec: { suspend: true } })), 'connecting to the coordinator');
+  for (const reason of ['TrainersLeaving', 'Starting', 'Preparing', 'Gathering', 'Suspended']) {
+    assert.equal(troubleWords(aFineTuneJob({ conditions: [condition('Resizing', 'True', reason)] })), '', reason);
+  }
+});

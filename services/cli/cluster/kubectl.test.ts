@@ -3,6 +3,7 @@ import { it } from 'node:test';
 import { shellPrograms } from '../../setup/testing/shell-programs.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedCluster } from '../testing/scripted-kubectl.ts';
+import { scriptedPrograms } from '../testing/scripted-processes.ts';
 import { createKubectl } from './kubectl.ts';
 import { kubectlError } from './kubectl-error.ts';
 
@@ -102,4 +103,101 @@ it('shows what a call says that takes its time, as a login does, and nothing of 
     await running;
   }
   assert.equal(world.complaints(), 'log in for 2000\n');
+});
+
+it('knows each kind of complaint by any of its wordings', () => {
+  for (const [code, remedy, ...wordings] of [
+    ['SetupMissing', 'does not know Thaw', 'no matches for kind "FineTuneJob"'],
+    [
+      'SetupMissing',
+      'knows no sweeps',
+      'no matches for kind "FineTuneSweep"',
+      'doesn\'t have a resource type "finetunesweeps"',
+    ],
+    ['AccessDenied', 'for that right', 'Error from server (Forbidden): no', 'pods is forbidden'],
+    [
+      'AccessDenied',
+      'log in to the',
+      'Unauthorized',
+      'asked for the client to provide credentials',
+      'must be logged in',
+    ],
+    [
+      'AccessDenied',
+      'login of this context',
+      'getting credentials',
+      'executable aws not found',
+      'executable aws failed',
+    ],
+    ['ClusterFailed', 'get-contexts', 'context "a" does not exist', 'no context exists with the name'],
+    [
+      'ClusterFailed',
+      'cannot be reached',
+      'Unable to connect to the server',
+      'dial tcp',
+      'i/o timeout',
+      'no configuration has been provided',
+    ],
+    ['ClusterFailed', 'create namespace', 'namespaces "team" not found'],
+    ['JobInvalid', '', 'Error from server (Invalid): no', 'strict decoding error', 'ValidationError'],
+  ] as const) {
+    for (const said of wordings) {
+      const error = kubectlError(said, '');
+      assert.deepEqual([error.code, error.message.includes(remedy)], [code, true], said);
+    }
+  }
+});
+
+it("shows the last five lines of a complaint that say something, without kubectl's warnings", () => {
+  const stderr = '1\n2\n3\nWarning: old\n \r\nerror: error when creating "STDIN": 4\n5\r\n  6\n';
+  assert.equal(kubectlError(stderr, '').message, 'kubectl: 2\n3\n4\n5\n6');
+});
+
+const nowhere = capturedWorld({ cwd: '/', cacheDirectory: '/' });
+
+for (const [what, env, options, stdin, detached] of [
+  ['leaves the terminal to a login', {}, {}, 'inherit', false],
+  ['hands over an input', {}, { input: 'a job' }, 'pipe', false],
+  ['keeps signals of the terminal from a call that cleans up', {}, { isLast: true }, 'ignore', true],
+  ['keeps them from every call under nohup', { THAW_NOHUP: '1' }, {}, 'inherit', true],
+] as const) {
+  it(what, async (context) => {
+    const started = scriptedPrograms(context, ({ child }) => child.end(0));
+    await createKubectl({ ...nowhere, env }, {}).run(['get'], options);
+    assert.deepEqual(
+      started.map((one) => [one.stdio?.[0], one.detached, one.child.stdin.read()?.toString()]),
+      [[stdin, detached, 'input' in options ? options.input : undefined]],
+    );
+  });
+}
+
+it('says how a call has ended that said nothing, or why it could not begin', async (context) => {
+  const denied = Object.assign(new Error('spawn EACCES'), { code: 'EACCES' });
+  scriptedPrograms(context, ({ args, child }) =>
+    args[0] === 'get' ? child.end(3) : setImmediate(() => child.emit('error', denied)),
+  );
+  const kubectl = createKubectl(nowhere, {});
+  await assert.rejects(kubectl.run(['get']), { message: 'kubectl: ended with exit code 3' });
+  await assert.rejects(kubectl.run(['apply']), { message: /^kubectl cannot be started: spawn EACCES; expected/ });
+});
+
+it('keeps a call that goes on from signals of the terminal, and ends it when the command exits', async (context) => {
+  const started = scriptedPrograms(context, () => undefined);
+  const before = process.listeners('exit');
+  const { ended } = createKubectl(nowhere, {}).start(['logs']);
+  for (const listener of process.listeners('exit')) if (!before.includes(listener)) listener(0);
+  assert.deepEqual([started[0]?.detached, started[0]?.child.signal], [true, 'SIGTERM']);
+  await ended;
+  assert.deepEqual(process.listeners('exit'), before);
+});
+
+it('shows what a login has asked so far once it takes its time', async (context) => {
+  const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
+  const started = scriptedPrograms(context, () => undefined);
+  const timer = context.mock.method(globalThis, 'setTimeout', () => undefined);
+  const running = createKubectl(world, {}).run(['get']);
+  for (const text of ['Pass', 'word: ']) started[0]?.child.stderr.emit('data', Buffer.from(text));
+  timer.mock.calls[0]?.arguments[0]?.();
+  await Promise.all([running, started[0]?.child.end(0)]);
+  assert.equal(world.complaints(), 'Password: ');
 });

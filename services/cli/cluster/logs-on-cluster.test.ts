@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { logsCommand } from '../commands/logs.ts';
 import type { TimedLine } from '../logs/log-files.ts';
@@ -7,9 +9,10 @@ import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { playedKubectl, workspaceAnswers } from '../testing/played-kubectl.ts';
 import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
+import { withoutPauses } from '../testing/scripted-processes.ts';
 import { type ClusterObject, resource } from './cluster-job.ts';
 import { printPodLogs } from './logs-on-cluster.ts';
-import { followPodLogs } from './pod-logs.ts';
+import { followPodLogs, podsOf, readPodLogs } from './pod-logs.ts';
 
 const job = 'get finetunejobs.thaw.dev digits';
 const pod = (role: string, name: string, restartCount = 0) => ({
@@ -140,4 +143,54 @@ it('asks a pod for its lines from the last one on, and shows none twice', async 
     );
   }
   assert.match(calls[1] ?? '', / --since-time=2026-01-05T12:00:01\.000Z$/);
+});
+
+it('follows one trainer until its job is deleted, and only reads the logs of a job that is over', async (context) => {
+  withoutPauses(context);
+  const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
+  for (const found of [aFineTuneJob(), over]) {
+    const { kubectl, calls } = playedKubectl({
+      [`${job} --watch`]: { type: 'DELETED' },
+      'get pods': { items: [pod('trainer', 'digits-a'), pod('trainer', 'digits-b')] },
+      'logs pod/digits-a': line('01.000', 'digits-a', 'of a'),
+      'logs pod/digits-b': line('02.000', 'digits-b', 'of b'),
+    });
+    const printed: string[] = [];
+    const print = (lines: readonly TimedLine[]) => void printed.push(...lines.map(({ message }) => message));
+    const run = { named: { name: 'digits', resource, kubectl }, found };
+    await printPodLogs(
+      capturedWorld({ cwd: '/', cacheDirectory: '/' }),
+      run,
+      { follow: true, trainer: 'trainer-b' },
+      print,
+    );
+    assert.deepEqual([printed, calls.some((call) => call.includes('--watch'))], [['of b'], found !== over]);
+  }
+});
+
+it('reads a pod once at a time, and again after its reader has ended', async () => {
+  const { kubectl, calls } = playedKubectl({ logs: [new ThawError('ClusterFailed', 'not started'), ''] });
+  const followed = followPodLogs(kubectl);
+  for (let i = 0; i < 3; i++) {
+    followed.take([{ pod: 'a', container: 'trainer', process: 'trainer-a', hasEarlier: false }]);
+    await turn();
+  }
+  assert.deepEqual(calls, Array(2).fill('logs pod/a --container=trainer --timestamps --follow'));
+});
+
+it("puts the number of its trial before each writer, and takes a line's own time where it has one", async () => {
+  const own = (name: string) => line('01.000', name, 'ready').replace('01.000Z', '09.000Z');
+  const { kubectl } = playedKubectl({ logs: `${own('pod-a/comms')}${own('engine')}2026-01-05T12:00:02Z crashed\n` });
+  const lines = await readPodLogs(kubectl, [
+    { pod: 'pod-a', container: 'trainer', process: '12/trainer-a', hasEarlier: false },
+  ]);
+  assert.deepEqual(
+    lines.map(({ process, at }) => `${process} ${new Date(at).getUTCSeconds()}`),
+    ['12/trainer-a/comms 1', '12/engine 1', '12/trainer-a 2'],
+  );
+});
+
+it('looks for no pods of a sweep that has no trial under way', async () => {
+  const sweep = { ...aFineTuneJob({ status: null }), kind: 'FineTuneSweep' } as never;
+  assert.deepEqual(await podsOf(playedKubectl({}).kubectl, sweep), []);
 });

@@ -4,7 +4,7 @@ import type { FineTuneJob, RepeatStatus } from '@thaw/common/cluster/fine-tune-j
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { playedKubectl } from '../testing/played-kubectl.ts';
 import { resource } from './cluster-job.ts';
-import { runNow } from './repeated-runs.ts';
+import { lastRunOf, runNow } from './repeated-runs.ts';
 
 const repeating = (repeat: RepeatStatus, condition = {}, spec = {}): FineTuneJob =>
   aFineTuneJob({ spec, status: { repeat }, conditions: [{ status: 'False', reason: 'Scheduled', ...condition }] });
@@ -52,4 +52,15 @@ test('no run is waited for once the job is deleted, or another one has its name'
     const error = { code: 'NotRunning', message: 'the FineTuneJob digits was deleted' };
     await assert.rejects(runNow(named, repeating(before)), error);
   }
+});
+
+test('a job that has failed has no run, and says why none begins', async () => {
+  const { named } = aCluster('MODIFIED', begun);
+  const conditions = [
+    { status: 'False', reason: 'Scheduled' },
+    { type: 'Failed', reason: 'JobInvalid', message: 'no such time zone' },
+  ] as const;
+  const failed = aFineTuneJob({ conditions });
+  assert.equal(await lastRunOf(named, failed), null);
+  await assert.rejects(runNow(named, failed), { message: 'digits begins no run: no such time zone' });
 });

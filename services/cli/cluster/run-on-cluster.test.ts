@@ -6,15 +6,22 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isRunning } from '@thaw/common/system/running-process.ts';
 import { type GrpcServer, startViewServer } from '@thaw/coordinator/adapters/grpc-server.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { runCommand } from '../commands/run.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
 import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
+import { scriptedPrograms } from '../testing/scripted-processes.ts';
+import type { RunView } from '../view/run-view.ts';
 import { playRun } from '../view/testing/played-run.ts';
+import { trainOnCluster } from './run-on-cluster.ts';
+import { playCluster } from './testing/played-cluster.ts';
 
 const { updates, report } = playRun();
 const lines = updates.flatMap(({ update }) => update.events);
@@ -145,5 +152,44 @@ it('refuses options that are for this machine', async (context) => {
   const { run } = await aCluster(context, {});
   await assert.rejects(run('--out', 'there'), {
     message: 'error: found --out with --kube; it is for runs on this machine',
+  });
+});
+
+async function endingWith(context: TestContext, view: Partial<RunView> = {}) {
+  const cwd = await temporaryFolder(context);
+  await writeFile(path.join(cwd, 'digits.yaml'), aTinyJob({ metadata: { name: 'digits' } }));
+  const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), command: './thaw' };
+  return trainOnCluster(world, 'digits.yaml', { namespace: 'team', overwrite: false, set: [] }, () => view as RunView);
+}
+
+it('shows the run of a job that repeats, in place of the job', async (context) => {
+  const repeat = { isUnderWay: true, lastRun: 'digits-2' };
+  playCluster(context, {
+    [`get ${job} digits-2`]: aFineTuneJob({
+      conditions: [{ type: 'Failed', reason: 'Cancelled' }],
+      status: { startTime: undefined } as object,
+    }),
+    [`get ${job} digits`]: '',
+    apply: aFineTuneJob({ spec: { repeat: { schedule: '@daily' } as never }, status: { repeat } }),
+  });
+  const ending = await endingWith(context);
+  assert.match(ending.kind === 'cancelled' ? ending.kept : '', /`\.\/thaw logs digits-2 --kube -n team`/);
+});
+
+it('says how to find out whether the cluster has the job, after Ctrl-C before its answer', async (context) => {
+  const started = scriptedPrograms(context, () => process.emit('SIGINT', 'SIGINT'));
+  const kept = 'SIGINT; `./thaw status digits --kube -n team` says whether the cluster has taken the job';
+  assert.deepEqual(await endingWith(context), { kind: 'cancelled', kept });
+  started[0]?.child.kill();
+});
+
+it('says that the job is on the cluster where it can no longer be shown', async (context) => {
+  playCluster(context, { [`get ${job} digits`]: '', apply: aFineTuneJob() });
+  const starting = (): never => {
+    throw new ThawError('StorageFailed', 'no room');
+  };
+  assert.deepEqual(await endingWith(context, { starting }), {
+    ...{ kind: 'failed', code: 'StorageFailed', message: 'no room', logLines: [] },
+    kept: 'The job is on the cluster; `./thaw status digits --kube -n team` says how far it is.',
   });
 });

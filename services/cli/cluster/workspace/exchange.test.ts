@@ -6,9 +6,11 @@ import { mkdir, readdir, readFile, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { PassThrough } from 'node:stream';
 import { it, type TestContext } from 'node:test';
-import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { isUploading } from '@thaw/fetching/begun-uploads.ts';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { type Channel, openChannel } from './channel.ts';
 import { filesBelow } from './files-below.ts';
+import { receiveFiles } from './receive-files.ts';
 import { type FileToSend, sendFiles } from './send-files.ts';
 import { type Received, serveWorkspace, type WorkspaceRequest } from './serve-workspace.ts';
 
@@ -164,4 +166,60 @@ it('says that a request is of a later version, and what came in place of a messa
   await assert.rejects(channel.hear(), { code: 'VersionUnknown' });
   const greeting = openChannel(new PassThrough().end('Welcome\n'), new PassThrough());
   await assert.rejects(greeting.hear(), { message: 'the workspace said "Welcome"; expected JSON' });
+});
+
+it('begins a large file anew where more than all of it has come before', async (context) => {
+  const pod = await served(context);
+  const bytes = Buffer.alloc(2 ** 20 + 1, 7);
+  const files = await filesIn(await temporaryFolder(context), { 'data/in/large.bin': bytes });
+  await writeFiles(pod.root, { [`cache/uploads/${files[0]?.sha256}.part`]: Buffer.alloc(bytes.length + 1) });
+  assert.equal((await upload(pod, files)).bytes, bytes.length);
+  assert.ok(bytes.equals(await readFile(path.join(pod.root, 'data/in/large.bin'))));
+});
+
+it('notes an upload from its beginning until it is whole, and takes its last file only after all others', async (context) => {
+  const contents = { 'data/1.png': Buffer.from('one'), 'data/2.png': Buffer.from('two') };
+  const [first, last] = (await filesIn(await temporaryFolder(context), contents)) as [FileToSend, FileToSend];
+  const pod = await served(context);
+  const isNoted = () => isUploading(path.join(pod.root, 'cache'), 'data');
+  await assert.rejects(upload(pod, [{ ...first, sha256: last.sha256 }, last]), { code: 'BlobCorrupt' });
+  assert.deepEqual([await isNoted(), await filesBelow(pod.root)], [true, []]);
+  await upload(await served(context, pod.root), [first, last]);
+  assert.equal(await isNoted(), false);
+});
+
+it('takes no file for a folder beside the workspace whose name begins alike', async (context) => {
+  const folder = await temporaryFolder(context);
+  const [file] = await filesIn(folder, { '1.png': Buffer.from('one') });
+  const pod = await served(context, path.join(folder, 'root'));
+  await assert.rejects(upload(pod, [{ ...(file as FileToSend), path: '../root-2/1.png' }]), {
+    code: 'ProtocolViolation',
+  });
+});
+
+it('removes samples of each kind that was sent, and none where the source is no folder of classes', async (context) => {
+  const pod = await served(context);
+  await writeFiles(pod.root, { 'data/old.png': '', 'data/old.txt': '', 'data/old.mp4': '' });
+  const contents = { 'data/1.png': Buffer.from('one'), 'data/2.txt': Buffer.from('two') };
+  const files = await filesIn(await temporaryFolder(context), contents);
+  const oldAfter = async (isFolder: boolean): Promise<string[]> => {
+    assert.equal((await upload(pod, files, { isFolder, removes: true })).otherExample, undefined);
+    return (await readdir(path.join(pod.root, 'data'))).filter((name) => name.startsWith('old')).sort();
+  };
+  assert.deepEqual(await oldAfter(false), ['old.mp4', 'old.png', 'old.txt']);
+  assert.deepEqual(await oldAfter(true), ['old.mp4']);
+});
+
+it('tells on both sides how many bytes have passed, of how many', async (context) => {
+  const contents = { a: Buffer.from('one'), b: Buffer.from('other') };
+  const files = await filesIn(await temporaryFolder(context), contents);
+  const [root, there, back] = [await temporaryFolder(context), new PassThrough(), new PassThrough()];
+  const [sent, come]: [string[], string[]] = [[], []];
+  const channel = openChannel(there, back);
+  const progress = (done: number, total: number) => void come.push(`${done} of ${total}`);
+  await Promise.all([
+    sendFiles(openChannel(back, there), files, (done, total) => void sent.push(`${done} of ${total}`)),
+    receiveFiles(channel, { root, unfinished: root, digests: async () => [], progress }).then(channel.say),
+  ]);
+  assert.deepEqual([sent, come], Array(2).fill(['3 of 8', '8 of 8']));
 });

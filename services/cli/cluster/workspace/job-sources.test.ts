@@ -10,6 +10,7 @@ import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { photograph } from '@thaw/datasets/formats/regions/testing/take-pictures.ts';
+import { tarFile } from '../../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../../test/support/fixtures/tiny-job.ts';
 import { sourceFiles } from './source-files.ts';
@@ -187,3 +188,27 @@ it('refuses a source that is not there, and a sample that lies outside of the fo
   const list = { 'list.csv': 'path,label\n1.png,a\n../2.png,b\n' };
   await assert.rejects(pathsOf(context, spec, ['net.h5', '1.png', '../2.png'], list), { code: 'DataInvalid' });
 });
+
+const aTar = (name: string) => tarFile({ [`${name}.png`]: Buffer.from(name), [`${name}.cls`]: Buffer.from(name) });
+const adapters = ['a/adapter_config.json', 'a/adapter_model.safetensors'];
+/** A model of ONNX whose graph has an output and nothing else. */
+const onnx = Buffer.from('08083a0562030a01794202100d', 'hex');
+
+for (const [what, kind, location, written, sent] of [
+  ['a network of transformers without other weights', 'model', 'a', { 'a/config.json': '', 'a/model.safetensors': '', 'a/b.bin': '' }, ['a/config.json', 'a/model.safetensors']],
+  ['a file of ONNX with its preprocessing', 'model', 'a.onnx', { 'a.onnx': onnx, 'preprocessor_config.json': '' }, ['a.onnx', 'preprocessor_config.json']],
+  ['an archive of Keras', 'model', 'a.keras', { 'a.keras': '' }, ['a.keras']],
+  ['a file of weights', 'model', 'a.safetensors', { 'a.safetensors': '' }, ['a.safetensors']],
+  ['adapters without their notes', 'adapters', 'a', Object.fromEntries([...adapters, 'a/README.md'].map((name) => [name, ''])), adapters],
+  ['nothing of a folder whose sets are named one by one', 'place', 'a', { 'a/cat/1.png': '' }, []],
+  ['a list whose sets are named one by one', 'place', 'a.csv', { 'a.csv': 'path,label\n1.png,cat\n', '1.png': '' }, ['a.csv', '1.png']],
+  ['the tars that braces name', 'data', '{0..1}.tar', { '0.tar': aTar('0'), '1.tar': aTar('1'), '2.tar': aTar('2') }, ['0.tar', '1.tar']],
+] as const) {
+  it(`takes ${what}`, async (context) => {
+    const folder = await temporaryFolder(context);
+    await writeFiles(folder, written);
+    const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), of: pictures };
+    const { isFolder, files } = await sourceFiles({ field: ['spec'], kind, location }, places);
+    assert.deepEqual([isFolder, files.map((file) => file.path)], [false, sent]);
+  });
+} // biome-ignore format: a table

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { playedKubectl } from '../../testing/played-kubectl.ts';
 import { scriptedCluster } from '../../testing/scripted-kubectl.ts';
 import { createKubectl } from '../kubectl.ts';
 import { readSettings } from './operator-settings.ts';
@@ -32,4 +33,16 @@ it('takes the processor of the images from the installation, not from this machi
   assert.equal(await architecture({ image: 'thaw:7' }), null);
   assert.equal(await architecture({ image: 'thaw:7', architecture: 'arm64' }), 'arm64');
   assert.equal(await architecture(null), null);
+});
+
+it("prefers a namespace's own operator to that of the cluster, and finds out who chooses the users of pods", async () => {
+  const get = 'get configmap thaw-operator --output=json';
+  const ofCluster = { [`${get} --namespace=thaw-system`]: settingsIn('thaw-system') };
+  for (const [answers, expected] of [
+    [{ ...ofCluster, [get]: settingsIn('team'), 'get --raw': '' }, ['team/thaw:7', 'team', 'cluster']],
+    [ofCluster, ['thaw-system/thaw:7', 'thaw-system', 'thaw']],
+  ] as const) {
+    const { image, namespace, podUsers } = await readSettings(playedKubectl(answers).kubectl);
+    assert.deepEqual([image, namespace, podUsers], expected);
+  }
 });

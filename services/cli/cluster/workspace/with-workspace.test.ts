@@ -10,8 +10,10 @@ import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../../testing/captured-world.ts';
 import { type Answers, playedKubectl, workspaceAnswers } from '../../testing/played-kubectl.ts';
+import { withoutPauses } from '../../testing/scripted-processes.ts';
 import type { Workspace } from './open-workspace.ts';
 import { withWorkspace } from './with-workspace.ts';
+import { podOf } from './workspace-pod.ts';
 
 /** `answers.exec`: what the pod says in place of the server. */
 async function aCluster(context: TestContext, answers: Answers = {}) {
@@ -20,7 +22,7 @@ async function aCluster(context: TestContext, answers: Answers = {}) {
   const { kubectl, calls } = playedKubectl({ ...workspaceAnswers, ...answers }, answers.exec ? undefined : root);
   const use = <T>(work: (workspace: Workspace) => Promise<T>) => withWorkspace(world, kubectl, { claim: 'thaw' }, work);
   const isPodDeleted = (): boolean => /^delete pods thaw-workspace-\w{8} /.test(calls.at(-1) ?? '');
-  return { root, world, use, isPodDeleted };
+  return { root, world, kubectl, use, isPodDeleted };
 }
 
 test('files of the workspace are read one after the other, and none beside it', async (context) => {
@@ -105,6 +107,24 @@ const refusals: readonly (readonly [string, Answers, string, RegExp])[] = [
     /^forbidden$/,
   ],
   [
+    'a pod that was evicted',
+    { 'get pod thaw-workspace': { metadata: {}, status: { phase: 'Failed', reason: 'Evicted', message: 'no room' } } },
+    'ClusterFailed',
+    /does not start; Evicted: no room$/,
+  ],
+  [
+    'an image that is not pulled',
+    { 'get pod thaw-workspace': waitingPod('ErrImageNeverPull') },
+    'ClusterFailed',
+    /Pull: why$/,
+  ],
+  [
+    'a faulty container',
+    { 'get pod thaw-workspace': waitingPod('CreateContainerConfigError') },
+    'ClusterFailed',
+    /Error: why$/,
+  ],
+  [
     'a pod that will never start',
     { 'get pod thaw-workspace': waitingPod('InvalidImageName') },
     'ClusterFailed',
@@ -143,4 +163,56 @@ test('Ctrl-C ends the work, and the pod with it', async (context) => {
   const endless = use(() => new Promise(() => process.emit('SIGINT', 'SIGINT')));
   await assert.rejects(endless, { code: 'Cancelled', message: 'SIGINT; the same command goes on from there' });
   assert.ok(isPodDeleted());
+});
+
+test('a pod that does not start is looked at twice a second, and given up after ten minutes', async (context) => {
+  const { use, world } = await aCluster(context, { 'get pod thaw-workspace': waitingPod('ContainerCreating') });
+  const pauses = withoutPauses(context);
+  context.mock.method(performance, 'now', () => pauses.length * 300_000);
+  const why = 'a pod with the workspace is starting';
+  const message = `the pod that mounts the workspace does not start; ${why}`;
+  await assert.rejects(
+    use(async () => null),
+    { message },
+  );
+  assert.deepEqual([pauses, world.complaints()], [[500, 500, 500], `${why}\n`]);
+});
+
+const operator = { data: { image: 'thaw:7', workspaceSize: '5Gi', imagePullSecrets: 'key', architecture: 'arm64' } };
+const ofOperator = { imagePullSecrets: ['key'], architecture: 'arm64' };
+
+for (const [what, isThere, image, expected] of [
+  ["the operator's image", true, undefined, { ...ofOperator, image: 'thaw:7' }],
+  ['a given image, which needs nothing of an operator', true, 'mine', { architecture: null, image: 'mine' }],
+  ['a given image, on a claim that is made as the operator would', false, 'mine', { ...ofOperator, image: 'mine' }],
+] as const) {
+  test(`a pod has ${what}, and is left and deleted after the work`, async (context) => {
+    const claim = { metadata: { namespace: 'team' } };
+    const { world, kubectl } = await aCluster(context, {
+      'get persistentvolumeclaims': isThere ? claim : '\n',
+      'get configmap thaw-operator': operator,
+      'create --filename=-': claim,
+    });
+    const [run, start] = [context.mock.method(kubectl, 'run'), context.mock.method(kubectl, 'start')];
+    await withWorkspace(world, kubectl, { claim: 'thaw', image, isMade: true }, async () => null);
+    const options = run.mock.calls.map((call) => call.arguments[1]);
+    const made = options.flatMap((one) => (one?.input ? [JSON.parse(one.input)] : []));
+    const pod = made.pop();
+    assert.deepEqual(pod, podOf(pod.metadata.name, { namespace: 'team', claim: 'thaw', users: 'thaw', ...expected }));
+    assert.deepEqual(
+      made.map(({ spec }) => spec.resources.requests.storage),
+      isThere ? [] : ['5Gi'],
+    );
+    assert.deepEqual([start.mock.calls[0]?.result?.input.writableEnded, options.at(-1)], [true, { isLast: true }]);
+  });
+}
+
+test('a folder that holds no result is not deleted', async (context) => {
+  const { root, use } = await aCluster(context);
+  await writeFiles(root, { 'pets/1.png': 'one' });
+  await assert.rejects(
+    use(({ deleteResult }) => deleteResult('pets')),
+    { message: /pets holds no result$/ },
+  );
+  assert.equal(await readFile(path.join(root, 'pets/1.png'), 'utf8'), 'one');
 });

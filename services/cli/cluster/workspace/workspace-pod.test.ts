@@ -17,3 +17,14 @@ it('the pod keeps to nodes that can run its image, where it is known which those
   assert.deepEqual(podFor('arm64').spec?.nodeSelector, { 'kubernetes.io/arch': 'arm64' });
   assert.equal(podFor(null).spec?.nodeSelector, undefined);
 });
+
+it('the pod mounts the claim where its program looks for it, and lives for a day at most', () => {
+  const { metadata, spec } = podFor(null);
+  assert.equal(metadata?.labels?.['thaw.dev/role'], 'workspace');
+  assert.deepEqual([spec?.restartPolicy, spec?.activeDeadlineSeconds], ['Never', 86_400]);
+  const { name, image, command, volumeMounts = [] } = spec?.containers[0] ?? {};
+  assert.deepEqual([name, image, command], ['workspace', 'thaw', ['thaw', 'workspace', 'wait']]);
+  const mount = volumeMounts.find(({ mountPath }) => mountPath === '/workspace');
+  const volume = spec?.volumes?.find((one) => one.name === mount?.name);
+  assert.deepEqual(volume?.persistentVolumeClaim, { claimName: 'results' });
+});

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
+import { playedKubectl } from '../testing/played-kubectl.ts';
+import { withoutPauses } from '../testing/scripted-processes.ts';
+import { resource } from './cluster-job.ts';
+import { untilObject, watchObject } from './watch-object.ts';
+
+const watch = `get ${resource} digits --watch`;
+const away = new ThawError('ClusterFailed', 'the cluster is away');
+
+test('a watch that breaks off is opened again after a second, for as long as the cluster is away', async (context) => {
+  const pauses = withoutPauses(context);
+  const suspended = { type: 'ADDED', object: aFineTuneJob({ spec: { suspend: true } }) };
+  const { kubectl } = playedKubectl({ [watch]: [away, away, suspended], get: away });
+  await untilObject({ name: 'digits', resource, kubectl }, aFineTuneJob(), ({ spec }) => spec.suspend === true);
+  assert.deepEqual(pauses, [1000, 1000]);
+});
+
+test('a job that was deleted between two watches is not waited for', async (context) => {
+  withoutPauses(context);
+  const { kubectl } = playedKubectl({ [watch]: away, get: '' });
+  const waiting = untilObject({ name: 'digits', resource, kubectl }, aFineTuneJob(), () => false);
+  await assert.rejects(waiting, { code: 'NotRunning' });
+});
+
+test('watching ends quietly once the user has asked to stop', async (context) => {
+  const pauses = withoutPauses(context);
+  const { kubectl, calls } = playedKubectl({ [watch]: away, get: new ThawError('Cancelled', 'asked to stop') });
+  context.after(watchObject({ name: 'digits', resource, kubectl }, aFineTuneJob()).stop);
+  await turn();
+  assert.deepEqual([calls.length, pauses], [2, []]);
+});

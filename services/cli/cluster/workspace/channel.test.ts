@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { PassThrough } from 'node:stream';
+import { it } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { openChannel } from './channel.ts';
+
+const hearing = (text: string) => openChannel(new PassThrough().end(text), new PassThrough()).hear();
+
+it('writes no faster than the other side reads', async () => {
+  const output = new PassThrough({ highWaterMark: 1 });
+  const writing = openChannel(new PassThrough(), output).write(Buffer.from('some bytes'));
+  assert.equal(await Promise.race([writing, turn('waits')]), 'waits');
+  output.resume();
+  await writing;
+});
+
+it('waits for the end of a message up to a mebibyte', async () => {
+  await assert.rejects(hearing('x'.repeat(2 ** 20)), { code: 'ClusterFailed', message: /broke off/ });
+  await assert.rejects(hearing('x'.repeat(2 ** 20 + 1)), { code: 'ProtocolViolation', message: /without an end$/ });
+});
+
+it('quotes 200 characters of what is no message', async () => {
+  const message = `the workspace said "${'x'.repeat(200)}"; expected JSON`;
+  await assert.rejects(hearing(`${'x'.repeat(201)}\n`), { message });
+});
