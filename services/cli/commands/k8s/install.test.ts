@@ -77,6 +77,23 @@ async function withCluster(context: TestContext, changes: Script = {}) {
   return { ...cluster, run, handed };
 }
 
+/** Runs a command against the usual cluster with other answers, without a process for each call. */
+async function answered(context: TestContext, changes: Readonly<Record<string, string | object>>, ...args: string[]) {
+  const cwd = await temporaryFolder(context);
+  await writeFiles(cwd, { 'kustomization.yaml': '' });
+  const usual = Object.entries(script).map(([start, answer]) => [start, ('stdout' in answer && answer.stdout) || '']);
+  const calls = scriptedAnswers(context, { ...Object.fromEntries(usual), ...changes });
+  const world = capturedWorld({ cwd, cacheDirectory: cwd });
+  await k8sCommand(world).parseAsync([...args, '--overlay', '.'], { from: 'user' });
+  const inputsOf = (verb: string): string[] =>
+    calls.filter((call) => call.args.includes(verb)).flatMap(({ child }) => child.stdin.read()?.toString() ?? []);
+  const inputs = { applied: inputsOf('apply'), removed: inputsOf('delete') };
+  const deletions = calls.map((call) => call.args).filter(([verb]) => verb === 'delete');
+  return { world, inputs, applied: inputs.applied.flatMap(idsIn), removed: inputs.removed.flatMap(idsIn), deletions };
+}
+
+const forbidden = new Error('Error from server (Forbidden): namespaces is forbidden: User "team"');
+
 function idsIn(input: ScriptedCall['input']): string[] {
   const { items } = JSON.parse(input) as { items: readonly { kind: string; metadata: { name: string } }[] };
   return items.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
@@ -104,10 +121,8 @@ it('installs an overlay, and leaves a namespace that is there as it is', async (
 
 it('warns of another operator that serves all namespaces as well', async (context) => {
   const ofTeam = operator({ namespace: 'team', env: [{ name: 'THAW_ONLY_NAMESPACE' }] });
-  const { run, world } = await withCluster(context, {
-    'get deployments': list(operator(), operator({ namespace: 'ops' }), ofTeam),
-  });
-  await run('install', '--overlay', 'ours');
+  const others = { 'get deployments': list(operator(), operator({ namespace: 'ops' }), ofTeam).stdout };
+  const { world } = await answered(context, others, 'install');
   assert.match(
     world.complaints(),
     /^warning: an operator in ops serves all .*; `thaw k8s uninstall -n ops` takes .*\n$/,
@@ -159,27 +174,21 @@ it('refuses images that nobody has pushed, with the commands that push them, bef
 });
 
 it("leaves another operator's rights alone when one is installed elsewhere", async (context) => {
-  const { run, handed } = await withCluster(context, { kustomize: { stdout: yaml(binding('ops'), operator()) } });
-  await run('install', '--overlay', 'ours', '-n', 'ops');
-  assert.deepEqual(await handed('apply'), ['ClusterRoleBinding thaw-operator-ops', 'Deployment thaw-operator']);
+  const { applied } = await answered(context, { kustomize: yaml(binding('ops'), operator()) }, 'install', '-n', 'ops');
+  assert.deepEqual(applied, ['ClusterRoleBinding thaw-operator-ops', 'Deployment thaw-operator']);
 });
 
 it('tells a team whose cluster does not know Thaw what its administrator does', async (context) => {
-  const { run } = await withCluster(context, {
-    kustomize: { stdout: yaml(operator()) },
-    'api-resources': {},
-    apply: { code: 1, stderr: 'Error from server (Forbidden): clusterroles is forbidden: User "team"' },
-  });
-  await assert.rejects(run('install', '--overlay', 'ours'), {
+  const changes = { kustomize: yaml(operator()), 'api-resources': '', apply: forbidden };
+  await assert.rejects(answered(context, changes, 'install'), {
     code: 'AccessDenied',
     message: /its administrator runs `thaw k8s install --overlay \S+deploy\/k8s\/cluster` once$/,
   });
 });
 
 it('takes the operator away, and leaves namespaces, jobs, and what the cluster knows of them', async (context) => {
-  const { run, handed, world } = await withCluster(context);
-  await run('uninstall', '--overlay', 'ours');
-  assert.deepEqual(await handed('delete'), goes);
+  const { removed, world } = await answered(context, {}, 'uninstall');
+  assert.deepEqual(removed, goes);
   assert.equal(
     world.written(),
     'the operator is gone; results stay in their PersistentVolumeClaims, and 1 FineTuneJob\n' +
@@ -188,12 +197,12 @@ it('takes the operator away, and leaves namespaces, jobs, and what the cluster k
 });
 
 it('takes no rights from an operator elsewhere, which has them under the same name', async (context) => {
-  const { run, handed } = await withCluster(context, {
-    kustomize: { stdout: yaml(...ofCluster, binding('ops'), operator({ namespace: 'ops' })) },
-    'get --filename=-': list(binding('thaw-system'), operator({ namespace: 'ops' })),
-  });
-  await run('uninstall', '--overlay', 'ours', '-n', 'ops');
-  assert.deepEqual(await handed('delete'), ['Deployment thaw-operator', 'Lease thaw-operator']);
+  const changes = {
+    kustomize: yaml(...ofCluster, binding('ops'), operator({ namespace: 'ops' })),
+    'get --filename=-': list(binding('thaw-system'), operator({ namespace: 'ops' })).stdout,
+  };
+  const { removed } = await answered(context, changes, 'uninstall', '-n', 'ops');
+  assert.deepEqual(removed, ['Deployment thaw-operator', 'Lease thaw-operator']);
 });
 
 it('ends with --jobs those that it serves, and removes the definition only as the last one', async (context) => {
@@ -220,13 +229,12 @@ it('ends with --jobs those that it serves, and removes the definition only as th
 
 it('ends with --jobs no other jobs than those of its namespace, where it serves that alone', async (context) => {
   const ofTeam = operator({ namespace: 'team', env: [{ name: 'THAW_ONLY_NAMESPACE' }] });
-  const { run, calls } = await withCluster(context, {
-    kustomize: { stdout: yaml(ofTeam) },
-    'get --filename=-': list(ofTeam),
-  });
-  await run('uninstall', '--overlay', 'ours', '--jobs');
-  const places = (await calls()).filter(({ args }) => args[0] === 'delete').map(({ args }) => args[3]);
-  assert.deepEqual(places, ['--namespace=team', undefined]);
+  const changes = { kustomize: yaml(ofTeam), 'get --filename=-': list(ofTeam).stdout };
+  const { deletions } = await answered(context, changes, 'uninstall', '--jobs');
+  assert.deepEqual(
+    deletions.map((args) => args[3]),
+    ['--namespace=team', undefined],
+  );
 });
 
 it('removes the definition alone once nobody needs it', async (context) => {
@@ -239,7 +247,7 @@ it('removes the definition alone once nobody needs it', async (context) => {
   assert.deepEqual(await held.handed('delete'), definition);
 });
 
-const placesOf = ({ input }: ScriptedCall): string[] =>
+const placesOf = (input: string): string[] =>
   (JSON.parse(input).items as { kind: string; metadata: { namespace?: string } }[])
     .filter(({ kind }) => kind.endsWith('Binding'))
     .map(({ kind, metadata }) => `${kind} ${metadata.namespace ?? 'everywhere'}`);
@@ -252,10 +260,8 @@ for (const [what, installed, args, given, taken] of [
   ['a star gives the list up', ofList, ['--for', '*'], ['ClusterRoleBinding everywhere'], ['RoleBinding a', 'RoleBinding b']],
 ] as const) {
   it(what, async (context) => {
-    const cluster = await withCluster(context, { 'get --filename=-': list(installed) });
-    await cluster.run('install', '--overlay', 'ours', ...args);
-    const handed = async (verb: string) => (await cluster.calls()).filter((call) => call.args.includes(verb)).flatMap(placesOf);
-    assert.deepEqual([await handed('apply'), await handed('delete')], [given, taken]);
+    const { inputs } = await answered(context, { 'get --filename=-': list(installed).stdout }, 'install', ...args);
+    assert.deepEqual([inputs.applied.flatMap(placesOf), inputs.removed.flatMap(placesOf)], [given, taken]);
   });
 } // biome-ignore format: a case a line
 
@@ -267,20 +273,6 @@ it('a list with something else than names is refused before anything is applied'
   );
   assert.ok((await cluster.calls()).every(({ args }) => !args.includes('apply')));
 });
-
-/** Runs a command against the usual cluster with other answers, without a process for each call. */
-async function answered(context: TestContext, changes: Readonly<Record<string, string | object>>, ...args: string[]) {
-  const cwd = await temporaryFolder(context);
-  await writeFiles(cwd, { 'kustomization.yaml': '' });
-  const usual = Object.entries(script).map(([start, answer]) => [start, ('stdout' in answer && answer.stdout) || '']);
-  const calls = scriptedAnswers(context, { ...Object.fromEntries(usual), ...changes });
-  const world = capturedWorld({ cwd, cacheDirectory: cwd });
-  await k8sCommand(world).parseAsync([...args, '--overlay', '.'], { from: 'user' });
-  const applied = calls.filter((call) => call.args.includes('apply')).map(({ child }) => String(child.stdin.read()));
-  return { world, applied: applied.flatMap(idsIn) };
-}
-
-const forbidden = new Error('Error from server (Forbidden): namespaces is forbidden: User "team"');
 
 it('makes no namespace for a user who may not look at any', async (context) => {
   const { applied } = await answered(context, { 'get namespace': forbidden }, 'install');
@@ -312,6 +304,18 @@ for (const [what, changes, args, message] of [
     /^--for: found an overlay without/,
   ],
   [
+    "to blame a team's rights for another failure",
+    { kustomize: yaml(operator()), 'api-resources': '', apply: new Error('error: etcd is down') },
+    [],
+    /etcd is down/,
+  ],
+  [
+    "a team's overlay where only an administrator can begin, and names the context",
+    { kustomize: yaml(operator()), 'api-resources': '', apply: forbidden },
+    ['--context', 'lab'],
+    /deploy\/k8s\/cluster --context lab` once$/,
+  ],
+  [
     'to guess where a namespace cannot be read',
     { 'get namespace': new Error('error: etcd is down') },
     [],
@@ -320,3 +324,50 @@ for (const [what, changes, args, message] of [
 ] as const) {
   it(`refuses ${what}`, (context) => assert.rejects(answered(context, changes, 'install', ...args), { message }));
 }
+
+it('installs the definition alone, and says how an operator follows', async (context) => {
+  const { world, applied } = await answered(context, { kustomize: yaml(...ofCluster) }, 'install');
+  const said = 'the cluster knows FineTuneJobs; an operator is installed with `thaw k8s install`\n';
+  assert.deepEqual([applied, world.written()], [definition, said]);
+});
+
+it('warns of no other operator where one serves only its own namespace', async (context) => {
+  const ofTeam = operator({ namespace: 'team', env: [{ name: 'THAW_ONLY_NAMESPACE' }] });
+  const { world } = await answered(context, { kustomize: yaml(ofTeam) }, 'install');
+  assert.deepEqual([world.written().includes(', for team\n'), world.complaints()], [true, '']);
+});
+
+it('installs an operator for a list where there was none, with all its other objects', async (context) => {
+  const changes = {
+    kustomize: yaml(named('ServiceAccount', 'a'), binding('thaw-system'), operator()),
+    'get --filename=-': '',
+  };
+  const { applied } = await answered(context, changes, 'install', '--for', 'a');
+  assert.deepEqual(applied, [
+    'ServiceAccount a',
+    'RoleBinding thaw-operator-of-thaw-system',
+    'Deployment thaw-operator',
+  ]);
+});
+
+const kinds = { 'api-resources': 'finetunejobs.thaw.dev\nfinetunesweeps.thaw.dev\n' };
+const noKinds = { 'api-resources': '', 'get finetunejobs.thaw.dev': new Error('no such kind') };
+const definitionAlone = { kustomize: yaml(...ofCluster), 'get deployments': list().stdout };
+const objects = '--ignore-not-found';
+const isGone = /^the operator is gone; results stay in their PersistentVolumeClaims\n/;
+
+for (const [what, changes, args, removed, said] of [
+  ['sweeps before their jobs', kinds, ['--jobs'], ['finetunesweeps.thaw.dev,finetunejobs.thaw.dev', objects], isGone],
+  ['no jobs of a cluster that knows none', noKinds, ['--jobs'], [objects], isGone],
+  ['an operator without counting jobs that the cluster does not know', noKinds, [], [objects], isGone],
+  ["a team's operator without counting the jobs of others", { kustomize: yaml(operator()) }, [], [objects], isGone],
+  ['nothing where no operator is', { 'get --filename=-': '\n' }, [], [], /^there is no operator to take away\n$/],
+  ['a definition without jobs', { ...definitionAlone, 'get finetunejobs.thaw.dev': list().stdout }, [], [objects], /^the cluster does not know/],
+  ['the roles of a definition that is gone', { ...definitionAlone, ...noKinds }, [], [objects], /^the cluster does not know/],
+] as const) {
+  it(`takes away ${what}`, async (context) => {
+    const { world, deletions } = await answered(context, changes, 'uninstall', ...args);
+    assert.deepEqual(deletions.map(([, first]) => first), removed);
+    assert.match(world.written(), said);
+  });
+} // biome-ignore format: a case a line

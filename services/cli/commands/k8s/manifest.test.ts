@@ -16,3 +16,15 @@ it('prints a short job in the long form, as kubectl reads it', async (context) =
     ['FineTuneJob', 'no', 'file:photos', 3],
   );
 });
+
+it('writes out what a job says by an alias, and refuses a source that no workspace can have', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const stages = '[{name: a, trainable: &head [head/**], epochs: 1}, {name: b, trainable: *head, epochs: 1}]';
+  const job = `task: imageClassification\nmodel: hf:timm/resnet18.a1_in1k\ntrain: {schedule: {stages: ${stages}}}\n`;
+  await writeFiles(cwd, { 'job.yaml': `${job}data: photos\n`, 'outside.yaml': `${job}data: ../photos\n` });
+  const world = capturedWorld({ cwd, cacheDirectory: cwd });
+  const print = (file: string) => k8sCommand(world).parseAsync(['manifest', file], { from: 'user' });
+  await print('job.yaml');
+  assert.equal(world.written().match(/- head\/\*\*$/gm)?.length, 2);
+  await assert.rejects(print('outside.yaml'), { code: 'JobInvalid', message: /leads out of the job file's folder/ });
+});

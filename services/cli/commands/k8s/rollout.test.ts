@@ -8,7 +8,7 @@ const done = { observedGeneration: 2, replicas: 1, updatedReplicas: 1, available
 
 /** Waits for a Deployment that has these changes of its status, a minute each. Returns what was told meanwhile. */
 async function rollOut(context: TestContext, changes: readonly object[]): Promise<string[]> {
-  withoutPauses(context);
+  const pauses = withoutPauses(context);
   let looks = 0;
   context.mock.method(performance, 'now', () => looks * 60_000);
   const run: Kubectl['run'] = async ([, kind]) => {
@@ -24,6 +24,7 @@ async function rollOut(context: TestContext, changes: readonly object[]): Promis
     waiting: (why) => void told.push(why),
   });
   assert.equal(looks, changes.length + 1);
+  assert.deepEqual(pauses, Array(changes.length).fill(1000));
   return told;
 }
 
@@ -49,3 +50,7 @@ for (const [availableReplicas, before] of [
     });
   });
 }
+
+it('still waits when five minutes are just over', async (context) => {
+  assert.deepEqual(await rollOut(context, Array(5).fill({ availableReplicas: 0 })), ['its pod is starting']);
+});
