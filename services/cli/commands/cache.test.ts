@@ -218,15 +218,22 @@ describe('amounts', () => {
     it(`reads ${text} bytes`, () => assert.equal(byteCount(text), bytes));
   }
   for (const text of ['', '30', '-1d', '1.5h', '3w']) {
-    it(`refuses the age "${text}"`, () => assert.throws(() => ageOf(text), /expected a whole number of minutes/));
+    it(`refuses the age "${text}"`, () =>
+      assert.throws(() => ageOf(text), {
+        message: new RegExp(`^found "${text}"; expected a whole number of minutes`),
+      }));
   }
   for (const text of ['', '20GB', '-1', '1e3']) {
-    it(`refuses "${text}" bytes`, () => assert.throws(() => byteCount(text), /expected bytes, such as 20Gi/));
+    it(`refuses "${text}" bytes`, () =>
+      assert.throws(() => byteCount(text), { message: new RegExp(`^found "${text}"; expected bytes, such as 20Gi`) }));
   }
   for (const [milliseconds, text] of [
     [-5, '0 min'],
     [59_000, '0 min'],
+    [3_599_999, '59 min'],
+    [3_600_000, '1 h'],
     [7_199_999, '1 h'],
+    [86_400_000, '1 d'],
     [172_800_000, '2 d'],
   ] as const) {
     it(`says ${milliseconds} ms as ${text}`, () => assert.equal(ageText(milliseconds), text));

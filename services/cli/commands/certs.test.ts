@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { readdir, readFile, rm, stat } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { certificateFiles, readCertificates } from '@thaw/common/certificates/read-certificates.ts';
@@ -82,4 +82,33 @@ it('says what it made and left, and which files each role needs', async (context
   assert.match(first, /^trainer {5}ca\.pem, trainer\.pem, trainer-key\.pem$/m);
   assert.match(first, /\nca-key\.pem signs further ones: .*\nnext: thaw run JOB --certs 'my certs'\n$/);
   assert.ok((await said()).startsWith(`left as they are: ${all.join(', ')}\n\n`));
+});
+
+it('makes a pair again whose key is gone, and no authority whose certificate is', async (context) => {
+  const cwd = await temporaryFolder(context);
+  await certs(cwd, '.');
+  const daysOf = async (role: 'ca' | 'trainer'): Promise<number> => {
+    const { validTo } = new X509Certificate(await readFile(certificateFiles(cwd, role).cert));
+    return Math.round((Date.parse(validTo) - Date.now()) / 86_400_000);
+  };
+  assert.deepEqual([await daysOf('ca'), await daysOf('trainer')], [3650, 365]);
+  await rm(certificateFiles(cwd, 'trainer').key);
+  assert.deepEqual((await certs(cwd, '.')).made, ['trainer']);
+  await rm(certificateFiles(cwd, 'ca').cert);
+  await assert.rejects(certs(cwd, '.'), { code: 'SetupMissing', message: /found \S+ca-key\.pem, but no \S+ca\.pem;/ });
+});
+
+it('says why a key cannot be written, and leaves no copy of it', async (context) => {
+  const cwd = await temporaryFolder(context);
+  await mkdir(certificateFiles(cwd, roles[0]).key);
+  const message = new RegExp(`^${cwd}: certificates could not be made: EISDIR`);
+  await assert.rejects(certs(cwd, '.'), { code: 'StorageFailed', message });
+  assert.doesNotMatch((await readdir(cwd)).join(), /\.part/);
+});
+
+it('binds no certificate to something that is no uid', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const command = certsCommand(capturedWorld({ cwd, cacheDirectory: cwd }));
+  command.exitOverride().configureOutput({ writeErr: () => undefined });
+  await assert.rejects(command.parseAsync(['.', '--job', 'a/b'], { from: 'user' }), /found "a\/b"; expected the uid/);
 });

@@ -43,3 +43,8 @@ it('names in fish the words that may follow each command', async () => {
   );
   assert.doesNotMatch(script, /workspace/);
 });
+
+it("gives zsh bash's script, after what lets it read one", async () => {
+  const [bash, zsh] = [await scriptFor('bash'), await scriptFor('zsh')];
+  assert.ok(zsh.endsWith(`&& bashcompinit\n${bash}`), zsh);
+});

@@ -88,7 +88,7 @@ interface Words {
   readonly noun: string;
 }
 
-function checkedText(job: string, checked: CheckedData, { maxBadSamples, noun }: Words): string {
+export function checkedText(job: string, checked: CheckedData, { maxBadSamples, noun }: Words): string {
   const { samples, missing, moments, unreadable, copies, doubtful = [], over, problem, warnings } = checked;
   const left = missing.length + unreadable.length;
   const unusable = moments?.unusable ?? [];
@@ -134,7 +134,7 @@ function sentence({ id, set, reason }: FoundSample): string {
   return plainText(`  ${id}${set === null ? '' : ` (${set})`}: ${reason}`);
 }
 
-function listText({ missing, moments, unreadable, doubtful = [], copies }: CheckedData): string {
+export function listText({ missing, moments, unreadable, doubtful = [], copies }: CheckedData): string {
   const found = [...missing, ...(moments?.unusable ?? []), ...unreadable, ...doubtful, ...copies];
   const rows = found.map(({ id, set, reason, label, line }) => [id, set, reason, label ?? null, line ?? null]);
   return csvText(['id', 'set', 'reason', 'label', 'line'], rows);

@@ -6,6 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import type { Evaluation } from '../results/evaluation.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
+import { scriptedModels } from '../testing/scripted-processes.ts';
 import { evaluateCommand } from './evaluate.ts';
 import { predictCommand } from './predict.ts';
 
@@ -111,4 +112,23 @@ describe('refuses', () => {
   ] as const) {
     it(what, () => assert.rejects(evaluate(...args), { code, message }));
   }
+});
+
+it('names twenty samples that cannot be decoded in the order of their names, and counts the others', async (context) => {
+  const ids = Array.from({ length: 23 }, (_, i) => `${10 + i}.png`);
+  scriptedModels(context, {
+    evaluate(_request, tell) {
+      tell({ kind: 'textsCut', texts: 1, of: 3, read: 48 });
+      for (const id of ids.toReversed()) tell({ kind: 'badSample', id, reason: 'torn' });
+      return { evaluated: { parts: [], counts: {} } };
+    },
+  });
+  const world = capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') });
+  const evaluating = evaluateCommand(world).parseAsync(['job/out', 'all-torn', '--engine', 'cpu'], { from: 'user' });
+  await assert.rejects(evaluating, { code: 'DataInvalid' });
+  assert.deepEqual(world.complaints().split('\n').slice(0, -1), [
+    'warning: 1 of 3 texts has more tokens than the model sees: the first 48 were read',
+    ...ids.slice(0, 20).map((id) => `${id} cannot be decoded: torn`),
+    'and 3 more',
+  ]);
 });

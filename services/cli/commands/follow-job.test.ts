@@ -1,16 +1,22 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
+import { type AddressInfo, createServer } from 'node:net';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { status } from '@grpc/grpc-js';
 import type { JobEnd } from '@thaw/common/results/phase.ts';
 import { startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
+import type { JobView } from '@thaw/coordinator/adapters/jobs-service.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { Child, Exit } from '../processes/child.ts';
+import type { LocalRun } from '../processes/local-run.ts';
+import { withoutPauses } from '../testing/scripted-processes.ts';
 import { createJsonView } from '../view/json-view.ts';
+import type { RunView } from '../view/run-view.ts';
 import { type FollowOptions, followJob } from './follow-job.ts';
 
 const succeeded: JobEnd = { phase: 'Succeeded', failure: null };
@@ -49,7 +55,12 @@ function aProcess(name: string): { readonly child: Child; exit(): void } {
 }
 
 /** Follows the job at `address`; `shown` is what a program that reads `--json` has got so far. */
-async function follow(context: TestContext, address: string, changes: Partial<FollowOptions> = {}) {
+async function follow(
+  context: TestContext,
+  address: string,
+  changes: Partial<FollowOptions> = {},
+  parts: Partial<LocalRun> = {},
+) {
   const eventsFile = path.join(await temporaryFolder(context), 'events.jsonl');
   await writeFile(eventsFile, `${eventText(lines)}{"sequence":3,"ki`);
   const shown: string[] = [];
@@ -65,6 +76,7 @@ async function follow(context: TestContext, address: string, changes: Partial<Fo
     broker: { child: aProcess('nats-server').child, ready: Promise.resolve() },
     startBroker: () => Promise.reject(new Error('nobody is to be started')),
     jobEnd: () => succeeded,
+    ...parts,
   };
   const options: FollowOptions = {
     eventsFile,
@@ -76,9 +88,23 @@ async function follow(context: TestContext, address: string, changes: Partial<Fo
   return { coordinator, shown: () => shown.join(''), followed: followJob(local, options) };
 }
 
+/** An address at which every connection is cut. */
+async function nobody(context: TestContext): Promise<string> {
+  const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  context.after(() => server.close());
+  await once(server, 'listening');
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** The address of a coordinator whose job goes on. */
+async function aCoordinator(context: TestContext, view: Partial<JobView> = {}): Promise<string> {
+  const server = await startGrpcServer('127.0.0.1:0', quietServices(view), openAccess);
+  context.after(() => server.close());
+  return `127.0.0.1:${server.port}`;
+}
+
 it('has the ending and every event of a coordinator that was gone before its stream told them', async (context) => {
-  const nobody = '127.0.0.1:1';
-  const { coordinator, shown, followed } = await follow(context, nobody);
+  const { coordinator, shown, followed } = await follow(context, await nobody(context));
   coordinator.exit();
   assert.deepEqual(await followed, { jobEnd: succeeded, lost: null });
   assert.equal(shown(), eventText(lines));
@@ -148,3 +174,52 @@ for (const [signal, passed] of [
     );
   });
 }
+
+const undecided = { jobEnd: () => null };
+
+it('has lost a coordinator that ends without a word and does not come up again', async (context) => {
+  withoutPauses(context);
+  const { coordinator, followed } = await follow(context, await nobody(context), {}, undecided);
+  coordinator.exit();
+  const { jobEnd, lost } = await followed;
+  assert.deepEqual([jobEnd, lost?.child, lost?.code], [null, coordinator.child, 'CoordinatorLost']);
+  assert.match(lost?.message ?? '', /^coordinator could not be started again: .* 5 times in a row$/);
+});
+
+it('has lost a broker that does not come up again, and warns of it', async (context) => {
+  withoutPauses(context);
+  const { child, exit } = aProcess('nats-server');
+  const broker = { child, ready: Promise.resolve() };
+  const { followed, shown } = await follow(context, await aCoordinator(context), {}, { ...undecided, broker });
+  exit();
+  const { lost } = await followed;
+  assert.deepEqual([lost?.child, lost?.code], [child, 'BrokerLost']);
+  assert.ok(shown().includes(`warning: ${lost?.message}\n`), shown());
+});
+
+it('has lost a trainer that was refused, with the reason that it was given', async (context) => {
+  withoutPauses(context);
+  const { child, exit } = aProcess('trainer-0');
+  const reason = { code: 'EngineClassMismatch', message: 'other bits' };
+  const refused = JSON.stringify({ sequence: 1, kind: 'trainerRefused', trainer: 'trainer-0', ...reason });
+  const address = await aCoordinator(context, { events: (from) => ({ lines: [refused].slice(from), next: 1 }) });
+  const view = { update: exit, warn: noop } as unknown as RunView;
+  const { followed } = await follow(context, address, { view }, { ...undecided, startTrainer: () => child });
+  assert.deepEqual(await followed, { jobEnd: null, lost: { child, ...reason } });
+});
+
+it('tells the coordinator of a trainer that has ended', async (context) => {
+  const { child, exit } = aProcess('trainer-0');
+  const told: string[] = [];
+  const address = await aCoordinator(context, {
+    ended: () => told.length > 0,
+    exited({ name, pid, reason }) {
+      told.push(`${name} ${pid} ${reason}`);
+      coordinator.exit();
+    },
+  });
+  const { coordinator, followed } = await follow(context, address, {}, { startTrainer: () => child });
+  exit();
+  await followed;
+  assert.equal(told[0], 'trainer-0 7 ended with exit code 0');
+});

@@ -10,6 +10,7 @@ import { scriptedModels } from '../testing/scripted-processes.ts';
 import { writeTextResult } from '../testing/text-results.ts';
 import { evaluateCommand } from './evaluate.ts';
 import { generateCommand } from './generate.ts';
+import { labelCommand } from './label.ts';
 import { predictCommand } from './predict.ts';
 
 let folder = '';
@@ -18,6 +19,7 @@ before(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'thaw-generate-'));
   const formats = ['safetensors'] as const;
   await writeTinyResult(folder, { formats, changes: { spec: textChanges }, write: writeTinyTexts });
+  await writeTextResult(path.join(folder, 'chat'), 'chat');
 });
 after(() => rm(folder, { recursive: true, force: true }));
 
@@ -97,6 +99,9 @@ it('is measured by thaw evaluate on texts of a folder, of a list, or on one text
 describe('refuses', () => {
   for (const [what, args, message] of [
     ['a temperature below 0', ['This', '--temperature', '-1'], /expected a number from 0 to 100/],
+    ['a temperature above 100', ['This', '--temperature', '101'], /found "101"; expected a number from 0 to 100/],
+    ['an empty temperature', ['This', '--temperature', ' '], /expected a number from 0 to 100/],
+    ['a top-p of 0', ['This', '--top-p', '0'], /found "0"; expected a number above 0/],
     ['a top-p above 1', ['This', '--top-p', '2'], /expected a number above 0, at most 1/],
     ['a seed in words', ['This', '--seed', 'one'], /expected a whole number from 0/],
   ] as const) {
@@ -115,7 +120,6 @@ describe('refuses', () => {
 
 it('asks a chat model behind the words of the system, with room for a long answer, which stands alone', async (context) => {
   const cwd = path.join(folder, 'chat');
-  await writeTextResult(cwd, 'chat');
   const asked: unknown[] = [];
   scriptedModels(context, {
     generate({ request }, tell) {
@@ -136,4 +140,37 @@ it('asks a chat model behind the words of the system, with room for a long answe
     code: 'ModelInvalid',
     message: /knows no system/,
   });
+});
+
+for (const [what, args, said, tokens] of [
+  ['talks with a chat model', ['chat/out'], /^tiny listens\. /, []],
+  ['only answers a question that is given', ['chat/out', 'Who?'], /^$/, [1000]],
+  [
+    'asks for one question where JSON is wanted',
+    ['chat/out', '--json'],
+    /^what is the question\? Ctrl\+D ends it\n$/,
+    [1000],
+  ],
+  ['asks for the beginning of a text', ['out'], /^how does the text begin\? Ctrl\+D ends it\n$/, [100]],
+] as const) {
+  it(`in a terminal ${what}`, async (context) => {
+    const wanted: number[] = [];
+    scriptedModels(context, {
+      generate({ request }) {
+        wanted.push(request.tokens);
+        return { written: { text: '', tokens: 0, givenTokens: 0, sparedTokens: 0, isEnded: true, seconds: 1 } };
+      },
+    });
+    const world = capturedWorld({ cwd: folder, cacheDirectory: folder, stdin: tokens.length > 0 ? 'Who?' : '' });
+    Object.assign(world.stdin, { isTTY: true });
+    await generateCommand(world).parseAsync([...args, '--engine', 'cpu'], { from: 'user' });
+    assert.match(world.complaints(), said);
+    assert.deepEqual(wanted, tokens);
+  });
+}
+
+it('is not sent to thaw predict by thaw label', async () => {
+  const command = labelCommand(capturedWorld({ cwd: folder, cacheDirectory: folder }));
+  const message = /^out: found a model of languageModeling; expected .* or names in texts$/;
+  await assert.rejects(command.parseAsync(['out', 'texts', '--to', 'new'], { from: 'user' }), { message });
 });

@@ -4,11 +4,13 @@ import { type AddressInfo, createServer } from 'node:net';
 import os from 'node:os';
 import type { TestContext } from 'node:test';
 import { it } from 'node:test';
+import { status } from '@grpc/grpc-js';
 import { apartText } from '@thaw/common/results/event-text.ts';
 import { startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
 import type { JobView } from '@thaw/coordinator/adapters/jobs-service.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
+import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedPrograms, withoutPauses } from '../testing/scripted-processes.ts';
@@ -32,9 +34,13 @@ for (const data of ['nowhere', 'list.csv']) {
 const name = `${os.hostname()}-${process.pid}`;
 
 /** A run that wants a token, and a machine that has a copy of it. */
-async function aRun(context: TestContext, view: Partial<JobView> = {}) {
+async function aRun(context: TestContext, view: Partial<JobView> = {}, jobs: Partial<JobsHandlers> = {}) {
   const services = quietServices({ status: () => ({ name: 'digits', state: 'Training', message: 'step 7' }), ...view });
-  const server = await startGrpcServer('127.0.0.1:0', services, { ...openAccess, token: 'sesame' });
+  const server = await startGrpcServer(
+    '127.0.0.1:0',
+    { ...services, jobs: { ...services.jobs, ...jobs } as JobsHandlers },
+    { ...openAccess, token: 'sesame' },
+  );
   context.after(() => server.close());
   const cwd = await temporaryFolder(context);
   await writeFiles(cwd, { token: 'sesame\n', 'copy/list.csv': '' });
@@ -149,4 +155,28 @@ it('goes on with an address beyond loopback only with certificates, or where pla
   await assert.rejects(join(...args, '--certs', 'certs'), { code: 'SourceNotFound' });
   world.env.THAW_CERTS = 'certs';
   await assert.rejects(join(...args), { code: 'SourceNotFound' });
+});
+
+it("hands its trainer the machine's own settings, and that plain text is allowed", async (context) => {
+  const { world, join, address } = await aRun(context);
+  Object.assign(world.env, { THAW_DATA: '/data', THAW_LOG_LEVEL: 'debug' });
+  const started = scriptedPrograms(context, ({ child }) => child.end(0));
+  await join(address, '--insecure-plaintext');
+  const { THAW_DATA, THAW_LOG_LEVEL, THAW_INSECURE_PLAINTEXT } = started[0]?.env ?? {};
+  assert.deepEqual([THAW_DATA, THAW_LOG_LEVEL, THAW_INSECURE_PLAINTEXT], ['/data', 'debug', '1']);
+});
+
+it('ends its trainer once the coordinator has been away for more than half a minute', async (context) => {
+  let seconds = 100;
+  context.mock.method(performance, 'now', () => seconds * 1000);
+  const Watch: JobsHandlers['Watch'] = (call) => {
+    seconds += 10;
+    call.emit('error', { code: status.UNAVAILABLE, details: 'away' });
+  };
+  const { world, join, address } = await aRun(context, {}, { Watch });
+  const started = scriptedPrograms(context, () => undefined);
+  await join(address);
+  assert.equal(world.written().split('\n').at(-2), `digits is over for ${name}: nothing was heard of it`);
+  // It is first missed at 110 seconds.
+  assert.deepEqual([seconds, started.map(({ child }) => child.signal)], [150, ['SIGTERM']]);
 });

@@ -25,6 +25,8 @@ describe('thaw lr-find refuses before it reads the job', () => {
     [['--from', '0'], /found "0"; expected a number above 0/],
     [['--to', 'Infinity'], /found "Infinity"; expected a number above 0/],
     [['--steps', '19'], /found "19"; expected a whole number from 20 to 10000/],
+    [['--steps', '10001'], /found "10001"; expected a whole number from 20 to 10000/],
+    [['--steps', '10000'], /job\.yaml: there is no such file/],
     [['--steps', '1e2'], /found "1e2"; expected a whole number from 20 to 10000/],
   ];
   for (const [args, message] of cases) it(args.join(' '), () => assert.rejects(lrFind(...args), message));
@@ -69,4 +71,23 @@ it('thaw lr-find tests the range on the first stage, and suggests where the loss
     ...{ range, points, ended: 'notFinite', suggestion: 0.08 },
   });
   assert.match(world.complaints(), /^warning: 2 samples cannot be decoded, and are left out$/m);
+});
+
+it('thaw lr-find shows its steps in a terminal, and then its findings as text', async (context) => {
+  const cwd = await temporaryFolder(context);
+  await writeTinyJob(cwd, {
+    images: { perClass: 10, classes: ['a', 'b'], size: 8 },
+    changes: { spec: { trainers: { engine: 'cpu' } } },
+  });
+  scriptedModels(context, {
+    testRange(_request, tell) {
+      tell({ kind: 'progress', phase: 'step', done: 0, total: 20 });
+      return { result: { points: [{ learningRate: 0.1, loss: 1, smoothedLoss: 1 }], ended: 'diverged', engineClass } };
+    },
+  });
+  const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
+  Object.assign(world.stderr, { isTTY: true });
+  await lrFindCommand(world).parseAsync(['job.yaml', '--steps', '20'], { from: 'user' });
+  assert.match(world.written(), /^tiny {2}stage "head", adam on cpu, 1 of 20 steps of 32 samples\n/);
+  assert.ok(world.complaints().endsWith('\rstep 0 of 20\u001b[K\r\u001b[K'), world.complaints());
 });

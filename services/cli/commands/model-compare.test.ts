@@ -6,6 +6,7 @@ import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
+import { scriptedModels } from '../testing/scripted-processes.ts';
 import { compareCommand } from './model-compare.ts';
 
 const cases: readonly [readonly string[], RegExp][] = [
@@ -43,4 +44,47 @@ it('thaw model compare refuses an unknown network of the hub before it fetches w
   const comparing = compareCommand(world).parseAsync(['job.yaml', 'absent', 'hf:owner/net'], { from: 'user' });
   await assert.rejects(comparing, { code: 'NotSupported', message: /^hf:owner\/net: found unheard_of; expected/ });
   assert.ok(!hub.asked.some((request) => request.includes('model.safetensors')));
+});
+
+it('thaw model compare takes from 2 to 20 folds', async (context) => {
+  const cwd = await temporaryFolder(context);
+  for (const [folds, code] of [
+    ['2', 'SourceNotFound'],
+    ['20', 'SourceNotFound'],
+    ['21', 'commander.invalidArgument'],
+    ['2.5', 'commander.invalidArgument'],
+  ] as const) {
+    const command = compareCommand(capturedWorld({ cwd, cacheDirectory: cwd }));
+    command.exitOverride().configureOutput({ writeErr: () => undefined });
+    await assert.rejects(command.parseAsync(['gone.yaml', '--folds', folds], { from: 'user' }), { code });
+  }
+});
+
+it('thaw model compare fits its findings into the terminal, and has none after Ctrl-C', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const spec = {
+    trainers: { engine: 'cpu' },
+    train: { schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1 }] } },
+  };
+  await writeTinyJob(cwd, { images: { perClass: 10, classes: ['a', 'b'], size: 8 }, changes: { spec } });
+  let isStopped = false;
+  scriptedModels(context, {
+    computeFeatures({ subject: { refs } }) {
+      if (isStopped) return new Promise(() => process.emit('SIGINT', 'SIGINT'));
+      return { features: { rows: refs.map(() => Float32Array.of(1)), computed: 0, sampleSeconds: 0.25 } };
+    },
+  });
+  const compare = async () => {
+    const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
+    Object.assign(world.stdout, { isTTY: true, columns: 66 });
+    await compareCommand(world).parseAsync(['job.yaml', 'model', '--folds', '2'], { from: 'user' });
+    return world;
+  };
+  const text = (await compare()).written();
+  assert.match(text, /\n {2}thaw run job\.yaml\n$/);
+  assert.doesNotMatch(text, /.{67}/);
+  isStopped = true;
+  const world = await compare();
+  assert.match(world.complaints(), /\nstopped; the same command goes on with the features that are computed\n$/);
+  assert.deepEqual([world.written(), world.status()], ['', 130]);
 });

@@ -26,7 +26,7 @@ async function exported(...args: string[]): Promise<string[]> {
 
 it('writes the model of a finished run in other formats, and names what is opened of each', async () => {
   const before = await openResult(path.join(folder, 'pictures', 'out'));
-  const written = await exported('pictures/out', '--format', 'onnx,keras', '--format', 'savedModel');
+  const written = await exported('pictures/out', '--format', 'onnx,keras', '--format', 'savedModel, onnx');
   assert.deepEqual(written, ['model.onnx', 'model.keras', 'saved_model'].map((name) => `pictures/out/model/${name}`)); // biome-ignore format: one line
   for (const file of written) await access(path.join(folder, file));
   const config = JSON.parse(await readFile(path.join(folder, 'pictures/out/model/config.json'), 'utf8'));

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { readFile, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
@@ -119,11 +120,11 @@ async function bySize(sample: PlacedSample): Promise<Embedded> {
   return { kind: 'embedded', vector, isKept: bytes === 1 };
 }
 
-async function withNetwork(context: TestContext, files: Readonly<Record<string, string | Uint8Array>>) {
+async function withNetwork(context: TestContext, files: Readonly<Record<string, string | Uint8Array>>, see = bySize) {
   const cwd = await temporaryFolder(context);
   await writeTinyModel(path.join(cwd, 'net'));
   await writeFiles(cwd, files);
-  scriptedModels(context, { embed: async ({ samples }) => ({ embedded: await Promise.all(samples.map(bySize)) }) });
+  scriptedModels(context, { embed: async ({ samples }) => ({ embedded: await Promise.all(samples.map(see)) }) });
   const embed = (...args: string[]) =>
     run(cwd, embedCommand, ['net', '--set', 'model.input.preset=unit', '--out', 'a.npy', ...args]);
   return { cwd, embed };
@@ -170,4 +171,15 @@ it('keeps where in a tar each picture lies, and shows it from there', async (con
     'width="5" height="2" alt="picture all.tar/2.png"',
     'width="3" height="2" alt="picture all.tar/1.png"',
   ]);
+});
+
+it('writes no vectors after Ctrl-C, and says how it goes on', async (context) => {
+  const { cwd, embed } = await withNetwork(
+    context,
+    { 'a.png': '1' },
+    () => new Promise(() => process.emit('SIGINT', 'SIGINT')),
+  );
+  const world = await embed('a.png');
+  assert.match(world.complaints(), /\nstopped; the same command goes on with the vectors that are computed\n$/);
+  assert.deepEqual([world.written(), world.status(), existsSync(path.join(cwd, 'a.npy'))], ['', 130, false]);
 });

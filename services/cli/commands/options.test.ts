@@ -20,7 +20,10 @@ test('values of options are read as people write them, and others are refused', 
     ];
   for (const [read, right, wrong] of cases) {
     for (const [text, value] of Object.entries(right)) assert.equal(read(text), value);
-    for (const text of wrong) assert.throws(() => read(text), misunderstood, `${read.name} of "${text}"`);
+    for (const text of wrong) {
+      const message = new RegExp(`^found "${text}"; expected `);
+      assert.throws(() => read(text), { ...misunderstood, message }, `${read.name} of "${text}"`);
+    }
   }
 });
 
@@ -55,4 +58,11 @@ test('origins are collected as browsers name them', () => {
   ]) {
     assert.throws(() => origins(text, []), misunderstood, text);
   }
+});
+
+test('a job file that is an archive is named without a line, and with a remedy', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { 'job.zip': 'PK\x03\x04' });
+  const message = /job\.zip: found a ZIP archive; expected a job file \(YAML\) saved as UTF-8; unpack/;
+  await assert.rejects(readJobText(path.join(folder, 'job.zip')), { code: 'JobInvalid', message });
 });

@@ -6,7 +6,7 @@ import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { namesTrainers } from './job-to-run.ts';
-import { nextTime, outputFolder, shownPath, typedPath } from './places.ts';
+import { isValidated, nextTime, outputFolder, shownPath, typedPath } from './places.ts';
 import { trackRefusals } from './refusals.ts';
 
 const jobWith = (spec: object) => parseJobFile(aTinyJob({ spec: spec as never }), 'job.yaml');
@@ -22,8 +22,8 @@ test('the result lies where the command says it, else the job, else in a folder 
 test('a path is shown from the current folder, and whole outside of it', () => {
   const world = { cwd: '/home/a' };
   assert.deepEqual(
-    ['/home/a', '/home/a/out/x', '/home/b'].map((file) => shownPath(world, file)),
-    ['.', 'out/x', '/home/b'],
+    ['/home/a', '/home/a/out/x', '/home/a/1..9', '/home/b'].map((file) => shownPath(world, file)),
+    ['.', 'out/x', '1..9', '/home/b'],
   );
   assert.equal(typedPath(world, '/home/a/my out'), "'my out'");
 });
@@ -64,4 +64,13 @@ test('a trainer learns that it was refused, before or after it asks, and no othe
   assert.equal(await Promise.race([first, Promise.resolve('waiting')]), 'waiting');
   refusals.note([refused('trainer-1', 3, 'DataInvalid')]);
   assert.deepEqual(await first, { code: 'DataInvalid', message: 'no trainer-1' });
+});
+
+test('a stage that was taken over from an earlier run counts as validated, and no log of events does not', async (context) => {
+  const { events } = resultFiles(await temporaryFolder(context));
+  assert.equal(isValidated(events), false);
+  for (const kind of ['stageReused', 'stageContinued']) {
+    await writeFiles('/', { [events]: `{"kind":"${kind}"}\n` });
+    assert.equal(isValidated(events), true, kind);
+  }
 });

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
+import { scriptedModels } from '../testing/scripted-processes.ts';
 import { predictCommand } from './predict.ts';
 
 let folder = '';
@@ -127,4 +128,19 @@ it('asks for a file where none is named and somebody sits at the keyboard', asyn
 it('asks no question of a model that tells classes', async () => {
   const message = '--question: found a model of imageClassification; expected one of questionAnswering';
   await assert.rejects(predict('job/out', 'torn.png', '--question', 'Who?'), { code: 'ModelInvalid', message });
+});
+
+it('takes no text for a question either, which it would pass over', () =>
+  assert.rejects(predict('job/out', '--context', 'All'), { code: 'ModelInvalid' }));
+
+it('fits its table into a terminal, and gives a pipe every name whole', async (context) => {
+  const predicted = { kind: 'predicted', outputs: Float32Array.of(0.25, 0.75, 0) } as const;
+  scriptedModels(context, { predict: () => ({ predictions: [predicted] }) });
+  const name = 'job/images/circle/000.png';
+  for (const isTTY of [true, false]) {
+    const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
+    Object.assign(world.stdout, { isTTY, columns: 40, hasColors: () => false });
+    await predictCommand(world).parseAsync(['job/out', name, '--top', '1', '--engine', 'cpu'], { from: 'user' });
+    assert.deepEqual([world.written().includes(name), /.{41}/.test(world.written())], [!isTTY, !isTTY]);
+  }
 });

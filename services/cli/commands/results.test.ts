@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict';
+import { utimes } from 'node:fs/promises';
 import path from 'node:path';
-import { test } from 'node:test';
-import { claimOutput } from '@thaw/coordinator/output/output-folder.ts';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { type TestContext, test } from 'node:test';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { claimOutput, writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { playCluster } from '../cluster/testing/played-cluster.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
+import { type Answers, workspaceAnswers } from '../testing/played-kubectl.ts';
 import { scriptedAnswers } from '../testing/scripted-processes.ts';
 import { besideOwnRun, resultsCommand } from './results.ts';
 
@@ -30,4 +35,89 @@ test('a job that still trains has no result, and no pod is started to look for o
   const message = 'digits has no result yet; `thaw status digits --kube -n team` says how far it is';
   await assert.rejects(copying, { code: 'SourceNotFound', message });
   assert.ok(calls.every(({ args }) => args.includes('get')));
+});
+
+const complete = [{ type: 'Complete', reason: 'Trained' }] as const;
+
+/** A cluster without jobs, unless `answers` has some, whose workspace has results in these states. */
+async function aCluster(context: TestContext, stored: Readonly<Record<string, string>>, answers: Answers = {}) {
+  const [cwd, root] = [await temporaryFolder(context), await temporaryFolder(context)];
+  const report = { task: 'imageClassification', test: { loss: 1, accuracy: 0.75 }, seconds: { total: 5 } };
+  for (const [minute, [name, state]] of Object.entries(stored).entries()) {
+    const files = resultFiles(path.join(root, 'jobs/team', name));
+    const mark = { version: 1, uid: `uid-of-${name}`, name, jobDigest: 'sha256:0', pid: null, state };
+    await writeFiles('/', { [files.jobMark]: JSON.stringify(mark), [files.report]: JSON.stringify(report) });
+    await utimes(files.jobMark, 60 * minute, 60 * minute);
+  }
+  const calls = playCluster(context, { ...workspaceAnswers, 'get finetunejobs': '', ...answers }, root);
+  const results = async (...args: string[]): Promise<string> => {
+    const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
+    const command = resultsCommand(world)
+      .exitOverride()
+      .configureOutput({ writeErr: () => undefined });
+    await command.parseAsync(args, { from: 'user' });
+    return world.written();
+  };
+  const claims = () => calls.flatMap((call) => /^get persistentvolumeclaims (\S+)/.exec(call)?.[1] ?? []);
+  return { cwd, results, claims };
+}
+
+test('a result is listed as stopped where the cluster knows that its job is not under way', async (context) => {
+  const items = [aFineTuneJob(), { ...aFineTuneJob({ conditions: complete }), metadata: { name: 'over' } }];
+  const jobs = { 'get finetunejobs': [{ items }, new ThawError('SetupMissing', 'no such kind')] };
+  const { results, claims } = await aCluster(context, { a: 'Succeeded', over: 'Running', digits: 'Running' }, jobs);
+  assert.deepEqual((await results()).split('\n'), [
+    'digits  1970-01-01 00:02 UTC  running',
+    'over    1970-01-01 00:01 UTC  stopped',
+    'a       1970-01-01 00:00 UTC  succeeded  accuracy 75.0 %',
+    '',
+  ]);
+  const listed: { state: string }[] = JSON.parse(await results('--json', '--pvc', 'mine'));
+  assert.deepEqual(
+    listed.map(({ state }) => state),
+    ['Running', 'Running', 'Succeeded'],
+  );
+  assert.deepEqual(claims(), ['thaw', 'mine']);
+});
+
+test('an empty workspace is said to be so', async (context) => {
+  const { results } = await aCluster(context, {}, { 'get finetunejobs': { items: [] } });
+  assert.equal(await results(), 'no job has left anything there yet\n');
+});
+
+test("a result comes from its job's claim, and replaces a run of this machine only when it is told to", async (context) => {
+  const job = aFineTuneJob({ conditions: complete, spec: { workspace: { pvc: 'mine' } } as never });
+  const { cwd, results, claims } = await aCluster(context, { digits: 'Succeeded' }, { 'get finetunejobs': job });
+  const own = path.join(cwd, 'out/digits');
+  await writeMark(own, { uid: '01TEST', name: 'digits', jobDigest: 'sha256:1', pid: null, state: 'Succeeded' });
+  assert.match(await results('digits'), /\nnext +thaw predict out\/digits-cluster FILE…\n$/);
+  assert.equal(JSON.parse(await results('digits', '--json', '--pvc', 'other')).out, `${own}-cluster`);
+  await assert.rejects(results('digits', '--out', 'out/digits'), { code: 'OutputConflict' });
+  assert.equal(JSON.parse(await results('digits', '--json', '--overwrite')).out, own);
+  assert.deepEqual(claims(), ['mine', 'other', 'mine', 'mine']);
+});
+
+test('the result of an earlier job is copied and deleted while a later one trains', async (context) => {
+  const { results } = await aCluster(context, { 'digits.1': 'Failed' }, { 'get finetunejobs': aFineTuneJob() });
+  assert.match(
+    await results('digits.1'),
+    /^digits\.1 failed\noutput +out\/digits\.1\nnext +`thaw run JOB --kube --overwrite`/,
+  );
+  await assert.rejects(results('--delete'), { message: /'--delete': found no job; expected the name of one result$/ });
+  assert.equal(await results('digits.1', '--delete', '--json'), '{"deleted":"digits.1"}\n');
+  await assert.rejects(results('digits.1'), { message: /^found no result of digits\.1 there/ });
+});
+
+test('a job that repeats has a result once one of its runs is served', async (context) => {
+  const job = aFineTuneJob({ status: { repeat: { isUnderWay: true, served: 'digits-1' } } });
+  const { results } = await aCluster(context, { digits: 'Succeeded' }, { 'get finetunejobs': job });
+  assert.match(await results('digits'), /^digits succeeded/);
+});
+
+test('the result of a sweep is that of its best trial, once it is over', async (context) => {
+  const status = { best: { job: 'rates-3' } } as never;
+  const sweeps = [aFineTuneJob({ status }), aFineTuneJob({ status, conditions: complete }), ''];
+  const { results } = await aCluster(context, { 'rates-3': 'Succeeded' }, { 'get finetunesweeps': sweeps });
+  await assert.rejects(results('rates'), { message: /^the sweep rates has no result; `thaw status rates --kube`/ });
+  assert.match(await results('rates'), /^rates-3 succeeded/);
 });

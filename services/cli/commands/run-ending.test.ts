@@ -152,3 +152,48 @@ test('a run is cancelled where its coordinator says so, or its user has asked, w
     kept: 'Nothing was written.',
   });
 });
+
+const advice = { reason: 'it helps', set: ['train.seed=3', 'train.l2=0.1'] };
+const better = 'thaw run pets.yaml --set data.shards=4 --set train.seed=3 --set train.l2=0.1 --out out/pets-6';
+
+for (const [what, name, more, jobFile, asked, betterCommand] of [
+  ['is followed by one with the next free number', 'pets-4', {}, 'pets.yaml', 'pets-4', better],
+  ['was taken up without its file has no better one', 'pets', {}, null, 'pets', undefined],
+  ['repeats is asked by the name of its job', 'pets-300131-020000', { serving: {} }, 'pets.yaml', 'pets', undefined],
+  ['is only named like one that repeats is asked itself', 'a-300131-020000', {}, null, 'a-300131-020000', undefined],
+] as const) {
+  test(`a run that ${what}`, async (context) => {
+    const cwd = await temporaryFolder(context);
+    const report = { task: 'imageClassification', advice, ...more };
+    await writeFiles(cwd, { [`out/${name}/report.json`]: JSON.stringify(report), 'out/pets-5/a': '' });
+    await writeFiles(cwd, { 'pets.yaml': 'task: imageClassification\nmodel: hf:timm/resnet18.a1_in1k\ndata: pets\n' });
+    const files = { out: path.join(cwd, 'out', name), jobFile: jobFile && path.join(cwd, jobFile) };
+    const run = { ...files, world: { cwd, command: 'thaw' }, options: { set: ['train.l2=0', 'data.shards=4'] } };
+    assert.deepEqual(
+      await endingOf(run as unknown as Run, { jobEnd: { phase: 'Succeeded', failure: null }, lost: null }),
+      {
+        ...{ kind: 'succeeded', out: `out/${name}`, report, predictCommand: `thaw predict out/${asked} FILE…` },
+        ...(betterCommand && { betterCommand }),
+      },
+    );
+  });
+}
+
+test('a failure names only the files that are there, and commands as they are typed here', async (context) => {
+  for (const [file, kept] of [
+    ['events.jsonl', 'Kept: events in events.jsonl. No model was written; `./thaw run --resume .` goes on.'],
+    ['logs/a.jsonl', 'Kept: logs in logs. No model was written; the same command starts anew.'],
+  ] as const) {
+    const cwd = await temporaryFolder(context);
+    await writeFiles(cwd, { [file]: '' });
+    const run = { out: cwd, stopping: {}, children: [aChild('nats-server')], world: { cwd, command: './thaw' } };
+    const ending = endingOfError(run as unknown as Run, new ThawError('BrokerLost', 'see `thaw doctor`'));
+    assert.deepEqual(ending, {
+      kind: 'failed',
+      code: 'BrokerLost',
+      message: 'see `./thaw doctor`',
+      kept,
+      logLines: [],
+    });
+  }
+});

@@ -6,9 +6,13 @@ import { access, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
+import { writeGivenJob } from '@thaw/coordinator/output/given-job.ts';
+import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
+import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { h100, scriptCards } from '../../../test/support/fixtures/scripted-cards.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { aSweepFile } from '../sweep/testing/stored-sweep.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedPrograms } from '../testing/scripted-processes.ts';
 import { runCommand } from './run.ts';
@@ -84,4 +88,42 @@ it('says how to follow a run that goes on without this terminal, or why it has n
   ];
   assert.deepEqual(await detach(), [0, `${lines.join('\n')}\n`, '']);
   assert.deepEqual(await detach(), [3, '', 'no room\n']);
+});
+
+for (const [args, out, log] of [
+  [['rates.yaml'], 'out/rates', 'out/rates.log'],
+  [['nightly.yaml'], 'out-300131-020000', 'out.log'],
+  [['--resume', 'out-300130-020000'], 'out-300130-020000', 'out-300130-020000.log'],
+] as const) {
+  it(`names ${out} as the run that goes on without this terminal after "${args.join(' ')}"`, async (context) => {
+    const cwd = await temporaryFolder(context);
+    const jobText = aTinyJob({ spec: { repeat: { schedule: '@daily' } } });
+    await writeFiles(cwd, { 'job.yaml': aTinyJob(), 'rates.yaml': aSweepFile(), 'nightly.yaml': jobText });
+    const prepared = aPreparedJob({ stages: [aStage()] });
+    const repeating = { ...prepared, job: { ...prepared.job, repeat: {} as never } };
+    for (const run of ['out-300130-020000', 'out-300131-020000']) {
+      await writeGivenJob(path.join(cwd, run), { jobText, fileName: 'nightly.yaml', baseDir: cwd }, repeating);
+    }
+    scriptedPrograms(context, ({ child }) => setImmediate(() => child.emit('message', 'underWay')));
+    const world = capturedWorld({ cwd, cacheDirectory: cwd });
+    await runCommand(world).parseAsync([...args, '--detach'], { from: 'user' });
+    assert.match(world.written(), new RegExp(`^${out} is under way.*\nlog +${log}\n$`, 's'));
+  });
+}
+
+it('has no use on a cluster for the options of a run on this machine', async () => {
+  for (const given of [
+    '--resume=a',
+    '--finish',
+    '--fresh',
+    '--detach',
+    '--listen=localhost',
+    '--certs=a',
+    '--insecure-plaintext',
+  ]) {
+    const command = runCommand(capturedWorld({ cwd: folder, cacheDirectory: folder }));
+    command.exitOverride().configureOutput({ writeErr: () => undefined });
+    const message = `error: found ${given.split('=')[0]} with --kube; it is for runs on this machine`;
+    await assert.rejects(command.parseAsync(['--kube', given], { from: 'user' }), { message });
+  }
 });

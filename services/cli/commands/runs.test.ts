@@ -8,6 +8,7 @@ import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { aTrial, storeSweep } from '../sweep/testing/stored-sweep.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { runsCommand } from './runs.ts';
 
@@ -92,3 +93,23 @@ test('shows the runs by their folders, and how to compare them', async (context)
   await run();
   assert.match(world.written(), /first .* 75\.0 %.*\n1 run; `thaw runs compare A B` draws them\n$/s);
 });
+
+test('compares the trials of a sweep where its folder is the only one', async (context) => {
+  const { folder, run } = await worldWith(context, {});
+  await storeSweep(folder, { trials: [aTrial(1, 0.5), aTrial(2, 0.75)] });
+  await run('compare', 'out/rates');
+  assert.match(await readFile(path.join(folder, 'runs.html'), 'utf8'), /2 trials in .*, judged by accuracy/);
+  await assert.rejects(run('compare', 'out/rates', 'out/none'), { code: 'OutputConflict' });
+});
+
+for (const [isTTY, width] of [
+  [true, 70],
+  [false, 80],
+] as const) {
+  test(`fits its list into ${width} columns for ${isTTY ? 'a terminal of 70' : 'a pipe'}`, async (context) => {
+    const { world, run } = await worldWith(context, { ['a'.repeat(80)]: { accuracy: 0.75 } });
+    Object.assign(world.stdout, { isTTY, columns: 70 });
+    await run();
+    assert.equal(world.written().indexOf('\n'), width);
+  });
+}

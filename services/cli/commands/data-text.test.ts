@@ -1,0 +1,76 @@
+// What `thaw data check` says of its findings.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { CheckedData } from '@thaw/datasets/check-data.ts';
+import { checkedText, listText } from './data.ts';
+
+const whole: CheckedData = {
+  samples: 40,
+  missing: [],
+  unreadable: [],
+  copies: [],
+  isEnough: true,
+  over: [],
+  warnings: [],
+};
+const found = (id: string) => ({ id, set: null, reason: 'is bad' });
+const linesOf = (changes: Partial<CheckedData>): string[] =>
+  checkedText('job.yaml', { ...whole, ...changes }, { maxBadSamples: 0.1, noun: 'video' })
+    .split('\n')
+    .slice(0, -1);
+const goesOn = 'a job goes on without them (data.maxBadSamples: 0.1)';
+
+const cases: readonly (readonly [string, Partial<CheckedData>, readonly string[]])[] = [
+  ['nothing', { warnings: ['few videos'] }, ['job.yaml: all 40 videos can be read', 'warning: few videos']],
+  [
+    'one unreadable sample',
+    { unreadable: [{ ...found('a'), set: 'test' }] },
+    [`job.yaml: 1 of 40 videos is missing or unreadable: ${goesOn}`, '  a (test): is bad'],
+  ],
+  [
+    'a moment that does not fit',
+    { moments: { listed: 90, unusable: [found('a')] } },
+    [`job.yaml: 1 of 90 moments cannot be used: ${goesOn}`, '  a: is bad'],
+  ],
+  [
+    'two doubts about one sample, and two copies',
+    { doubtful: [found('a'), found('a')], copies: [found('b'), found('c')] },
+    [
+      'job.yaml: all 40 videos can be read; 1 needs a look; 2 are copies of others',
+      ...['a', 'a', 'b', 'c'].map((id) => `  ${id}: is bad`),
+    ],
+  ],
+];
+
+for (const [what, changes, lines] of cases) {
+  test(`says that it has found ${what}`, () => assert.deepEqual(linesOf(changes), lines));
+}
+
+test('says with which limit a job goes on without too many moments, unless all are bad', () => {
+  const firstLine = (listed: number) => {
+    const over = [{ of: 'moments', bad: 1, samples: listed, allowed: 0 }] as const;
+    return linesOf({ moments: { listed, unusable: [found('a')] }, over })[0] ?? '';
+  };
+  assert.match(
+    firstLine(4),
+    /: 1 of 4 moments, where 0 may be; `--set data\.maxBadSamples=0\.\d+` goes on without them$/,
+  );
+  assert.match(firstLine(1), /: 1 of 1 moments, where 0 may be$/);
+});
+
+test('names twenty samples, and counts the others', () => {
+  const lastLines = (count: number) =>
+    linesOf({ missing: Array.from({ length: count }, (_, i) => found(`${i + 1}.mp4`)) }).slice(20);
+  assert.deepEqual(lastLines(20), ['  20.mp4: is bad']);
+  assert.deepEqual(lastLines(23), ['  20.mp4: is bad', 'and 3 more: --list FILE has all']);
+});
+
+test('lists every kind of finding for a spreadsheet', () => {
+  const text = listText({
+    ...{ ...whole, missing: [found('a')], moments: { listed: 1, unusable: [found('b')] } },
+    unreadable: [{ id: 'c', set: 'test', reason: 'is torn', label: 'jump', line: 7 }],
+    ...{ doubtful: [found('d')], copies: [found('e')] },
+  });
+  const [a, b, d, e] = [...'abde'].map((id) => `"${id}",,"is bad",,`);
+  assert.deepEqual(text.split('\n').slice(1, -1), [a, b, '"c","test","is torn","jump",7', d, e]);
+});

@@ -1,0 +1,93 @@
+// What `thaw init` writes into the job file, and says about it.
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { parse } from 'yaml';
+import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { initCommand } from './init.ts';
+import { jobFileFor } from './job-to-run.ts';
+
+async function aFolder(context: TestContext, files: Readonly<Record<string, string | Uint8Array>>) {
+  const cwd = path.join(await temporaryFolder(context), 'here');
+  await writeFiles(cwd, files);
+  const world = capturedWorld({ cwd, cacheDirectory: cwd });
+  const init = (data: string) => initCommand(world).parseAsync([data], { from: 'user' });
+  return { world, init, read: (file: string) => readFile(path.join(cwd, file), 'utf8') };
+}
+
+const resnet = 'hf:timm/resnet18.a1_in1k';
+const pets = { 'My pets/cat/1.png': '', 'My pets/cat/2.png': '', 'My pets/dog/3.png': '' };
+const talks = { 'talks.jsonl': '{"prompt": "Who?", "completion": "Ada."}' };
+const chatModel = { source: 'hf:HuggingFaceTB/SmolLM2-135M-Instruct', adapters: { rank: 8 } };
+
+for (const [data, files, file, job, offered] of [
+  [
+    'My pets',
+    pets,
+    'my-pets.yaml',
+    { task: 'imageClassification', model: resnet, data: 'file:My pets', train: { microBatch: 2 } },
+    { microBatch: 2, schedule: { preset: 'last-blocks' }, seed: 1 },
+  ],
+  [
+    '.',
+    { 'a.txt': 'One.' },
+    'here.yaml',
+    { task: 'languageModeling', model: 'hf:distilbert/distilgpt2', data: '.' },
+    { schedule: { preset: 'full' }, seed: 1 },
+  ],
+  [
+    'talks.jsonl',
+    talks,
+    'talks.yaml',
+    { task: 'chat', model: chatModel, data: { source: 'talks.jsonl', shards: 4 } },
+    { schedule: { preset: 'full', epochs: 5 }, seed: 1 },
+  ],
+] as const) {
+  test(`the job for ${job.task} has no more lines than it needs, and offers the next ones`, async (context) => {
+    const { world, init, read } = await aFolder(context, files);
+    await init(data);
+    assert.equal(world.written(), `${file}: \`thaw run ${file}\` trains it\n`);
+    const text = await read(file);
+    assert.deepEqual(parse(text), job);
+    assert.deepEqual(parse(text.replaceAll(/# (?=\s*(train|schedule|seed):)/g, '')).train, offered);
+  });
+}
+
+test('says what it has found, replaces no file, and names a folder that may be meant', async (context) => {
+  const { world, init } = await aFolder(context, pets);
+  await init('My pets');
+  await assert.rejects(init('My pets'), { code: 'OutputConflict', message: /^my-pets\.yaml: found a file;/ });
+  await assert.rejects(init('My pet'), { code: 'SourceNotFound', message: /^My pet: found nothing there; .*My pets/ });
+  assert.equal(world.complaints(), `found 3 pictures in 2 classes: imageClassification with ${resnet}\n`);
+});
+
+test('names the tasks that learn what objects have beside their boxes, also in the file', async (context) => {
+  const { world, init, read } = await aFolder(context, {});
+  await writeShapes(world.cwd, 1);
+  await init('shapes');
+  for (const text of [world.complaints(), await read('shapes.yaml')]) {
+    assert.match(text, /^(# )?the objects have points too: task: keypointDetection /m);
+    assert.match(text, /^(# )?the objects have outlines too: task: instanceSegmentation /m);
+  }
+  assert.equal(parse(await read('shapes.yaml')).data, 'shapes');
+});
+
+test('says that a list with several rows for each video may be one of moments', async (context) => {
+  const list = 'path,start,end,label\na.mp4,1,2,run\na.mp4,3,4,jump\nb.mp4,1,2,run\nb.mp4,3,4,jump\n';
+  const { world, init } = await aFolder(context, { 'list.csv': list, 'a.mp4': '', 'b.mp4': '' });
+  await init('list.csv');
+  assert.match(world.complaints(), /^most videos have several rows: task: actionDetection /m);
+});
+
+test('thaw run writes a job for a folder and for tars in braces, and none for a list that is missing', async (context) => {
+  const aTar = (name: string) => tarFile({ [`${name}.png`]: Buffer.from(name), [`${name}.cls`]: Buffer.from(name) });
+  const { world, read } = await aFolder(context, { ...pets, 'birds/0.tar': aTar('0'), 'birds/1.tar': aTar('1') });
+  assert.equal(await jobFileFor(world, 'My pets'), 'my-pets.yaml');
+  assert.equal(await jobFileFor(world, 'birds/{0..1}.tar'), 'birds.yaml');
+  assert.equal(parse(await read('birds.yaml')).data, 'file:birds/{0..1}.tar');
+  assert.equal(await jobFileFor(world, 'gone.csv'), 'gone.csv');
+});

@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { serveRun } from '../testing/served-run.ts';
+import { scaleCommand } from './steer.ts';
+
+for (const [state, to, said] of [
+  ['Training', '8', 'from 2 trainers to 8'],
+  ['Training', '9', 'has 2 trainers; there is work for 8 now'],
+  ['Suspended', '3', 'goes on with 3 trainers when it is resumed'],
+] as const) {
+  it(`says what ${to} trainers mean for a run with work for 8 that is ${state}`, async (context) => {
+    const cwd = await temporaryFolder(context);
+    const { asked } = await serveRun(context, cwd, { status: { state } });
+    const world = capturedWorld({ cwd, cacheDirectory: cwd });
+    await scaleCommand(world).parseAsync(['out', to], { from: 'user' });
+    assert.deepEqual([world.written(), asked], [`digits: ${said}\n`, [`scale: ${to}`]]);
+  });
+}

@@ -1,0 +1,113 @@
+// What `thaw run` makes of its options and its job on this machine. The processes are played.
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { it, type TestContext } from 'node:test';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
+import { writeGivenJob } from '@thaw/coordinator/output/given-job.ts';
+import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
+import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
+import { aStage } from '@thaw/coordinator/testing/builders.ts';
+import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
+import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { type PlayedProcess, playProcesses } from '../testing/played-processes.ts';
+import { runCommand } from './run.ts';
+
+async function refuse({ say }: PlayedProcess): Promise<void> {
+  say({ ready: false, code: 'DataInvalid', message: 'no samples' });
+}
+
+async function aMachine(context: TestContext, spec: object = {}, coordinate = refuse) {
+  const { env, started } = await playProcesses(context, coordinate);
+  const cwd = await temporaryFolder(context);
+  await writeFiles(cwd, { 'job.yaml': aTinyJob({ spec }) });
+  const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), env };
+  /** Resolves with the environment of the newest coordinator. */
+  const run = async (...args: readonly string[]): Promise<NodeJS.ProcessEnv> => {
+    await runCommand(world).parseAsync([...args, '--json'], { from: 'user' });
+    return started.findLast(({ name }) => name === 'coordinator')?.env ?? {};
+  };
+  return { cwd, world, run, started };
+}
+
+it('tells the coordinator its files from the root, and since when stages are trained again', async (context) => {
+  const { cwd, world, run } = await aMachine(context);
+  context.mock.method(Date, 'now', () => 5000);
+  const told = async (...args: string[]) => {
+    const { THAW_JOB_FILE, THAW_OUT, THAW_CERTS, THAW_JOB_OVERRIDES = '' } = await run('job.yaml', ...args);
+    return [THAW_JOB_FILE, THAW_OUT, THAW_CERTS, JSON.parse(THAW_JOB_OVERRIDES).fresh];
+  };
+  const file = `${cwd}/job.yaml`;
+  assert.deepEqual(await told(), [file, `${cwd}/out`, '', 0]);
+  world.env.THAW_CERTS = 'usual';
+  assert.deepEqual(await told('--out', 'other'), [file, `${cwd}/other`, `${cwd}/usual`, 0]);
+  assert.deepEqual(await told('--certs', 'own', '--fresh'), [file, `${cwd}/out`, `${cwd}/own`, 5000]);
+  assert.equal(world.status(), 1);
+});
+
+it('gives a job that repeats a new folder, unless a run is taken up or still under way', async (context) => {
+  const spec = { repeat: { schedule: '@daily' } };
+  const { cwd, world, run, started } = await aMachine(context, spec);
+  assert.match((await run('job.yaml')).THAW_OUT ?? '', /\/out-\d{6}-\d{6}$/);
+  const given = { jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir: cwd };
+  await writeGivenJob(path.join(cwd, 'stopped'), given, aPreparedJob({ stages: [aStage()] }));
+  const { THAW_OUT, THAW_JOB_FILE } = await run('--resume', 'stopped');
+  assert.deepEqual([THAW_OUT, THAW_JOB_FILE], [`${cwd}/stopped`, '']);
+  const before = started.length;
+  await writeMark(path.join(cwd, 'out'), {
+    uid: '01TEST',
+    name: 'tiny',
+    jobDigest: 'sha256:0',
+    pid: process.pid,
+    state: 'Running',
+  });
+  await run('job.yaml');
+  assert.match(world.written(), /"code":"OutputConflict","message":"out is under way/);
+  assert.equal(started.length, before);
+});
+
+it('says at a signal that no training has begun', async (context) => {
+  const { world, run } = await aMachine(
+    context,
+    {},
+    async () => void setImmediate(() => process.emit('SIGTERM', 'SIGTERM')),
+  );
+  await run('job.yaml');
+  assert.equal(world.complaints(), 'stopping after SIGTERM: no training has begun; Ctrl-C again ends it at once\n');
+  assert.equal(world.status(), 130);
+});
+
+for (const [what, trainers, args, first, scaled] of [
+  ['follows the advice where nobody names a number', { replicas: undefined }, [], 1, [3]],
+  ['keeps the number that the job names', { replicas: 2 }, [], 2, []],
+  ['keeps the number that the command names', { replicas: undefined }, ['--trainers', '2'], 2, []],
+  ['follows the advice where the job says so', { autoscale: {} }, ['--trainers', '2'], 2, [3]],
+] as const) {
+  it(`of trainers, ${what}, and stores what they have trained at Ctrl-C`, async (context) => {
+    const asked: number[] = [];
+    let updates = 0;
+    const services = quietServices({
+      status: () => ({ state: 'Training', trainersAsked: first, advice: { trainers: 3 } }),
+      ended: () => ++updates > 1 && asked.length >= scaled.length && process.emit('SIGINT', 'SIGINT'),
+      scale(replicas) {
+        asked.push(replicas);
+        return null;
+      },
+    });
+    const server = await startGrpcServer('127.0.0.1:0', services, openAccess);
+    context.after(() => server.close());
+    const spec = { trainers: { ...trainers, engine: 'cpu' } };
+    const { world, run, started } = await aMachine(context, spec, async ({ env, say, told }) => {
+      await writeFiles('/', { [resultFiles(env.THAW_OUT as string).token]: 'secret' });
+      say({ claimed: true });
+      await told();
+      say({ ready: true, grpcPort: server.port, pageAddress: `127.0.0.1:${server.port}` });
+    });
+    await run('job.yaml', ...args);
+    assert.deepEqual([started.filter(({ name }) => name.startsWith('trainer-')).length, asked], [first, scaled]);
+    assert.match(world.complaints(), /^stopping: storing what was trained; /m);
+  });
+}

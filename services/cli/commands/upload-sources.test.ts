@@ -1,0 +1,53 @@
+// Which sources `thaw upload` sends, and what it says of them. The cluster is played.
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { it, type TestContext } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { playCluster } from '../cluster/testing/played-cluster.ts';
+import { aSweepFile } from '../sweep/testing/stored-sweep.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { workspaceAnswers } from '../testing/played-kubectl.ts';
+import { uploadCommand } from './upload.ts';
+
+/** A job beside two pictures, whose model is the result of another job on the cluster. */
+async function aJob(context: TestContext, spec: object = {}) {
+  const [cwd, root] = [await temporaryFolder(context), await temporaryFolder(context)];
+  await writeFiles(path.join(cwd, 'project'), {
+    'job.yaml': aTinyJob({ spec: { model: { source: 'file:jobs/team/base' }, ...spec } }),
+    'sweep.yaml': aSweepFile(),
+    'images/cat/1.png': 'one',
+    'images/dog/2.png': 'other',
+  });
+  playCluster(context, workspaceAnswers, root);
+  const upload = async (file: string, ...args: string[]) => {
+    const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
+    await uploadCommand(world).parseAsync([`project/${file}`, ...args], { from: 'user' });
+    return world;
+  };
+  return { root, upload };
+}
+
+it('fails for samples that are only there, until it is told to delete them', async (context) => {
+  const { root, upload } = await aJob(context);
+  await writeFiles(root, { 'images/cat/1.png': 'one', 'images/cat/8.png': '', 'images/dog/9.png': '' });
+  const first = await upload('job.yaml', '--json');
+  const source = { source: 'images', of: 2, files: 1, bytes: 5, others: 2, otherExample: 'images/cat/8.png' };
+  assert.deepEqual(JSON.parse(first.written()), { name: 'tiny', claim: 'thaw', sources: [source] });
+  assert.match(first.complaints(), /images holds 2 samples there that are not here, such as images\/cat\/8\.png;/);
+  const second = await upload('job.yaml', '--delete');
+  assert.equal(second.written(), 'images: 2 files, all there already\ntiny: everything that it names is in pvc/thaw\n');
+  assert.deepEqual([first.status(), second.status(), second.complaints()], [1, 0, '']);
+});
+
+it("finds the files of a sweep's job beside that job", async (context) => {
+  const { upload } = await aJob(context);
+  assert.match((await upload('sweep.yaml')).written(), /^images: 2 of 2 files sent, 8 B\nsweep: everything/);
+});
+
+it('sends the old task, and leaves an example to the cluster that it does not know', async (context) => {
+  const { upload } = await aJob(context, { data: { source: 'example:unheard' }, retention: { source: 'file:images' } });
+  const world = await upload('job.yaml');
+  assert.match(world.written(), /^images: 2 of 2 files sent/);
+  assert.match(world.complaints(), /^warning: the cluster has to make its example by itself: .*"unheard"/);
+});
