@@ -93,6 +93,7 @@ it('tasks of Label Studio that nobody has answered are left out, and those witho
   const { labels, said } = await read(context, JSON.stringify(tasks), { name: 'list.json' });
   assert.deepEqual(labels, expected);
   assert.match(said, /1 row without a label yet, left out/);
+  assert.match(said, /\b1 row without a label, learned as samples that have none/);
 });
 
 describe('refuses, with its place,', () => {

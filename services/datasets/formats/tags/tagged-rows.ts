@@ -72,7 +72,8 @@ function joinedRows(rows: Iterable<Row>, columns: ListColumns, file: string): Ta
     if (name !== null) (seen.has(textKey(name)) ? again : seen).add(textKey(name));
     most = Math.max(most, tags.length);
     haveSpaces ||= tags.some((tag) => tag.includes(' '));
-    if (tags.length === 0) unlabelled += 1;
+    // Empty rows and tasks that nobody has answered have no list at all, and are not learned.
+    if (row.values[columns.label as number] === '[]') unlabelled += 1;
   }
   const said =
     unlabelled > 0 ? [`${plural(unlabelled, 'row')} without a label, learned as samples that have none`] : [];
