@@ -3,8 +3,11 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { after, test } from 'node:test';
+import { unpackRegions } from '@thaw/common/data/regions.ts';
 import { clips } from '@thaw/common/modalities/clips/clips.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { labelStudio } from './label-studio.ts';
+import { segmentDatabase } from './segment-database.ts';
 import { takeMoments } from './testing/take-moments.ts';
 
 const folder = await temporaryFolder({ after });
@@ -186,5 +189,131 @@ test('times are refused where more than half of the moments begin behind the end
   await assert.rejects(
     startingAt(1, 200.5, 300),
     /found 2 of 3 moments .*; expected seconds from the start of each file$/,
+  );
+});
+
+test('whole times are taken for frames up to 62 a second, and beyond that for milliseconds', async () => {
+  for (const [start, end, remedy] of [
+    [6000, 6200, ', and these look like frames: divide them by the frames per second'],
+    [6000, 6201, ', and these look like milliseconds: divide by 1000'],
+    [6000.5, 6200, ' from the start of each file'],
+    [6000, 6199.5, ' from the start of each file'],
+  ] as const) {
+    const rows = ['path,start,end,label', 'a.mp4,101,102,run', `b.mp4,${start},${end},run`, 'b.mp4,200,300,run'];
+    const found = `2 of 3 moments that begin behind the end of their videos (unit.csv:3 at ${start}, where b.mp4 lasts 100 s)`;
+    await assert.rejects(taken('unit.csv', rows.join('\n')), {
+      message: `${folder}/unit.csv: found ${found}; expected seconds${remedy}`,
+    });
+  }
+});
+
+test('a moment begins within its video, and may end a second and a thousandth of it later', async () => {
+  const rows = ['a.mp4,99,101.1,run', 'a.mp4,98,101.2,run', 'a.mp4,100,100.5,run', 'a.mp4,7,7,run'];
+  const { lines, column } = await taken('ends.csv', ['path,start,end,label', ...rows].join('\n'));
+  assert.deepEqual(lines, ['a.mp4 run 99-100']);
+  assert.deepEqual(column.misplaced, [
+    { id: 'ends.csv:3', reason: 'lasts from 98 to 101.2 s, and a.mp4 ends at 100 s' },
+    { id: 'ends.csv:4', reason: 'lasts from 100 to 100.5 s, and a.mp4 ends at 100 s' },
+    { id: 'ends.csv:5', reason: 'ends at 7 s, and starts at 7 s' },
+  ]);
+});
+
+test('a file alone is a video in which nothing happens, an empty row is none, and blanks do not count', async () => {
+  const row = (path: string, start = '', end = '', label = '') => ({ path, start, end, label });
+  const rows = [row(' a.mp4 ', ' 0:01 ', '2', 'run '), row(''), row('b.mp4', ' '), row('a.mp4', '', '2')];
+  const { lines, column } = await taken('rows.json', rows);
+  assert.deepEqual(lines, ['a.mp4 run 1-2', 'b.mp4']);
+  assert.deepEqual(column.misplaced, [{ id: 'rows.json:1.4', reason: 'has no "label"' }]);
+});
+
+test('a length may stand under several names or in a database, is rounded up for labels, and is not 0', async () => {
+  const names = ['Video length', 'Media duration (s)', 'media_length', 'fileDuration'];
+  const lists = names.map((name) => `path,start,end,label,${name}\na.mp4,1,2,run,2.25\nb.mp4,1,2,run,0`);
+  const database = { a: { ...entry('', 'run'), duration: 2.25 }, b: {} };
+  for (const list of [...lists, JSON.stringify({ database })]) {
+    const name = lists.includes(list) ? 'length.csv' : 'length.json';
+    await writeFiles(folder, { [name]: list });
+    const of = { ...clips, secondsOf: async () => null };
+    const { samples, column } = await takeMoments(path.join(folder, name), { of });
+    const lengths = samples.map(({ stretch, regions }) => [stretch?.end, unpackRegions(regions as Uint8Array).width]);
+    assert.deepEqual([lengths, column.lacking.map(({ id }) => id)], [[[2.25, 3]], ['b.mp4']], list);
+  }
+});
+
+test('a video in two groups is refused, and so is one that a database has twice, in two sets', async () => {
+  await writeFiles(folder, { 'teams.csv': 'path,start,end,label,team\na.mp4,1,2,run,red\na.mp4,3,4,run,blue' });
+  await assert.rejects(
+    takeMoments(path.join(folder, 'teams.csv'), { group: 'team' }),
+    /teams\.csv:3: found a\.mp4 in the group "blue", and before in "red"; expected one group for each video$/,
+  );
+  await assert.rejects(
+    taken('twice.json', { database: { a: entry('training', 'run'), 'a.mp4': entry('testing', 'run') } }),
+    /twice\.json: found a\.mp4 in the set "test", and before in "train"/,
+  );
+});
+
+test('times of BORIS begin at the offset, and go on over the videos of the first player', async () => {
+  const header = 'Source,Media duration (s),Time offset (s),Media file name,Behavior,Behavior type,Start (s),Stop (s)';
+  const observation = 'player #1:/in/a.mp4;/in/b.mp4;/in/v_c.mp4|player #2:d.mp4,10.5;20;30|7,2';
+  const events = ['a.mp4,run,STATE,3,4', 'b.mp4,run,STATE,13.5,15', 'v_c.mp4,run,STATE,33,34'];
+  const rows = [...events, 'b.mp4,run,STATE,14,', 'a.mp4,blink,POINT,3,3'].map((event) => `${observation},${event}`);
+  const ofSecond = 'player #1:b.mp4;v_c.mp4|player #2:a.mp4,10;20|30,0,a.mp4,sit,STATE,5,6';
+  const { lines, column } = await taken('players.csv', [header, ...rows, ofSecond].join('\n'));
+  assert.deepEqual(lines, ['a.mp4 run 1-2', 'a.mp4 sit 5-6', 'b.mp4 run 1-2.5', 'v_c.mp4 run 0.5-1.5']);
+  assert.deepEqual(column.misplaced, [{ id: 'players.csv:5', reason: 'has no "end"' }]);
+});
+
+test('a list with some names of BORIS or of Label Studio is an ordinary one', async () => {
+  const table = 'path,label,Behavior,Behavior type,Start (s),Stop (s)\na.mp4,run,blink,POINT,1,2';
+  assert.deepEqual((await taken('own.csv', table)).lines, ['a.mp4 run 1-2']);
+  const object = { path: 'a.mp4', start: 1, end: 2, labels: 'run' };
+  assert.deepEqual((await taken('own.jsonl', object)).lines, ['a.mp4 run 1-2']);
+});
+
+const taskOf = (data: object, ...result: readonly unknown[]) => ({ data, annotations: [{ result }] });
+const sound = { value: { start: 3, end: 4, labels: ['call'] } };
+
+test('the frame rate of Label Studio is warned of only where frames are counted and no task says it', async () => {
+  for (const name of ['fps', 'frameRate', 'framerate', 'frame_rate']) {
+    const tasks = [taskOf({ [name]: 10, video: 'a.mp4' }, range(11, 25)), taskOf({ video: 'b.mp4' }, sound)];
+    const { lines, warnings } = await taken('rate.json', tasks);
+    assert.deepEqual([lines, warnings], [['a.mp4 run 1-2.5', 'b.mp4 call 3-4'], []], name);
+  }
+  const { lines, warnings } = await taken('rate.json', [taskOf({ fps: 0, video: 'a.mp4' }, sound, range(25, 48))]);
+  assert.deepEqual([lines, warnings.length], [['a.mp4 call 3-4', 'a.mp4 run 1-2'], 1]);
+});
+
+test('what is no moment in a task of Label Studio is passed over, and a wrong one is named by its task', async () => {
+  const values = [
+    null,
+    { start: '1', end: 2, labels: ['text'] },
+    { start: 1, end: null, labels: ['text'] },
+    { start: 1, end: 2, labels: 'text' },
+    { ranges: [null], timelinelabels: ['text'] },
+    { start: 1, end: 2, labels: [7, 'run'] },
+    { start: 6, end: 5, labels: ['run'] },
+  ];
+  const { lines, column } = await taken('odd.json', [
+    { data: { video: 'b.mp4' }, annotations: [null, {}] },
+    taskOf({ video: 'a.mp4' }, null, ...values.map((value) => ({ value }))),
+  ]);
+  assert.deepEqual(lines, ['b.mp4', 'a.mp4 run 1-2']);
+  assert.deepEqual(column.misplaced, [{ id: 'odd.json:1.2', reason: 'ends at 5 s, and starts at 6 s' }]);
+});
+
+test('an export without any moment is refused with all of its tasks, answered or not', async () => {
+  const tasks = [taskOf({ video: 'a.mp4' }), taskOf({ video: 'b.mp4' }), { data: { video: 'c.mp4' }, annotations: [] }];
+  await assert.rejects(taken('quiet.json', tasks), /quiet\.json: found 3 tasks of Label Studio without a moment/);
+});
+
+test('the first object tells a time line by ranges with labels, and a database by its videos', () => {
+  const values = [range(1, 2).value, { ranges: [] }, { timelinelabels: ['run'] }];
+  assert.deepEqual(
+    values.map((value) => labelStudio.begins?.(taskOf({}, sound, { value }))),
+    [true, false, false],
+  );
+  assert.deepEqual(
+    [{}, null, 'pets'].map((database) => segmentDatabase.begins?.({ database })),
+    [true, false, false],
   );
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { utimes, writeFile } from 'node:fs/promises';
+import { stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
@@ -24,4 +24,13 @@ test('a video is opened once, and again when it was changed', async (context) =>
   await writeFile(file, 'five!');
   await utimes(file, 1, 1);
   assert.deepEqual([await lengthAt(later), asked.length], [30, 3]);
+  // A copy that was given its old time of change is new all the same.
+  const { ctimeMs } = await stat(file);
+  assert.equal(await lengthAt({ wall: () => ctimeMs + 2000 }), 40);
+});
+
+test('a video that is gone has no length', async (context) => {
+  const folder = await temporaryFolder(context);
+  const of = { noun: 'video', extensions: new Set<string>(), secondsOf: async () => null };
+  assert.equal(await videoLength(path.join(folder, 'gone.mp4'), { of, lengths: new KeptLengths(folder) }), null);
 });
