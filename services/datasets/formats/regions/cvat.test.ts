@@ -39,6 +39,14 @@ const shapes: readonly (readonly [what: string, shapes: string, lines: readonly 
     ].join('\n'),
     ['cat 1 1 3 3', 'dog 6 1 8 3'],
   ],
+  [
+    'each of a box and a polygon in one group',
+    [box, shape('polygon', 'points="6,1;8,1;8,3"'), shape('box', 'xtl="0" ytl="0" xbr="1" ybr="1"')]
+      .join('\n')
+      .replaceAll('z_order', 'group_id="4" z_order'),
+    ['cat 1 2 5 6', 'cat 6 1 8 3', 'cat 0 0 1 1'],
+  ],
+  ['an empty element with single quotes', "<box label='cat' xtl='1' ytl='2' xbr='5' ybr='6'/>", ['cat 1 2 5 6']],
   ['signs in a name', shape('box', 'xtl="1" ytl="2" xbr="5" ybr="6"', 'a &lt;b&gt; &amp; c'), ['a <b> & c 1 2 5 6']],
 ];
 
@@ -194,6 +202,7 @@ test('what has no one meaning is refused', async (context) => {
       exported(['name="a.jpg"', shape('mask', 'rle="1, 2" left="2" top="3" width="3" height="2"')]),
       /mask 1: found an rle of 3 pixels in a mask of 3 x 2/,
     ],
+    [exported(), /found a list without pictures/],
     [ofVideo, /found "CVAT for video"; expected the export "CVAT for images"/],
     [
       exported(['name="a.jpg"', shape('points', 'points="1,1"')]),
@@ -204,5 +213,36 @@ test('what has no one meaning is refused', async (context) => {
     const root = await temporaryFolder(context);
     await writeFiles(root, { 'annotations.xml': text, 'images/a.jpg': picture });
     await assert.rejects(takePictures(root), { code: 'DataInvalid', message: refused });
+  }
+});
+
+test('an ellipse is turned clockwise', async (context) => {
+  const root = await temporaryFolder(context);
+  const ellipse = shape('ellipse', 'cx="5" cy="4" rx="3.8" ry="1" rotation="45"');
+  await writeFiles(root, { 'annotations.xml': exported(['name="a.jpg"', ellipse]), 'images/a.jpg': picture });
+  assert.deepEqual(maskLines(await takePictures(root, 'masks')), [
+    'bbbbbbbbbb',
+    'bbcbbbbbbb',
+    'bbbccbbbbb',
+    'bbbcccbbbb',
+    'bbbbcccbbb',
+    'bbbbbccbbb',
+    'bbbbbbbcbb',
+    'bbbbbbbbbb',
+  ]);
+});
+
+test('shapes are scaled from the listed size, where it has two sides, and all that are left out count', async (context) => {
+  const root = await temporaryFolder(context);
+  const list = exported(['name="a.jpg"', box + shape('cuboid', '').repeat(2)]);
+  for (const [size, edges, warned] of [
+    ['width="20" height="16"', '0.5 1 2.5 3', 2],
+    ['width="0" height="16"', '1 2 5 6', 1],
+    ['width="20" height="0"', '1 2 5 6', 1],
+  ] as const) {
+    await writeFiles(root, { 'annotations.xml': list.replace('width="10" height="8"', size), 'a.jpg': picture });
+    const found = await takePictures(root);
+    assert.deepEqual([boxLines(found), found.warnings.length], [[`a.jpg cat ${edges}`], warned], size);
+    assert.equal(found.warnings[0], '2 shapes left out, which are neither boxes nor outlines: cuboid');
   }
 });

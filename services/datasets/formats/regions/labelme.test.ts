@@ -138,3 +138,52 @@ test('a mask that is no picture is refused with the number of its shape', async 
     message: /a\.json: shapes\.1: found a mask that is a file that is no PNG$/,
   });
 });
+
+test('each group and label is an object of its own, and all shapes without an area count', async (context) => {
+  const root = await temporaryFolder(context);
+  const line = square('cat', 0, 1, { shape_type: 'line' });
+  const shapes = [
+    square('cat', 0, 1, { group_id: 0 }),
+    square('cat', 2, 3, { group_id: 'b', shape_type: 'oriented_rectangle' }),
+    square('dog', 4, 5, { group_id: 0, shape_type: null, mask: null }),
+    square('cat', 6, 7, { group_id: 0 }),
+  ];
+  await writeFiles(root, { 'a.json': drawn([line, ...shapes, line]), 'a.jpg': picture });
+  const found = await takePictures(root);
+  assert.deepEqual(boxLines(found), ['a.jpg cat 0 1 7 3', 'a.jpg cat 2 1 3 3', 'a.jpg dog 4 1 5 3']);
+  assert.deepEqual(found.warnings, ['2 lines left out, which have no area']);
+});
+
+test('shapes are scaled from the listed size, where it has two sides', async (context) => {
+  const root = await temporaryFolder(context);
+  for (const [imageWidth, imageHeight, edges, warned] of [
+    [16, 8, '1 0.5 2 1.5', 1],
+    [0, 8, '2 1 4 3', 0],
+    [16, 0, '2 1 4 3', 0],
+    [undefined, undefined, '2 1 4 3', 0],
+  ] as const) {
+    await writeFiles(root, { 'a.json': drawn([square('cat', 2, 4)], { imageWidth, imageHeight }), 'a.jpg': picture });
+    const found = await takePictures(root);
+    assert.deepEqual([boxLines(found), found.warnings.length], [[`a.jpg cat ${edges}`], warned]);
+  }
+});
+
+test('a JSON without shapes has no labels, and of two that name one picture the first counts', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'settings.json': '{}', 'a.jpg': picture });
+  await assert.rejects(takePictures(root), /expected labels that have places/);
+  await writeFiles(root, { '1.json': drawn([square('cat', 0, 2)]), '2.json': drawn([square('dog', 0, 2)]) });
+  const found = await takePictures(root);
+  assert.deepEqual([boxLines(found), found.missing], [['a.jpg cat 0 1 2 3'], []]);
+  assert.match(found.warnings.join(), /^1 JSON left out, such as 2\.json: /);
+});
+
+test('the box of a mask is around its pixels, and not around its picture', async (context) => {
+  const root = await temporaryFolder(context);
+  const png = await sharp(Buffer.of(0, 255, 0, 0, 0, 0), { raw: { width: 3, height: 2, channels: 1 } })
+    .png()
+    .toBuffer();
+  const shape = square('cat', 2, 4, { shape_type: 'mask', mask: png.toString('base64') });
+  await writeFiles(root, { 'a.json': drawn([shape]), 'a.jpg': picture });
+  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 3 1 4 2']);
+});

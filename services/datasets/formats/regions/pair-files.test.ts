@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pairFiles, setOfPath } from './pair-files.ts';
+import { liesInClass, pairFiles, setOfPath } from './pair-files.ts';
 
 const cases: readonly (readonly [picture: string, labels: string, isPair: boolean])[] = [
   ['images/train/a.jpg', 'labels/train/a.txt', true],
@@ -43,4 +43,27 @@ test('sets are words of folders', () => {
     setOfPath,
   );
   assert.deepEqual(found, ['train', 'validation', 'test', undefined, undefined]);
+});
+
+test('words that tell what a folder holds do not count, in any letter case, and name no class', () => {
+  const folders = [
+    ...'Images image imgs img photos pictures labels label masks mask annotations annotation annots annot'.split(' '),
+    ...'anns GT json jsons xml xmls txt obj data SegmentationClassPNG groundtruth ground_truth img_dir ann_dir'.split(
+      ' ',
+    ),
+  ];
+  for (const folder of folders) {
+    const { labelled } = pairFiles(['a/1.jpg', 'b/1.jpg'], [`${folder}/b/1.txt`]);
+    assert.deepEqual([labelled[0]?.picture, liesInClass(`${folder}/1.jpg`)], ['b/1.jpg', false], folder);
+  }
+});
+
+test('labels go to the picture of their name, and those that fit it less well do not replace them', () => {
+  const pictures = ['a.jpg', 'b.png', 'img_c.jpg', 'd.jpg'];
+  const labels = ['elsewhere/a.txt', 'a_label.txt', 'c_gt.txt', 'b.png.txt', 'a.txt'];
+  assert.deepEqual(pairFiles(pictures, labels).labelled, [
+    { picture: 'a.jpg', labels: 'a.txt' },
+    { picture: 'b.png', labels: 'b.png.txt' },
+    { picture: 'img_c.jpg', labels: 'c_gt.txt' },
+  ]);
 });

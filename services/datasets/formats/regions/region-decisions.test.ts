@@ -14,11 +14,11 @@ import { objectOf } from './coco/coco-object.ts';
 import { fitRegions } from './fit-regions.ts';
 import { LabelMistakes } from './label-mistakes.ts';
 import { shapeObject } from './labelme-shape.ts';
-import type { ListedMask } from './listed-picture.ts';
+import type { ListedMask, Wanted } from './listed-picture.ts';
 import { numberedMask, regionsOf } from './masks/mask-regions.ts';
 import { groupOf } from './picture-list.ts';
-import { isWithin, placed, scaled } from './place-objects.ts';
-import { unescaped } from './read-xml.ts';
+import { isWithin, placed, scaled, turnedBox } from './place-objects.ts';
+import { readXml, unescaped } from './read-xml.ts';
 import { haveSets, setWarnings } from './sets/own-sets.ts';
 
 const size = { width: 100, height: 50 };
@@ -34,6 +34,7 @@ test('an object is where its box is, else around its outline', () => {
   // Columns of three: two pixels at the end of the first one, and the first of the second.
   assert.deepEqual(edgesOf({ runs: { width: 3, height: 3, counts: [1, 3, 5] } }), [0, 0, 2, 3]);
   assert.deepEqual(edgesOf({ runs: { width: 3, height: 3, counts: [4, 1, 4] } }), [1, 1, 2, 2]);
+  assert.deepEqual(edgesOf({ runs: { width: 3, height: 3, counts: [1, 0, 3, 1, 4] } }), [1, 1, 2, 2]);
   assert.deepEqual(
     [edgesOf({ runs: { width: 3, height: 3, counts: [9] } }), edgesOf({})],
     [
@@ -49,10 +50,11 @@ test('an object is where its box is, else around its outline', () => {
 test('a hand may go over the edge by a pixel and a hundredth of the side', () => {
   const within = (...edges: readonly [number, number, number, number]) => isWithin({ edges }, size);
   assert.deepEqual([within(-2, -1.5, 102, 51.5), within(-2.1, 0, 9, 9), within(0, 0, 9, 51.6)], [true, false, false]);
+  assert.deepEqual([within(0, -1.6, 9, 9), within(0, 0, 102.1, 9)], [false, false]);
 });
 
 /** Boxes or a mask of objects in a picture, and what was wrong with them. */
-function fitted(objects: readonly object[], wanted: 'boxes' | 'masks' = 'boxes') {
+function fitted(objects: readonly object[], wanted: Wanted = 'boxes') {
   const [classes, mistakes] = [new ClassNumbers(), new LabelMistakes()];
   const listed = { kind: 'objects', objects } as never;
   const regions = fitRegions({ id: 'a.png', place: 'list' }, size, { listed, classes, mistakes, wanted });
@@ -113,6 +115,8 @@ test('pixels that touch at a corner are one region, in the pixels of the picture
     { name: 'cat', edges: [0, 0, 4, 2] },
     { name: 'cat', edges: [6, 0, 8, 1] },
   ]);
+  const below = { ...mask, values: Uint8Array.of(0, 0, 0, 0, 0, 1, 1, 0) };
+  assert.deepEqual(regionsOf(below, { width: 8, height: 6 }), [{ name: 'cat', edges: [2, 3, 6, 6] }]);
   const classes = new ClassNumbers();
   classes.of('dog');
   const { classes: numbers } = numberedMask(mask, classes);
@@ -251,6 +255,7 @@ test('work is done ahead, and its results keep their order', async () => {
 
 test('entities of XML are the signs that they stand for', () => {
   assert.equal(unescaped('a &amp; b &#233; &#xE9; &lt;c&gt; &nbsp;'), 'a & b é é <c> &nbsp;');
+  assert.equal(unescaped('&quot;a&apos;'), `"a'`);
   assert.equal(unescaped('<![CDATA[a &amp; b]]>'), 'a &amp; b');
 });
 
@@ -280,4 +285,65 @@ test('COCO may have one polygon without a list around it, and run lengths as a t
     objectOf({ category_id: 7, segmentation }, { classes: new Map([['7', 'cat']]), place: 'here', isAsBefore: false });
   assert.deepEqual(read([1, 1, 2, 2, 3, 1]).polygons, [[1, 1, 2, 2, 3, 1]]);
   assert.deepEqual(read({ size: [2, 3], counts: '15' }).runs?.counts, [1, 5]);
+});
+
+test('an object is scaled along one side alone, and gets nothing that it did not have', () => {
+  const object = { name: 'a', edges: [1, 2, 3, 4] } as const;
+  assert.deepEqual(scaled(object, size, { width: 200, height: 50 }), { name: 'a', edges: [2, 2, 6, 4] });
+  assert.deepEqual(scaled(object, size, { width: 100, height: 150 }), { name: 'a', edges: [1, 6, 3, 12] });
+});
+
+test('a turned box has a box around its corners, whichever way it is turned', () => {
+  // The angle has the sine 0.6 and the cosine 0.8, which makes 20 x 10 pixels 22 wide and 20 high.
+  const angle = (Math.asin(0.6) * 180) / Math.PI;
+  for (const degrees of [angle, -angle, 180 + angle]) {
+    const edges = turnedBox([10, 20, 30, 30], degrees).map((edge) => Number(edge.toFixed(6)));
+    assert.deepEqual(edges, [9, 15, 31, 35]);
+  }
+});
+
+test('objects are not the same where one edge, their outlines or their points differ', () => {
+  const box = { name: 'cat', edges: [0, 0, 9, 9] };
+  for (const [wanted, one, other] of [
+    ['boxes', {}, { edges: [0, 0, 9, 8] }],
+    ['outlines', { polygons: [[0, 0, 9, 0, 9, 9]] }, { runs: { ...size, counts: [0, 9, 4991] } }],
+    ['points', { points: [[1, 1, 1]] }, { points: [[2, 2, 1]] }],
+  ] as const) {
+    const { regions, warnings } = fitted(
+      [
+        { ...box, ...one },
+        { ...box, ...other },
+      ],
+      wanted,
+    );
+    const ignored = regions.kind === 'boxes' && regions.boxes.map(({ isIgnored }) => isIgnored);
+    assert.deepEqual([ignored, warnings], [[false, false], []], wanted);
+  }
+});
+
+test('a crowd needs neither points nor an outline', () => {
+  const crowd = { name: 'cat', edges: [0, 0, 9, 9], points: [[0, 0, 0]], isIgnored: true };
+  for (const wanted of ['points', 'outlines'] as const)
+    assert.deepEqual(fitted([crowd], wanted).warnings, [
+      '1 object marked as a crowd or as difficult, and neither learned nor judged (in a.png)',
+    ]);
+});
+
+test('blanks around the name of the background, or of what is ignored, do not count', () => {
+  assert.deepEqual([' background ', ' __Ignore__ ', 'backgrounds'].map(meantName), ['background', null, 'backgrounds']);
+});
+
+test('XML is read in the encoding that it names and without its comments, or refused with its place', async (context) => {
+  const root = await temporaryFolder(context);
+  const read = async (text: string): Promise<string> => {
+    await writeFiles(root, { 'a.xml': Buffer.from(text, 'latin1') });
+    return readXml(`${root}/a.xml`);
+  };
+  const head = '<?xml version="1.0" encoding="ISO-8859-1"?>';
+  assert.equal(await read(`${head}<!-- <a>\n --><b>Käfer</b><!-- c -->`), `${head}<b>Käfer</b>`);
+  for (const [text, found] of [
+    ['<a>\nKäfer</a>', 'a.xml:2: found letters that are not UTF-8'],
+    ['\x1f\x8b\b\0', 'a.xml: found a gzip archive'],
+  ] as const)
+    await assert.rejects(read(text), { message: `${root}/${found}; expected the XML of an annotation tool` });
 });

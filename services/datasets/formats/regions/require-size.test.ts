@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { LabelMistakes } from './label-mistakes.ts';
+import type { Edges } from './listed-picture.ts';
+import { labelledSize, requireShape } from './require-size.ts';
 import { boxLines, maskLines, photograph, takePictures } from './testing/take-pictures.ts';
 
 /** Stored lying on its side: upright it is 40 wide and 80 high. */
@@ -64,4 +67,41 @@ test('run lengths of a smaller picture are stretched to it', async (context) => 
   });
   assert.deepEqual(maskLines(await takePictures(root, 'masks')), ['bb', 'bb', 'cc', 'cc']);
   assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 0 2 2 4']);
+});
+
+const [named, size] = [
+  { id: 'a.jpg', place: 'list' },
+  { width: 100, height: 200 },
+];
+
+/** The size that boxes are meant in, and how often it was counted as scaled and as meaningless. */
+function meantIn(width: number, height: number, ...boxes: readonly Edges[]): number[] {
+  const mistakes = new LabelMistakes();
+  const objects = boxes.map((edges) => ({ name: 'cat', edges }));
+  const meant = labelledSize(named, size, { listed: { kind: 'objects', objects, size: { width, height } }, mistakes });
+  return [meant.width, meant.height, mistakes.countOf('scaled'), mistakes.countOf('otherSize')];
+}
+
+test('a listed size counts where it has the shape of the picture up to a hundredth, and holds all objects', () => {
+  const [small, large] = [
+    [0, 0, 9, 9],
+    [0, 0, 300, 9],
+  ] as const;
+  assert.deepEqual(meantIn(100, 201, small), [100, 201, 1, 0]);
+  assert.deepEqual(meantIn(100, 203, small), [100, 200, 0, 1]);
+  assert.deepEqual(meantIn(102, 200, small), [100, 200, 0, 1]);
+  assert.deepEqual(meantIn(200, 400, small, large), [100, 200, 0, 1]);
+  assert.throws(
+    () => meantIn(500, 400, small, large),
+    /a\.jpg is 100 x 200 pixels and listed as 500 x 400, and labels/,
+  );
+});
+
+test('a mask may differ from the shape of its picture by three hundredths', () => {
+  const mask = { kind: 'mask', width: 1, height: 1, values: Uint8Array.of(0), names: [] } as const;
+  const check = (width: number) => () => requireShape(named, size, { ...mask, size: { width, height: 400 } });
+  assert.doesNotThrow(check(205));
+  assert.throws(check(207), {
+    message: 'list: a.jpg is 100 x 200 pixels and its mask 207 x 400; expected the picture that was labelled',
+  });
 });

@@ -17,6 +17,11 @@ const objects: readonly (readonly [what: string, object: string, found: readonly
   ['swapped corners', `<name>cat</name>${box(5, 6, 1, 2)}`, ['cat 1 2 5 6']],
   ['parts', `<part><name>head</name>${box(1, 2, 2, 3)}</part><name>cat</name>${box(1, 2, 5, 6)}`, ['cat 1 2 5 6']],
   ['signs in a name', `<name>a &lt;b&gt; &amp; &#34;Zoë&#x22;</name>${box(1, 2, 5, 6)}`, ['a <b> & "Zoë" 1 2 5 6']],
+  [
+    'an outline of LabelMe beside a polygon of two points',
+    `<name>cat</name><polygon>${'<x>0</x><y>0</y>'.repeat(2)}</polygon><segm><x>1</x><y>2</y><x>5</x><y>2</y><x>5</x><y>6</y></segm>`,
+    ['cat 1 2 5 6'],
+  ],
   ['what was deleted', `<name>cat</name><deleted>1</deleted>${box(1, 2, 5, 6)}`, []],
 ];
 
@@ -126,11 +131,27 @@ test('what has no one meaning is refused', async (context) => {
       annotation('<name>cat</name><segm><mask>a_mask_0.png</mask></segm>'),
       /found "cat" without .*; expected the export "Segmentation mask" of CVAT/,
     ],
+    [annotation(`<name>cat</name><polygon>${'<x>1</x><y>2</y>'.repeat(3)}<x>3</x></polygon>`), /found "cat" without/],
     [annotation(box(1, 2, 3, 4)), /a\.xml: object 1: found no name; expected both, as Pascal VOC has them/],
   ];
   for (const [text, refused] of cases) {
     const root = await temporaryFolder(context);
     await writeFiles(root, { 'Annotations/a.xml': text, 'JPEGImages/a.jpg': picture });
     await assert.rejects(takePictures(root), { code: 'DataInvalid', message: refused });
+  }
+});
+
+test('boxes are scaled from the size that VOC or LabelMe lists, where it has two sides', async (context) => {
+  const root = await temporaryFolder(context);
+  const cat = `<object><name>cat</name>${box(2, 4, 6, 8)}</object>`;
+  for (const [size, edges, warned] of [
+    ['<size><width>20</width><height>16</height></size>', '1 2 3 4', 1],
+    ['<imagesize><nrows>16</nrows><ncols>20</ncols></imagesize>', '1 2 3 4', 1],
+    ['<size><width>0</width><height>16</height></size>', '2 4 6 8', 0],
+    ['<size><width>20</width><height>0</height></size>', '2 4 6 8', 0],
+  ] as const) {
+    await writeFiles(root, { 'a.xml': `<annotation>${size}${cat}</annotation>`, 'a.jpg': picture });
+    const found = await takePictures(root);
+    assert.deepEqual([boxLines(found), found.warnings.length], [[`a.jpg cat ${edges}`], warned], size);
   }
 });

@@ -1,4 +1,5 @@
-// What is written for annotation tools is read back as the same boxes, whatever files and classes are called.
+// What is written for annotation tools is read back as the same boxes, whatever files and classes are called, and has
+// the fields that only those tools read.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -92,3 +93,49 @@ for (const writer of writersOf('boxes')) {
     await fc.assert(fc.asyncProperty(drawn, isSame), { numRuns: 12 });
   });
 }
+
+/** The files that a writer makes of one picture with a dog, which is the second class. */
+function writtenBy(name: string): Record<string, string> {
+  const boxes = [{ name: 'dog', score: 0.875, edges: [4, 3, 14.5, 9] as const }];
+  const sample: SuggestedSample = { name: 'in/a.jpg', size, doubt: 1, label: { kind: 'boxes', ...size, boxes } };
+  const writer = writersOf('boxes').find((one) => one.name === name);
+  const files = writer?.write([sample], { model: 'm', classes: ['cat', 'dog'] }) ?? [];
+  return Object.fromEntries(Array.from(files, ({ path, content }) => [path, String(content)]));
+}
+
+test('COCO counts its ids from 1, and has the area and the score of each box', () => {
+  assert.deepEqual(JSON.parse(writtenBy('coco')['annotations/instances_default.json'] ?? ''), {
+    images: [{ id: 1, file_name: 'in/a.jpg', width: 40, height: 30 }],
+    categories: ['cat', 'dog'].map((name, i) => ({ id: i + 1, name, supercategory: '' })),
+    annotations: [
+      {
+        id: 1,
+        image_id: 1,
+        category_id: 2,
+        score: 0.875,
+        bbox: [4, 3, 10.5, 6],
+        area: 63,
+        iscrowd: 0,
+        segmentation: [],
+      },
+    ],
+  });
+});
+
+test('YOLO has shares with six decimals, and a list of its pictures', () => {
+  assert.deepEqual(writtenBy('yolo'), {
+    'data.yaml': 'path: .\ntrain: train.txt\nnames:\n  0: cat\n  1: dog\n',
+    'train.txt': 'images/train/in/a.jpg\n',
+    'labels/train/in/a.txt': '1 0.231250 0.200000 0.262500 0.200000\n',
+  });
+});
+
+test('LabelMe, Pascal VOC and CVAT name the picture and its size, and show that a model made the box', () => {
+  const { imagePath, imageWidth, imageHeight, shapes } = JSON.parse(writtenBy('labelme')['in/a.json'] ?? '');
+  assert.deepEqual([imagePath, imageWidth, imageHeight, shapes[0].description], ['a.jpg', 40, 30, 'score 0.88']);
+  const { 'Annotations/in/a.xml': voc = '', ...others } = writtenBy('voc');
+  assert.deepEqual(others, { 'ImageSets/Main/default.txt': 'in/a\n' });
+  assert.match(voc, /<filename>in\/a\.jpg<.*<width>40<\/width><height>30<.*<score>0\.875</s);
+  const { 'annotations.xml': cvat = '' } = writtenBy('cvat');
+  assert.match(cvat, /<name>cat<.*<name>dog<.*name="in\/a\.jpg" width="40" height="30">.*source="auto"/s);
+});

@@ -115,6 +115,9 @@ test('what has no one meaning is refused with its line', async (context) => {
     [`${box}2 0.5 0.5 0.1 0.1`, /a\.txt:2: found "2 0\.5.*expected a class below 2, as .*classes\.txt has them/],
     ['1 0.5 0.5 0.1 0.1 0.93', /a\.txt:1: .*the fifth seems to be the score of a prediction/],
     ['1 0.5 0.5 0.1 0.1 0.1 0.1 0.1', /a\.txt:1: .*expected a class with a box of four numbers, or with a polygon/],
+    [`${box}1 0.5 0.5`, /a\.txt:2: found "1 0\.5 0\.5"; expected a class with a box of four numbers/],
+    [`1${' 0.25'.repeat(13)}`, /a\.txt:1: found "1( 0\.25){11} 0\.2…"; expected/],
+    ['1 0.5 0.5 0.5 2.1', /a\.txt:1: .*expected places as shares/],
     ['1 120 80 30 30', /a\.txt:1: .*expected places as shares of the picture's sides, from 0 to 1/],
     ['', /found no object in 1 picture, by .*CVAT leaves out polygons and masks in "YOLO 1\.1", and COCO has them/],
     [
@@ -127,5 +130,29 @@ test('what has no one meaning is refused with its line', async (context) => {
     const root = await temporaryFolder(context);
     await writeFiles(root, { 'images/a.jpg': picture, 'labels/a.txt': text, 'classes.txt': names });
     await assert.rejects(takePictures(root), { code: 'DataInvalid', message: refused }, `case ${i}`);
+  }
+});
+
+test('lines may have blanks and ends of Windows, a box twice the size of its picture, and classes gaps', async (context) => {
+  const root = await temporaryFolder(context);
+  const yaml = 'names: {1: dog, 3: a, 4: b, 5: c, 6: d, 7: e, 8: background}';
+  await writeFiles(root, { 'data.yaml': yaml, 'a.jpg': picture, 'a.txt': ' 1 0.5 0.5 2 0.5 \r\n\r\n' });
+  const found = await takePictures(`${root}/a.txt`);
+  assert.deepEqual(
+    [boxLines(found), found.warnings[0]],
+    [['a.jpg dog 0 2 10 6'], '5 classes never occur: a, b, c, d, e'],
+  );
+});
+
+test('captions are no labels, nor are empty texts without classes, but texts without pictures are', async (context) => {
+  for (const [files, message] of [
+    [{ 'a.txt': 'A dog.', 'classes.txt': 'dog' }, /expected labels that have places/],
+    [{ 'a.txt': '' }, /expected labels that have places/],
+    [{ 'a.txt': ' \n', 'classes.txt': 'dog' }, /found no object in 1 picture/],
+    [{ 'b.txt': box, 'classes.txt': 'dog' }, /found none of 1 labelled pictures, such as the picture of b\.txt/],
+  ] as const) {
+    const root = await temporaryFolder(context);
+    await writeFiles(root, { ...files, 'a.jpg': picture });
+    await assert.rejects(takePictures(root), message);
   }
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { classListIn } from './class-list.ts';
+import { classListIn, isClassList } from './class-list.ts';
 
 const listIn = (text: string, file = 'data.yaml') => classListIn(Buffer.from(text, 'latin1'), file);
 
@@ -21,13 +21,32 @@ test('points have their names in a list, or in one for each class, and an empty 
     });
   }
   assert.equal(listIn('names: [fish]\nkpt_shape: [0, 3]')?.points, undefined);
+  assert.equal(listIn('names: [fish]\nkpt_shape: [2, 0]')?.points, undefined);
 });
 
 test('a list that cannot be read is refused with its place', () => {
   const code = 'DataInvalid';
   assert.throws(() => listIn('names: [cat'), { code, message: /^data\.yaml is no well-formed YAML: [^\n]+$/ });
+  assert.throws(() => listIn('\x1f\x8b\b\0'), { code, message: /^data\.yaml: found a gzip archive; expected names/ });
   assert.throws(() => listIn('cat\nKäfer\n', 'classes.txt'), {
     code,
     message: /^classes\.txt:2: found letters that are not UTF-8; expected names/,
   });
+});
+
+test('names have the numbers that the file gives them, or those of their lines', () => {
+  for (const [file, text, names] of [
+    ['data.yml', 'names: {2: true, 0: 7}', ['7', undefined, 'true']],
+    ['data.yaml', 'names: [cat]\nflip_idx: none\nkpt_oks_sigmas: none\nkpt_names: none', ['cat']],
+    ['_classes.csv', 'Pixel Value, Class\n1 , cat, wild\n', [undefined, 'cat, wild']],
+    ['from.csv/classes.txt', ' cat \r\rdog\n\n', ['cat', '', 'dog']],
+  ] as const)
+    assert.deepEqual(Array.from(listIn(text, file)?.names ?? []), names, file);
+});
+
+test('lists of classes are known by the names that tools give them', () => {
+  const texts = ['classes.txt', 'classnames.txt', 'class_names.txt', 'labels.txt'];
+  const lists = [...texts, 'obj.names', '_classes.csv', 'pets.yml', 'pets.yaml', '_darknet.labels'];
+  const others = ['my_labels.txt', 'classes.txt.bak', 'classes.csv', 'a.labels'];
+  assert.deepEqual([...lists, ...others].filter(isClassList), lists);
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { packRegions } from '@thaw/common/data/regions.ts';
+import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { SampleList } from '../../../sample-list.ts';
 import { shownClasses } from './shown-classes.ts';
 
@@ -37,4 +38,26 @@ test('a class that nothing is learned of is refused, and so is a set without any
     () => shownClasses(one, ['train', 'test'], { ...asked, labels: 'masks' }),
     /shows one class only \("road"\)/,
   );
+});
+
+test('five of the classes that training lacks are named, in their order, with what they were looked for in', () => {
+  const list = listed([...'gfedcba'], [[0], [1, 2, 3, 4, 5, 6]]);
+  assert.throws(() => shownClasses(list, ['train', 'validation'], { ...asked, labels: 'moments' }), {
+    message:
+      'spec.data.split: found no video with a, b, c, d, e in the training set; expected every class in the training set',
+  });
+  assert.deepEqual(shownClasses(list, ['train', 'validation'], { ...asked, labels: 'answers' }), [...'abcdefg']);
+});
+
+test('a set without labels is told what its task needs, unless these have no places', () => {
+  const classesOf = (labels: Objective['labels']) => shownClasses(listed([], [[]]), ['train'], { ...asked, labels });
+  for (const [labels, expected] of [
+    ['boxes', 'objects with their boxes'],
+    ['masks', 'two classes or more'],
+    ['moments', 'moments with start, end and class'],
+  ] as const)
+    assert.throws(() => classesOf(labels), {
+      message: `spec.data.source: /data shows nothing that has a label; expected ${expected}`,
+    });
+  for (const labels of ['numbers', 'replies', 'none'] as const) assert.deepEqual(classesOf(labels), []);
 });

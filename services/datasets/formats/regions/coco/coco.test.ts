@@ -180,6 +180,9 @@ test('what has no one meaning is refused with place, finding and remedy', async 
       list({ images: [images[0], images[0]] }),
       /images: found the id 0 twice, the second time for a\.jpg; expected an id of its own/,
     ],
+    [list({ images: [null] }), /images\.0: .*expected object/],
+    [list({ categories: [7] }), /categories\.0: .*expected object/],
+    [JSON.stringify({ ...[...'abcdefghijk'] }), /found 0, 1, 2, 3, 4, 5, 6, 7, 8, 9; expected a list "images"/],
     [list().slice(0, -20), /the file ends within an object or an array/],
     [list().replace('[1,2,3,2]', '[NaN,2,3,2]'), /annotation 1 of a\.jpg is no well-formed JSON: .*N/],
     [list({ images: undefined }), /found categories, annotations; expected a list "images"/],
@@ -245,4 +248,56 @@ test('five of the classes that never occur are named', async (context) => {
     'b.jpg': picture,
   });
   assert.deepEqual((await takePictures(root)).warnings, ['7 classes never occur: a, b, c, d, e and 2 more']);
+});
+
+test('other fields of an annotation are no ids, and a size or points that cannot be used are passed over', async (context) => {
+  const root = await temporaryFolder(context);
+  const text = list({
+    images: [{ id: 0, file_name: 'a.jpg', coco_url: null, width: 8, height: null }],
+    categories: [{ id: 9, name: 7, keypoints: 'none', skeleton: 'none', sigmas: 'none' }],
+    annotations: [{ ...dog, occluded: 7, attribution: 0 }],
+  });
+  await writeFiles(root, { 'result.json': text, 'a.jpg': picture });
+  const found = await takePictures(root);
+  assert.deepEqual([boxLines(found), found.warnings], [['a.jpg 7 1 2 4 4'], []]);
+});
+
+test('a picture of Label Studio that is not turned is compared with its listed size', async (context) => {
+  const root = await temporaryFolder(context);
+  for (const [width, height, line, warned] of [
+    [16, 12, 'a.jpg dog 0.5 1 2 2', /labels are scaled to it/],
+    [6, 6, 'a.jpg dog 1 2 4 4', /labels do not seem to be meant in/],
+    [8, 8, 'a.jpg dog 1 2 4 4', /labels do not seem to be meant in/],
+    [null, null, 'a.jpg dog 1 2 4 4', /never occurs: cat$/],
+  ] as const) {
+    const text = list({ info: { contributor: 'Label Studio' }, images: [{ ...images[0], width, height }] });
+    await writeFiles(root, { 'result.json': text, 'a.jpg': picture });
+    const found = await takePictures(root);
+    assert.deepEqual(boxLines(found), [line]);
+    assert.match(found.warnings.join(), warned);
+  }
+});
+
+test('a list with a usual name is read alone, and without one all that have pictures and annotations', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, {
+    'draft.json': list({ annotations: [{ ...dog, category_id: 3 }] }),
+    'draft.json.bak': list(),
+    'image_info.json': list({ annotations: undefined }),
+    'a.jpg': picture,
+  });
+  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 1 2 4 4']);
+  await writeFiles(root, { 'result.json': list() });
+  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg dog 1 2 4 4']);
+});
+
+test('pictures of one name are told apart by the folder that their list is called after', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'annotations/instances_train.json': list(), 'Labels/instances_val.json': list() });
+  await writeFiles(root, { 'images/train/a.jpg': picture, 'val/a.jpg': picture });
+  const { taken } = await takePictures(root);
+  assert.deepEqual(taken.map(({ id, set }) => `${id} ${set}`).sort(), [
+    'images/train/a.jpg train',
+    'val/a.jpg validation',
+  ]);
 });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { truncate } from 'node:fs/promises';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
@@ -55,4 +56,23 @@ test('a missing key, value or file is refused with its place', async (context) =
     assert.throws(() => new JsonPieces(Buffer.from(text), 'a.json').fields(), { code: 'DataInvalid', message });
   const gone = `${await temporaryFolder(context)}/gone.json`;
   await assert.rejects(openJson(gone), { code: 'SourceNotFound', message: `${gone} cannot be read (ENOENT)` });
+});
+
+test('a number ends before the blank behind it, also in UTF-16 without a mark', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'a.json': Buffer.from('{"id": 12 }', 'utf16le') });
+  const json = await openJson(`${root}/a.json`);
+  const [start, end] = json.fields().get('id') ?? [0, 0];
+  assert.equal(json.slice(start, end), '12');
+});
+
+test('an archive is refused, and so is a file that is too large to be read at once', async (context) => {
+  const root = await temporaryFolder(context);
+  const [file, code] = [`${root}/a.json`, 'DataInvalid'];
+  await writeFiles(root, { 'a.json': Buffer.from('\x1f\x8b\b\0', 'latin1') });
+  await assert.rejects(openJson(file), { code, message: `${file}: found a gzip archive; expected JSON in UTF-8` });
+  // The zeros that make the file so long take no room on the disk.
+  await truncate(file, 2 ** 31);
+  const message = `${file}: found a file that is larger; expected at most 2.1 GB: divide it into several files`;
+  await assert.rejects(openJson(file), { code, message });
 });

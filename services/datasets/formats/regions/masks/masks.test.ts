@@ -117,6 +117,12 @@ const sets: readonly (readonly [
     ['bccb', 'bbbb'],
   ],
   [
+    'masks that the XML of another program names',
+    { 'images/a.jpg': picture, 'masks/a.png': numbers, 'album.xml': '<album><image name="a.png"/></album>' },
+    ['b11b', 'b22?'],
+    /called by their numbers/,
+  ],
+  [
     'names without a background',
     { 'images/a.jpg': picture, 'masks/a.png': numbers, 'classes.txt': 'sky\nroad\nwood\ntown' },
     ['srrs', 'sww?'],
@@ -155,6 +161,11 @@ test('what has no one meaning is refused', async (context) => {
     [
       { 'masks/a.jpg': picture },
       /found the mask masks\/a\.jpg, in which the values .* are not what they were; expected masks saved as PNG/,
+    ],
+    [{ 'masks/a.webp': picture }, /found the mask masks\/a\.webp; expected masks saved as PNG$/],
+    [
+      { 'masks/a.png': await grey(0, 0, 0, 0, 0, 0, 0, 0) },
+      /found no object .*; expected masks that show more than background$/,
     ],
     [{ 'masks/a.png': picture }, /a\.png: found a file that is no PNG/],
     [{ 'masks/a.png': numbers.subarray(0, 60) }, /a\.png: found a PNG that is damaged or cut short/],
@@ -203,4 +214,20 @@ test('numbers follow the order of a list of colours, and a list of LabelMe witho
     await writeFiles(root, { 'images/a.jpg': picture, ...files });
     assert.deepEqual(maskLines(await takePictures(root, 'masks')), ['bccb', 'bdd?']);
   }
+});
+
+test('masks are known by a word in their names or in those of their folders', async (context) => {
+  const root = await temporaryFolder(context);
+  const folders = ['Mask', 'annotations', 'annots', 'labels', 'GroundTruth', 'trimaps'].map((folder) => `${folder}/#`);
+  const names = ['mask_#', 'label-#', 'seg #', 'gt_#', '#_masks', '#.label', '#-seg', '#_segmentation', '#_gt', '#_L'];
+  const places = [...folders, ...names.map((name) => `images/${name}`)];
+  for (const [i, place] of places.entries())
+    await writeFiles(root, { [`images/${i}.jpg`]: picture, [`${place.replace('#', String(i))}.png`]: numbers });
+  assert.equal((await takePictures(root, 'masks')).taken.length, places.length);
+});
+
+test('pictures that are all called masks are none', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'masks/a.png': numbers });
+  await assert.rejects(takePictures(root, 'masks'), /found 1 \.png; expected labels that have places/);
 });

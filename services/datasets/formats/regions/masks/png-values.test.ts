@@ -128,3 +128,21 @@ test('a PNG that cannot be read says what it is', async () => {
   ] as const)
     await assert.rejects(pngValues(png), { message });
 });
+
+test('a PNG tells its palette, its white, and whether it has opacity', async () => {
+  const all = await Promise.all(written.map(([, base64]) => pngValues(Buffer.from(base64, 'base64'))));
+  assert.deepEqual(all[0]?.palette, [0x090909, 0xc80000, 0x090909, 0x00c800, 0xc80000]);
+  assert.deepEqual(
+    all.map(({ white }) => white),
+    [255, 255, 65535, 1, 0xffffff, 0xffffff],
+  );
+  assert.deepEqual(
+    all.map(({ hasAlpha }) => hasAlpha),
+    [false, false, false, false, false, true],
+  );
+});
+
+test('grey with opacity is its level, and 0 where it is transparent', async () => {
+  const { kind, values } = await pngValues(pngOf([[0, 9, 40, 8, 0]], { width: 2, type: 4 }));
+  assert.deepEqual([kind, ...values], ['grey', 9, 0]);
+});

@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deflateSync } from 'node:zlib';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import { maskValues } from '../testing/mask-values.ts';
 import { maskLines, photograph, takePictures } from '../testing/take-pictures.ts';
+import type { PngValues } from './png-values.ts';
+import { maskReader } from './two-tone.ts';
 
 const shape = ['............', '.xoooox.....', '.owwwwoy....', '.owwwwoy....', '.xoooox.....', '............'];
 const object = ['............', '..oooo......', '.oooooo.....', '.oooooo.....', '..oooo......', '............'];
@@ -114,4 +117,81 @@ test('a run of the last release keeps the classes that it had', async (context) 
   const root = await temporaryFolder(context);
   await writeFiles(root, { 'images/a.jpg': picture, 'masks/a.png': drawn(greys) });
   assert.deepEqual((await takePictures(root, 'masks', 3)).names, ['background', '64', '100']);
+});
+
+/** The values that a mask is read as, after some have been examined. */
+async function readAfter(examined: readonly PngValues[], mask: PngValues): Promise<number[]> {
+  const { read } = await maskReader(Object.keys(examined), async (file) => examined[Number(file)] ?? mask);
+  return [...(await read('last')).values];
+}
+
+test('greys above 63 are edges, which become white from the middle on', async () => {
+  for (const [white, values, expected] of [
+    [255, [0, 63, 255], [0, 63, 255]],
+    [255, [0, 64, 255], [0, 0, 255]],
+    [255, [0, 127, 128, 255], [0, 0, 255, 255]],
+    [255, [0, 100, 200], [0, 100, 200]],
+    [65535, [0, 128 * 257 - 1, 128 * 257, 65535], [0, 0, 255, 255]],
+    [1, [0, 1], [0, 1]],
+  ] as const) {
+    const mask = maskValues(values, { white });
+    assert.deepEqual(await readAfter([mask], mask), expected);
+  }
+});
+
+test('an area of grey is a class, unless it is nearly black or white and a place just below white shows a JPEG', async () => {
+  for (const [level, lightest, expected] of [
+    [31, 239, 0],
+    [32, 239, 32],
+    [31, 238, 31],
+    [224, 239, 255],
+    [223, 239, 223],
+  ] as const) {
+    const mask = maskValues([...Array(9).fill(level), 0, lightest, 255], { width: 3 });
+    assert.equal((await readAfter([mask], mask))[0], expected, `${level} beside ${lightest}`);
+  }
+});
+
+test('the masks that were examined decide what a grey of another one is', async () => {
+  const [hard, soft] = [maskValues([0, 255]), maskValues([0, 100, 255])];
+  const withArea = maskValues(Array(9).fill(100), { width: 3 });
+  assert.deepEqual(await readAfter([soft, withArea], soft), [0, 100, 255]);
+  assert.deepEqual(await readAfter([soft], maskValues([0, 63])), [0, 0]);
+  assert.deepEqual(await readAfter([hard], maskValues([0, 63])), [0, 63]);
+  assert.deepEqual(await readAfter([hard], maskValues([0, 64])), [0, 0]);
+});
+
+test('opacity is the mask where all is black and some of it transparent, from half of the highest on', async () => {
+  for (const [values, opacity, expected] of [
+    [
+      [0, 0, 0, 0],
+      [0, 99, 100, 200],
+      [0, 0, 255, 255],
+    ],
+    [
+      [0, 0],
+      [0, 255],
+      [0, 255],
+    ],
+    [
+      [0, 0],
+      [0, 0],
+      [0, 0],
+    ],
+    [
+      [0, 0],
+      [100, 200],
+      [0, 0],
+    ],
+    [
+      [0, 7],
+      [0, 255],
+      [0, 7],
+    ],
+  ] as const) {
+    const read = async (_: string, part?: string) =>
+      maskValues(part === 'alpha' ? opacity : values, { hasAlpha: true });
+    const { examples } = await maskReader(['a.png'], read);
+    assert.deepEqual([...(examples[0]?.values ?? [])], expected);
+  }
 });

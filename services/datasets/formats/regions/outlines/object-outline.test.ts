@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Outline, pixelsOf } from '@thaw/common/data/outline.ts';
+import { runsIn } from '@thaw/common/data/coco-runs.ts';
+import { countsOf, type Outline, pixelsOf } from '@thaw/common/data/outline.ts';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { guessJob } from '../../../guess-job.ts';
+import { drawnByCoco, drawnSize } from '../testing/drawn-by-coco.ts';
 import { photograph, takePictures } from '../testing/take-pictures.ts';
 import { objectOutline } from './object-outline.ts';
 
@@ -38,4 +40,39 @@ test('a set of boxes alone is refused with the task that learns from them', asyn
 test('run lengths of a smaller picture are stretched to the one that is there', () => {
   const runs = { width: 5, height: 4, counts: [5, 2, 13] };
   assert.deepEqual(objectOutline({ runs, edges: [2, 2, 4, 6] }, size).borders, [18, 22, 26, 30]);
+});
+
+for (const [what, polygons, counts] of drawnByCoco) {
+  test(`${what} has the very pixels that pycocotools gives it`, () => {
+    const outline = objectOutline({ polygons, edges: [0, 0, 1, 1] }, drawnSize);
+    assert.deepEqual(countsOf(outline, drawnSize.width), runsIn(counts));
+  });
+}
+
+test('pixels come from polygons, else from run lengths within the picture, else from the box', () => {
+  const runs = { ...size, counts: [9, 2, 69] };
+  for (const [object, borders] of [
+    [{ edges: [1, 2, 3, 5] }, [10, 13, 18, 21]],
+    [{ edges: [0, 0, 1, 1], runs }, [9, 11]],
+    [{ edges: [0, 0, 1, 1], runs, polygons: [[2, 0, 3, 0, 3, 4, 2, 4]] }, [16, 20]],
+    [{ edges: [0, 0, 1, 1], runs: { ...size, counts: [78, 2] } }, [78, 80]],
+    [{ edges: [9, 6, 10, 8], runs: { ...size, counts: [78, 10] } }, [78, 80]],
+    [{ edges: [2, 1, 4, 3], runs: { width: 5, height: 8, counts: [9, 2, 29] } }, [17, 19, 25, 27]],
+    [{ edges: [1, 2, 2, 6], runs: { width: 10, height: 4, counts: [5, 2, 33] } }, [10, 14]],
+  ] as const)
+    assert.deepEqual(objectOutline(object, size), { height: 8, borders }, JSON.stringify(object));
+});
+
+test('outlines that are all crowds are refused with the export of CVAT that has them as objects', async (context) => {
+  const root = await temporaryFolder(context);
+  const list = {
+    images: [{ id: 1, file_name: 'a.jpg' }],
+    categories: [{ id: 1, name: 'cat' }],
+    annotations: [{ image_id: 1, category_id: 1, iscrowd: 1, segmentation: { size: [8, 10], counts: [9, 2, 69] } }],
+  };
+  await writeFiles(root, { 'a.jpg': picture, 'result.json': JSON.stringify(list) });
+  await assert.rejects(
+    takePictures(root, 'outlines'),
+    /all marked as a crowd .* its export "CVAT for images" has them/,
+  );
 });

@@ -83,6 +83,8 @@ test('YOLO: points follow the box, with a visibility or without', async (context
   for (const [numbers, line] of [
     [3, '0.25 0.5 2 0.1 0.1 0'],
     [2, '0.25 0.5 0 0'],
+    [2, '0.25 0.5 -0.1 0.5'],
+    [2, '0.25 0.5 0.5 -0.1'],
   ] as const) {
     const yaml = `names: [door]\nkpt_shape: [2, ${numbers}]\nflip_idx: [1, 0]\n`;
     const root = await folderWith(context, { 'data.yaml': yaml, 'a.txt': `0 0.5 0.5 1 0.5 ${line}\n` });
@@ -109,6 +111,8 @@ test('YOLO: points follow the box, with a visibility or without', async (context
 for (const [what, yaml, line, message] of [
   ['too few numbers', 'kpt_shape: [2, 3]', '0.2 0.5 2', /a\.txt:1: found .*; expected a class, a box and 2 points/],
   ['pixels', 'kpt_shape: [1, 3]', '7 5 2', /a\.txt:1: .*expected points as shares/],
+  ['a dash for a number', 'kpt_shape: [1, 3]', '0.5 0.5 -', /a\.txt:1: .*expected points as shares/],
+  ['four numbers for a point', 'kpt_shape: [1, 4]', '0.5 0.5 2 1', /a\.txt:1: .*1 points of 2 or 3 numbers each/],
   [
     'pairs that are none',
     'kpt_shape: [2, 2]\nflip_idx: [1, 1]',
@@ -163,6 +167,7 @@ test('flips are warned of where no points are paired', () => {
   const warned = (isFlipped: boolean, ...names: string[]) =>
     flipWarnings(settleSkeleton([named(...names)]), isFlipped).length;
   assert.deepEqual([warned(true, 'a', 'b'), warned(false, 'a', 'b'), warned(true, 'left', 'right')], [1, 0, 0]);
+  assert.equal(warned(true, 'nose', 'left', 'right'), 0);
 });
 
 test('a skeleton that cannot be right is refused with what is wrong', () => {
@@ -176,6 +181,10 @@ test('a skeleton that cannot be right is refused with what is wrong', () => {
     [{ sigmas: [0.1, 0] }, 'found the sigmas [0.1, 0]; expected 2 numbers above 0'],
     [
       { links: [[0, 2]] },
+      'found a line of the skeleton to a point that is not there; expected lines between the 2 points',
+    ],
+    [
+      { links: [[0, 0.5]] },
       'found a line of the skeleton to a point that is not there; expected lines between the 2 points',
     ],
     [
@@ -227,4 +236,21 @@ test('COCO: of its lists, that with points is read where points are wanted', asy
   });
   const [points, boxes] = [await takePictures(root, 'points'), await takePictures(root)];
   assert.deepEqual([boxLines(points).length, boxLines(boxes).length], [1, 2]);
+});
+
+test('a skeleton may have 256 points and names of 100 characters, and keeps all that its list says', () => {
+  assert.equal(settleSkeleton([{ place: 'a', count: 256 }]).names.at(-1), '256');
+  const own = { names: ['a', 'b'.repeat(100)], mirrored: [1, 0], sigmas: [0.1, 0.2], links: [[1, 0]] } as const;
+  assert.deepEqual(settleSkeleton([{ place: 'a', count: 2, ...own }]), own);
+});
+
+test('a body has the points, sigmas and lines that COCO has published', () => {
+  const parts = ['eye', 'ear', 'shoulder', 'elbow', 'wrist', 'hip', 'knee', 'ankle'];
+  assert.deepEqual(cocoPerson.names, ['nose', ...parts.flatMap((part) => [`left_${part}`, `right_${part}`])]);
+  assert.deepEqual(
+    cocoPerson.sigmas.map((sigma) => Math.round(1000 * sigma)),
+    [26, 25, 25, 35, 35, 79, 79, 72, 72, 62, 62, 107, 107, 87, 87, 89, 89],
+  );
+  const lines = '1-2 1-3 2-3 2-4 3-5 4-6 5-7 6-7 6-8 7-9 8-10 9-11 6-12 7-13 12-13 12-14 13-15 14-16 15-17';
+  assert.deepEqual(cocoPerson.links.map(([from, to]) => `${from + 1}-${to + 1}`).sort(), lines.split(' ').sort());
 });

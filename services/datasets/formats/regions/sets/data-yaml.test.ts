@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
 import { boxLines, photograph, takePictures } from '../testing/take-pictures.ts';
+import { dataFolderOf, requirePlaces, setPlacesIn } from './data-yaml.ts';
 
 const picture = await photograph({ width: 10, height: 8 });
 const box = '0 0.5 0.5 0.4 0.5\n';
@@ -108,4 +109,39 @@ test('a run of the last release keeps the sets that it had', async (context) => 
     taken.map(({ set }) => set),
     [undefined, undefined],
   );
+});
+
+test('the folder of the data is the nearest one that has all sets', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'pets/images/a/1.jpg': '', 'pets/more/b/1.jpg': '' });
+  for (const [yaml, folder] of [
+    ['path: ../pets/images\ntrain: a', `${root}/pets/images`],
+    ['train: ../pets/images/a\nval: ../pets/more/b', `${root}/pets`],
+    ['path: ..\ntrain: .', root],
+  ] as const) {
+    await writeFiles(root, { 'cfg/data.yaml': yaml });
+    assert.equal(await dataFolderOf(`${root}/cfg/data.yaml`, 'data'), folder, yaml);
+    await assert.doesNotReject(requirePlaces(`${root}/cfg/data.yaml`, 'data'));
+  }
+});
+
+test('sets may be called valid and test, and what cannot be read names none', async (context) => {
+  const root = await temporaryFolder(context);
+  const placesIn = async (yaml: string) => {
+    await writeFiles(root, { 'data.yaml': yaml, 'a/1.jpg': '', 'b.txt': '' });
+    return setPlacesIn(`${root}/data.yaml`);
+  };
+  assert.deepEqual(await placesIn('path:\ntrain: 7\nvalid: a\ntest: " b.txt"'), [
+    { set: 'validation', place: `${root}/a`, isFolder: true },
+    { set: 'test', place: `${root}/b.txt`, isFolder: false },
+  ]);
+  for (const yaml of ['train: [a', 'train: a\0']) assert.deepEqual(await placesIn(yaml), []);
+});
+
+test('a data.yaml above the folder names its classes, and not its sets', async (context) => {
+  const root = await temporaryFolder(context);
+  const yaml = 'train: one/images/a\nval: one/images/b\nnames: [cat]';
+  await writeFiles(root, { ...labelled('one/images/a/1.jpg', 'one/images/b/1.jpg'), 'data.yaml': yaml });
+  const { taken, names } = await takePictures(`${root}/one`);
+  assert.deepEqual([names, taken.map(({ set }) => set)], [['cat'], [undefined, undefined]]);
 });

@@ -120,3 +120,27 @@ test('the last release knew pictures by their names alone, and lists in UTF-16 a
   assert.deepEqual(await known(true), ['train', 'train', 'test', 'none']);
   assert.deepEqual(await known(false), ['train', 'none', 'test', 'validation']);
 });
+
+test('a picture that no list names is not meant where there are a training set and another', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'train.txt': ' a \n', 'valid.txt': 'b\n', 'test.txt': 'c\n' });
+  const pictures = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
+  const inNone = async (...files: readonly string[]) => {
+    const { isInNone } = await readImageSets({ root, files, wanted: 'boxes', isAsBefore: false }, { pictures });
+    return pictures.filter(isInNone);
+  };
+  assert.deepEqual(await inNone('train.txt', 'test.txt'), ['b.jpg', 'd.jpg']);
+  assert.deepEqual(await inNone('train.txt', 'valid.txt'), ['c.jpg', 'd.jpg']);
+  assert.deepEqual([await inNone('train.txt'), await inNone('valid.txt', 'test.txt')], [[], []]);
+});
+
+test('the source itself may be a set, with another one in a folder of it', async () => {
+  const places = [
+    { set: 'train', place: '/data', isFolder: true },
+    { set: 'test', place: '/data/late', isFolder: true },
+  ] as const;
+  const pictures = ['a.jpg', 'late/b.jpg', 'later/c.jpg'];
+  const source = { root: '/data', files: [], wanted: 'boxes', isAsBefore: false } as const;
+  const { setOf } = await readImageSets(source, { pictures, places });
+  assert.deepEqual(pictures.map(setOf), ['train', 'test', 'train']);
+});

@@ -33,6 +33,16 @@ const lists: readonly (readonly [what: string, lines: readonly Line[], sets: str
     ],
     'train test -',
   ],
+  ['dots and empty folders of a path do not count', [['y/../v/.//0.jpg', 'test']], '- test -'],
+  [
+    'a later path undoes an earlier one',
+    [
+      ['y/v/0', 'test'],
+      ['y/v/0', 'train'],
+    ],
+    '- train -',
+  ],
+  ['bare names keep a set that no other list disputes', [['0', 'test'], ['0', 'test'], ['0']], 'test test -'],
   ['a list that is no set leaves the set', [['1', 'test'], ['1'], ['0']], 'listed listed test'],
   [
     'bare names stay without a set once two lists disagree',
@@ -53,3 +63,16 @@ for (const [what, lines, sets] of lists) {
     assert.equal(found.map((said) => (said ? (said.set ?? 'listed') : '-')).join(' '), sets);
   });
 }
+
+test('a list in a folder means pictures below that one, with any extension that pictures have', () => {
+  for (const extension of 'jpg JPEG jpe jfif png bmp tif tiff webp gif heic heif hif avif'.split(' ')) {
+    const all = ['v', 'x/v', 'v2'].map((folder) => `${folder}/0.${extension}`);
+    const listed = new ListedNames(all);
+    listed.add('0', { folder: 'v', set: 'test' });
+    assert.deepEqual(
+      all.map((picture) => listed.get(picture)?.set),
+      ['test', undefined, undefined],
+      extension,
+    );
+  }
+});

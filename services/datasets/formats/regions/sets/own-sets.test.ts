@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
-import { setWarnings } from './own-sets.ts';
+import { haveSets, setWarnings } from './own-sets.ts';
 
 const cases: readonly (readonly [sets: readonly (SplitName | undefined)[], warned: RegExp])[] = [
   [[undefined, undefined], /^$/],
@@ -17,3 +17,8 @@ for (const [sets, warned] of cases) {
     assert.match(setWarnings(sets.map((set) => ({ set }))).join(), warned);
   });
 }
+
+test('sets are kept where there are a training set and another, and no picture beside them', () => {
+  const kept = cases.map(([sets]) => sets).filter((sets) => haveSets(sets.map((set) => ({ set }))));
+  assert.deepEqual(kept, [['train', 'test']]);
+});
