@@ -149,6 +149,18 @@ const refusals: readonly (readonly [what: string, files: Files, name: string, me
     '.',
     /found the mask SegmentationClass\/1\.jpg/,
   ],
+  [
+    'pictures of one class that is called as masks are',
+    { 'face mask/1.jpg': '', '2.jpg': '' },
+    '.',
+    /has one class only/,
+  ],
+  [
+    'YOLO without names, in one folder of any name',
+    { 'pets/1.jpg': '', 'pets/1.txt': yolo['labels/1.txt'] },
+    '.',
+    /found texts of YOLO/,
+  ],
   ['pictures of one class', { 'cat/1.jpg': '' }, '.', /has one class only \("cat"\); expected two or more$/],
   [
     'a list that does not tell its task',
@@ -198,6 +210,14 @@ test('texts and lists of several labels are known by their files', async (contex
   const tagged = 'path,label\n1.png,run|jump\n2.png,run\n3.png,jump\n';
   for (const [files, name, expected] of [
     [{ 'a.txt': '', 'b.txt': '' }, '.', 'languageModeling: 2 texts'],
+    [{ 'a.txt': '', 'b.txt': '', 'cover.jpg': '' }, '.', 'languageModeling: 2 texts'],
+    [{ 'A.TXT': 'Once' }, 'A.TXT', 'languageModeling: a text'],
+    [{ 'ham/a.txt': '', 'spam/b.txt': '', 'notes.doc': '' }, '.', 'textClassification: 2 texts in 2 classes'],
+    [
+      { 'a.TSV': 'text\tlabel\nHi you\ta\nHi all\ta\nBuy it\tb\nBuy more\tb' },
+      'a.TSV',
+      'textClassification: 4 texts in 2 classes',
+    ],
     [{ 'ham/a.txt': '', 'spam/b.txt': '' }, '.', 'textClassification: 2 texts in 2 classes'],
     [
       { '0.tar': tarFile({ '1.txt': '', '1.cls': 'ham', '2.txt': '', '2.cls': 'spam' }) },
@@ -216,6 +236,7 @@ test('a place without samples is refused with what it has, and broken JSON where
     [{ 'a.json': '{"cut', 'b.doc': '' }, '.', /: found 1 \.\w+, 1 \.\w+; expected pictures/],
     [{ 'a.jsonl': '{"cut' }, '.', /a\.jsonl:1: the file ends within an object/],
     [{ 'a.json': '{"cut' }, 'a.json', /a\.json:1: the file ends within an object/],
+    [{ 'a.doc': 'text,label\nHi you,a\nHi all,a\nBuy it,b\nBuy more,b' }, 'a.doc', /a\.doc: found a file; expected/],
     [{ 'b.doc': '' }, 'b.doc', /b\.doc: found a file; expected a folder, or a job file/],
   ] as const)
     await assert.rejects(guessed(context, files, name), { code: 'DataInvalid', message });
@@ -240,4 +261,56 @@ test('pictures with masks are known by their folders', async (context) => {
     .toBuffer();
   const found = await guessed(context, { 'images/1.jpg': '', 'masks/1.png': mask });
   assert.equal(found, 'semanticSegmentation: pictures with masks');
+});
+
+test('each task gets a network that can learn it, and a small set small steps', async (context) => {
+  const outlined = `<annotation><object><name>cat</name><polygon>${'<x>1</x><y>1</y>'.repeat(3)}</polygon></object></annotation>`;
+  for (const [files, expected] of [
+    [classes, { model: 'hf:timm/resnet18.a1_in1k', microBatch: 2 }],
+    [
+      { 'ham/a.txt': '', 'spam/b.txt': '' },
+      { model: 'hf:distilbert/distilbert-base-uncased', microBatch: 2 },
+    ],
+    [{ 'a.txt': '' }, { model: 'hf:distilbert/distilgpt2' }],
+    [{ 'a.jsonl': JSON.stringify(asked) }, { model: 'hf:distilbert/distilbert-base-cased-distilled-squad' }],
+    [{ 'a.jsonl': '{"tokens": ["Ada"], "ner_tags": ["B-PER"]}' }, { model: 'hf:distilbert/distilbert-base-cased' }],
+    [
+      { 'a.jsonl': '{"prompt": "Who?", "completion": "Ada"}' },
+      { model: 'hf:HuggingFaceTB/SmolLM2-135M-Instruct', hasAdapters: true, shards: 4 },
+    ],
+    // Outlines are not suggested, because they are not learned from Pascal VOC.
+    [{ '1.jpg': '', '1.xml': outlined }, { model: 'hf:timm/resnet50.a1_in1k' }],
+  ] as const) {
+    const folder = await temporaryFolder(context);
+    await writeFiles(folder, files);
+    const { task, found: _found, ...job } = await guessJob(folder);
+    assert.deepEqual(job, expected, task);
+  }
+});
+
+test('conversations get fewer shards where they fill less than 600 rows, a long one counting as one', async (context) => {
+  const folder = await temporaryFolder(context);
+  // A row has 512 characters, of which the template takes 120.
+  const shardsOf = async (count: number, characters: number) => {
+    const lines = Array.from({ length: count }, (_, i) => {
+      return JSON.stringify({ prompt: String(i).padEnd(100, '?'), completion: 'a'.repeat(characters - 100) });
+    });
+    await writeFiles(folder, { 'a.jsonl': lines.join('\n') });
+    return (await guessJob(folder)).shards;
+  };
+  assert.deepEqual([await shardsOf(600, 392), await shardsOf(600, 391), await shardsOf(599, 400)], [undefined, 4, 4]);
+});
+
+test('a mistake in a table is left to the commands that read it, and videos that are gone are told', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, {
+    'list.csv': 'text,label,split\nHi you,a,train\nHi all,a,soon\nBuy it,b,test\nBuy more,b,val',
+    'events.csv': 'Media file name,Behavior,Behavior type,Start (s),Stop (s)\ngone.mp4,run,STATE,1,2',
+  });
+  assert.equal((await guessJob(path.join(folder, 'list.csv'))).found, '4 texts in 2 classes');
+  const { task, missing } = await guessJob(path.join(folder, 'events.csv'));
+  assert.deepEqual(
+    [task, missing],
+    ['actionDetection', '1 of 1 listed samples cannot be used: 1 is not there (gone.mp4)'],
+  );
 });

@@ -100,3 +100,24 @@ test('two columns of 0 and 1, or two with several values in a cell, are not cert
   const cells = await guessed(context, 'path,does,wears', ...rows('a|b,x|y', 'a,x', 'b,y'));
   assert.deepEqual([flags.task, cells.task], ['imageClassification', 'imageClassification']);
 });
+
+const tables: readonly (readonly [what: string, header: string, cells: readonly string[], task: string, columns?: object])[] = [
+  ['an empty column holds no files', 'text,notes,label', ['Hi #,,a', 'Buy #,,b'], 'textClassification'],
+  ['files under another name are named', 'picture,label', ['#.png,a', '#.png,b'], 'imageClassification', { path: 'picture', label: 'label' }],
+  ['a pair has one class, and is named', 'text,text_pair,label', ['Hi #,Yes #,a|b', 'Buy #,No #,a'], 'textClassification', { text: 'text', textPair: 'text_pair', label: 'label' }],
+  ['as many labels as combinations are labels', 'path,label', ['#.png,a|b', '#.png,a'], 'imageTagging'],
+  ['videos may have several labels', 'path,label', ['#.mp4,a|b', '#.mp4,a'], 'videoTagging'],
+  ['labels in a column of classes decide', 'path,label,seen', ['#.png,a,x|y', '#.png,b,x'], 'imageClassification'],
+  ['a usual name in the plural decides', 'path,tags,seen', ['#.png,a|b,x|y', '#.png,a,x'], 'imageTagging'],
+  ['a column without a name has no labels', 'path,,seen', ['#.png,a|b,x|y', '#.png,a,x'], 'imageTagging', { path: 'path', label: 'seen' }],
+  ['two columns of flags leave it open', 'path,a,b,seen', ['#.png,1,0,x|y', '#.png,0,1,x'], 'imageClassification', { path: 'path', label: 'a' }],
+  ['texts are not their own labels', 'text,kind', ['"Hi, you",a', 'Hi,b'], 'textClassification', { text: 'text', label: 'kind' }],
+]; // biome-ignore format: a table
+
+for (const [what, header, cells, task, columns] of tables) {
+  test(`in a table, ${what}`, async (context) => {
+    const rows = [...cells, ...cells].map((row, i) => row.replaceAll('#', String(i)));
+    const found = await guessed(context, header, ...rows);
+    assert.deepEqual([found.task, found.columns, found.samples, found.classes], [task, columns, 4, 2]);
+  });
+}

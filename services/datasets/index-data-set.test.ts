@@ -5,6 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
 import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import { anySample } from '@thaw/common/tasks.ts';
+import { tarFile } from '../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { findSamples, type IndexedDataSet, indexDataSet } from './index-data-set.ts';
 import type { DataSpec } from './list-samples.ts';
@@ -379,4 +380,37 @@ test('earlier rules read no HEIC, and the first ones no JFIF either', async (con
     return (await findSamples({ source: 'file:set', split: byHash, of: pictures }, places)).listed.length;
   };
   assert.deepEqual([await countBy(1), await countBy(2), await countBy(3)], [1, 2, 3]);
+});
+
+test('a refusal counts rows that lack a value together with files that are missing', async (context) => {
+  const folder = await folderWith(context, {
+    '1.png': '',
+    '2.png': '',
+    'set.csv': 'path,label\n1.png,a\ngone.png,b\n2.png,',
+  });
+  await assert.rejects(
+    indexed(folder, { source: 'file:set.csv', missingMax: 1 }),
+    /; 2 of 3 listed samples cannot be used/,
+  );
+});
+
+test('tars that braces name are one data set below their folder, whose copies are samples and not files', async (context) => {
+  const folder = await temporaryFolder(context);
+  const tar = (first: string) => tarFile({ '1.png': first, '1.cls': 'a', '2.png': `not ${first}`, '2.cls': 'b' });
+  await writeFiles(folder, { 'set/train.tar': tar('one'), 'set/val.tar': tar('two'), 'set/test.tar': tar('one') });
+  const { root, format, warnings } = await indexed(folder, { source: 'file:set/{train,val,test}.tar', of: pictures });
+  assert.deepEqual([root, format], [path.join(folder, 'set'), 'webdataset']);
+  assert.match(warnings.join(), /2 pictures are in another set too, byte for byte/);
+});
+
+test('a folder may have its format named, and each file as a group of its own', async (context) => {
+  const folder = await folderWith(context, classFolders('set', ['a', 'b'], 1));
+  const spec = {
+    source: 'file:set',
+    format: 'imageFolder',
+    split: { ...byHash, group: 'path' },
+    of: pictures,
+  } as const;
+  const { listed } = await findSamples(spec, { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') });
+  assert.deepEqual([...listed.ids], ['a/0.png', 'b/0.png']);
 });

@@ -83,3 +83,12 @@ test('all sets have the points of the training set', async (context) => {
     /spec\.data\.split\.folders\.test: found "fin" as point 1; expected "eye" as in the training set/,
   );
 });
+
+test('the format that a job names does not matter for labels that stand in no column', async (context) => {
+  const asked = JSON.stringify({ question: 'Who?', context: 'Ada', answer: 'Ada' });
+  const { format } = await listed(context, 'jsonl', [asked, asked, asked], {
+    labels: 'answers',
+    format: 'imageFolder',
+  });
+  assert.equal(format, 'imageFolder');
+});

@@ -1,16 +1,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
-import { tarFile } from '../../../../test/support/fixtures/tar-file.ts';
+import { type TarFiles, tarFile } from '../../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { tarReader } from './kept-tars.ts';
+import type { TarWishes } from './tar-samples.ts';
+
+function opened(files: TarFiles) {
+  const bytes = tarFile(files);
+  const read = async (position: number, length: number) => bytes.subarray(position, position + length);
+  return { shown: '0.tar', bytes: bytes.length, steps: { long: 512, short: 512 }, read };
+}
 
 test('what was found in a tar is kept letter by letter, until the tar looks changed', async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const labelIn = async (look: string | null, label: string) => {
-    const bytes = tarFile({ 'a.jpg': '', 'a.cls': label });
-    const read = async (position: number, length: number) => bytes.subarray(position, position + length);
-    const tar = { shown: '0.tar', bytes: bytes.length, steps: { long: 512, short: 512 }, read };
+    const tar = opened({ 'a.jpg': '', 'a.cls': label });
     const samplesOf = await tarReader({ of: pictures, hasLabels: true }, { root: '/data', cacheDirectory });
     return (await samplesOf({ look, use: (work) => work(tar) })).samples[0]?.[3];
   };
@@ -19,4 +24,22 @@ test('what was found in a tar is kept letter by letter, until the tar looks chan
     [await labelIn('2', 'dog'), await labelIn(null, 'cow'), await labelIn(null, 'fox')],
     ['dog', 'cow', 'fox'],
   );
+});
+
+test('what was kept serves no other data set, nor a job that reads the tar in another way', async (context) => {
+  const cacheDirectory = await temporaryFolder(context);
+  const samplesIn = async (root: string, wishes: Partial<TarWishes>, name: string) => {
+    const tar = opened({ [name]: '' });
+    const samplesOf = await tarReader({ of: pictures, hasLabels: true, ...wishes }, { root, cacheDirectory });
+    return (await samplesOf({ look: '1', use: (work) => work(tar) })).samples.map(([own]) => own);
+  };
+  const others = [
+    {},
+    { hasLabels: false },
+    { columns: { label: 'kind' } },
+    { of: { ...pictures, extensions: new Set(['.jpg']) } },
+  ];
+  for (const [i, wishes] of others.entries())
+    assert.deepEqual(await samplesIn('/data', wishes, `${i}.jpg`), [`${i}.jpg`]);
+  assert.deepEqual(await samplesIn('/other/data', {}, 'a.jpg'), ['a.jpg']);
 });

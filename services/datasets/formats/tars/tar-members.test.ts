@@ -42,6 +42,9 @@ const tars: readonly (readonly [what: string, entries: readonly Buffer[], member
     [changed(tarEntry('a', 'x'.repeat(258)), 124, `\x80${'\0'.repeat(9)}\x01\x02`)],
     [`a ${'x'.repeat(258)}`],
   ],
+  ['a length between spaces', [changed(first(), 124, '         3  ')], ['a one']],
+  ['no length for an empty file', [changed(tarEntry('a', ''), 124, '\0'.repeat(12))], ['a ']],
+  ['the other signs of files', [tarEntry('c', 'old', '\0'), tarEntry('d', 'whole', '7')], ['c old', 'd whole']],
   ['a prefix of POSIX', [changed(first(), 345, 'pets/cat')], ['pets/cat/a one']],
   ['times of GNU in the place of the prefix', [changed(changed(first(), 257, 'ustar  \0'), 345, '14712')], ['a one']],
   ['a name that fills its field', [tarEntry('n'.repeat(100), 'one')], [`${'n'.repeat(100)} one`]],
@@ -76,6 +79,7 @@ test('sparse files and half a header are refused', async () => {
       /^a\.tar: a is stored without its zeros; expected a tar that was packed without --sparse$/,
     ],
     [[tarEntry('pax', '24 GNU.sparse.name=real\n', 'x'), first()], /^a\.tar: real is stored without its zeros/],
+    [[tarEntry('pax', '11 mtime=1\n22 GNU.sparse.major=1\n', 'x'), first()], /^a\.tar: a is stored without its zeros/],
     [
       [first(), second.subarray(0, 511)],
       /^a\.tar is cut short: it has 1535 bytes, and lacks its last header, at byte 1024;/,
@@ -87,6 +91,7 @@ test('sparse files and half a header are refused', async () => {
 test('a header with a wrong sum or without a length is none, and pax records end where no length stands', () => {
   assert.equal(readHeader(first().subarray(0, 512).fill('b', 0, 1)), null);
   assert.equal(readHeader(changed(first(), 124, '00000000009').subarray(0, 512)), null);
+  assert.equal(readPaxRecords(Buffer.from('0 a=1\n')).size, 0);
   assert.deepEqual([...readPaxRecords(Buffer.from('6 a=1\n\0\0\x006 b=2\n'))], [['a', '1']]);
 });
 

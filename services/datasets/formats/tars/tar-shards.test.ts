@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readFile, stat, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
+import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { systemClock } from '@thaw/common/system/clock.ts';
 import { type TarFiles, tarEntry, tarFile } from '../../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listPlace } from '../../list-samples.ts';
@@ -57,6 +60,7 @@ test('labels stand in .cls, .txt, JSON or names of folders, or where the job say
   assert.deepEqual(await labelsIn('folders.tar'), ['folders.tar/pets/cat/a.jpg cat', 'folders.tar/pets/dog/b.jpg dog']);
   assert.deepEqual(await labelsIn('named.tar', { label: 'animal' }), ['named.tar/a.jpg cat']);
   assert.deepEqual(await labelsIn('named.tar', { label: '.species' }), ['named.tar/a.jpg tiger']);
+  assert.deepEqual(await labelsIn('named.tar', { label: 'Species' }), ['named.tar/a.jpg tiger']);
   const mixed = /json\.tar has its labels in the field "label" of \.json, and folders\.tar in names of folders/;
   await assert.rejects(listed(root), refused(mixed));
 });
@@ -112,10 +116,16 @@ test('tars that cannot be read are refused with the place', async (context) => {
     ],
     [tarFile(sample).fill(1, 2560, 2700), /0\.tar: found no header of a file at byte 2560/],
     [Buffer.from('\x1f\x8b\b\0', 'latin1'), /found a gzip archive; expected a \.tar that is not/],
-    [Buffer.concat([tarFile(sample), tarFile(sample)]), /a\.jpg is there twice, the second time at byte \d+/],
+    [Buffer.concat([tarFile(sample), tarFile(sample)]), /a\.jpg is there twice, the second time at byte 5120$/],
     [tarFile({ 'a.left.jpg': '', 'a.right.jpg': '' }), /a\.left\.jpg and a\.right\.jpg are one sample/],
-    [tarFile({ 'a.jpg': '' }), /found no labels, as beside 0\.tar\/a\.jpg/],
-    [tarFile({ 'a.mp4': '', 'a.cls': 'cat' }), /found no picture in its tars, but 0\.tar\/a\.mp4/],
+    [
+      tarFile({ 'a.jpg': '' }),
+      /found no labels, as beside 0\.tar\/a\.jpg; expected a \.cls, \.txt or \.json of the same name/,
+    ],
+    [
+      tarFile({ 'a.mp4': '', 'a.cls': 'cat' }),
+      /found no picture in its tars, but 0\.tar\/a\.mp4; expected \.\w+ .* files$/,
+    ],
   ];
   for (const [content, message] of cases) {
     const root = await temporaryFolder(context);
@@ -170,4 +180,61 @@ test('another machine needs the tars and the names of their classes, and nothing
   const root = await written(context, { '0.tar': { 'a.jpg': '' }, 'classes.txt': 'cat', 'README.md': 'Pets' });
   const found = await tarShards.find(await ListedPlace.at(root, 'data'), { of: pictures });
   assert.deepEqual(await found?.files(), [path.join(root, '0.tar'), path.join(root, 'classes.txt')]);
+});
+
+test('a list names classes alone: neither numbers that are learned, nor labels that are words', async (context) => {
+  const root = await written(context, { '0.tar': { 'a.jpg': '', 'a.cls': '1' }, 'classes.txt': 'tench\ngoldfish' });
+  assert.deepEqual((await listed(root, { labels: 'classes' })).lines, ['0.tar/a.jpg goldfish']);
+  assert.deepEqual((await listed(root, { labels: 'numbers' })).lines, ['0.tar/a.jpg 1']);
+  await writeFiles(root, { 'classes.txt': 'tench\n\nshark' });
+  await assert.rejects(listed(root), refused(/has no name; expected 2 names or more, the first for class 0$/));
+  await writeFiles(root, { '1.tar': tarFile({ 'a.jpg': '', 'a.cls': 'cat' }) });
+  assert.deepEqual((await listed(root)).lines, ['0.tar/a.jpg 1', '1.tar/a.jpg cat']);
+});
+
+test('the most usual field of JSON has the labels, and what is no object has none', async (context) => {
+  const fields = { a: '{"class": "cat"}', b: '{"class": "x", "label": true}', c: '{"class": "dog"}', d: 'null' };
+  const files = Object.entries(fields).flatMap(([name, json]) => [
+    [`${name}.jpg`, ''],
+    [`${name}.json`, json],
+  ]);
+  const { lines, lacking } = await listed(await written(context, { '0.tar': Object.fromEntries(files) }));
+  assert.deepEqual([lines, lacking], [['0.tar/b.jpg true'], ['0.tar/a.jpg', '0.tar/c.jpg', '0.tar/d.jpg']]);
+});
+
+test('files in a worse place for labels are not read, and one without an ending is no sample', async (context) => {
+  const tar = { 'a.cls': 'cat', 'a.txt': Buffer.from('Käfer', 'latin1'), 'a.json': '{', 'a.jpg': '', jpg: '' };
+  assert.deepEqual((await listed(await written(context, { '0.tar': tar }))).lines, ['0.tar/a.jpg cat']);
+});
+
+test('a tar without samples or without labels does not say where the others have theirs', async (context) => {
+  const root = await written(context, {
+    '0.tar': { 'notes.txt': 'Pets' },
+    '1.tar': { 'a.jpg': '' },
+    '2.tar': { 'a.jpg': '', 'a.cls': 'cat' },
+    '3.tar': { 'a.jpg': '' },
+    '4.tar': {},
+  });
+  const { samples, lacking } = await listed(`${root}/`);
+  assert.deepEqual([samples.map(({ file }) => file), lacking], [[`${root}/2.tar`], ['1.tar/a.jpg', '3.tar/a.jpg']]);
+});
+
+test('texts that accompany tars of texts are no unpacked samples', async (context) => {
+  const beside = { 'classes.txt': 'ham', 'README.md': 'Mails', 'license.txt': 'Free' };
+  const root = await written(context, { '0.tar': { 'a.txt': 'Hi', 'a.cls': '0' }, ...beside });
+  assert.deepEqual((await listed(root, { of: texts })).lines, ['0.tar/a.txt ham']);
+});
+
+test('what is found in a tar is kept only two seconds after its last change, whatever time it was given', async (context) => {
+  const root = await written(context, { '0.tar': { 'a.jpg': '', 'a.cls': 'cat' } });
+  const [tar, cacheDirectory] = [path.join(root, '0.tar'), path.join(root, 'cache')];
+  await utimes(tar, 1, 1);
+  const { ctimeMs } = await stat(tar);
+  const wall = context.mock.method(systemClock, 'wall');
+  const isKeptAfter = async (milliseconds: number): Promise<boolean> => {
+    wall.mock.mockImplementation(() => ctimeMs + milliseconds);
+    await listed(tar, { cacheDirectory });
+    return existsSync(cacheDirectory);
+  };
+  assert.deepEqual([await isKeptAfter(2000), await isKeptAfter(2001)], [false, true]);
 });

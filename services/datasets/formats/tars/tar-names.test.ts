@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { isPackedTar, namesTars } from './tar-names.ts';
+
+test('compressed tars are known by their endings', () => {
+  const packed = 'tar.gz TAR.BZ2 tar.xz tar.zst tar.lz tar.lz4 tar.Z tgz tbz tbz2 txz tzst'.split(' ');
+  const found = [...packed, 'tar', 'gz', 'tgz.txt'].filter((ending) => isPackedTar(`a.${ending}`));
+  assert.deepEqual(found, packed);
+});
+
+test('a path names tars where one is there, or where it has braces for several', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'a.TAR': '', 'a.tar.txt': '' });
+  const names = ['a.TAR', '{0..1}.tar', 'gone.tar', 'a.tar.txt', '{0..1}.csv'];
+  assert.deepEqual(
+    names.filter((name) => namesTars(`${root}/${name}`)),
+    ['a.TAR', '{0..1}.tar'],
+  );
+});
