@@ -37,6 +37,7 @@ const meanings: readonly (readonly [what: string, files: Files, values: number[]
   ['white is unlabelled with 255 names', listOf(255), [254, 255], ['c254', null]],
   ['white is the last of 256 names', listOf(256), [254, 255], ['c254', 'c255']],
   ['numbers may have gaps', { 'data.yaml': 'names: {1: cat, 3: dog}' }, [3, 1], ['dog', 'cat']],
+  ['0 is the background of names from 1', { 'data.yaml': 'names: {1: cat, 2: dog}' }, [0, 2], ['background', 'dog']],
 ];
 
 for (const [what, files, values, classes] of meanings) {

@@ -95,7 +95,9 @@ const colourRemedy =
   'numbers of classes, or the colours in a labelmap.txt beside the masks, with lines such as "background:0,0,0::" and "road:128,64,128::"';
 
 /** Legend for numbers with a list of names, which may begin with the background or leave it out. */
-function namedLegend({ file, names }: ClassList, found: ReadonlySet<number>): MaskLegend {
+function namedLegend({ file, names: given }: ClassList, found: ReadonlySet<number>): MaskLegend {
+  // A list that is numbered from 1 leaves 0 to the background.
+  const names = given[0] === undefined && found.has(0) ? [background, ...given.slice(1)] : given;
   const levels = [...found].filter((value) => value !== white);
   const hasBackground = names.some((name) => name !== undefined && meantName(name) === background);
   const isBinary = found.has(white) && levels.every((value) => value === 0) && names.length <= 2;
@@ -110,7 +112,9 @@ function namedLegend({ file, names }: ClassList, found: ReadonlySet<number>): Ma
   };
   const [first] = listed;
   const warnings =
-    hasBackground || isShifted ? [] : [`${file} names no background, so that 0 is "${first}" in the masks`];
+    hasBackground || isShifted || first === undefined
+      ? []
+      : [`${file} names no background, so that 0 is "${first}" in the masks`];
   const expected = found.has(-1)
     ? colourRemedy
     : `a number below ${listed.length}, as ${file} has them, or 255 for unlabelled`;
