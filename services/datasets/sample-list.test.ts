@@ -29,10 +29,27 @@ test('names that are typed in two ways are one in one spelling', () => {
   );
 });
 
+test('likely groups and the classes of regions get one spelling too', () => {
+  const list = new SampleList(
+    '/data',
+    samples.map((sample) => ({ ...sample, likelyGroup: sample.label })),
+  );
+  list.regionNames = ['é', 'e\u0301'];
+  list.useOneSpelling();
+  assert.deepEqual(
+    [Array.from(list, ({ likelyGroup }) => likelyGroup), list.regionNames],
+    [
+      ['b', 'é', 'é'],
+      ['é', 'é'],
+    ],
+  );
+});
+
 test('a label is found in the first list that has it, by its line', () => {
   const lines = (...numbers: readonly number[]) => numbers;
   const list = new SampleList('/data', samples);
   assert.equal(list.placeOf('é'), '/elsewhere/7.png');
+  assert.equal(list.placeOf('no label'), '/data/');
   list.lists.push({ file: 'a.csv', lines: lines(2), separator: ';' });
   list.lists.push({ file: 'b.csv', lines: lines(2, 5), separator: ';' });
   assert.deepEqual(
@@ -48,7 +65,7 @@ test('stretches are kept to the millisecond, and pieces by their first byte', ()
   const piece = { id: 'a', file: '/data/a.mp4', label: 'x' };
   const list = new SampleList('/data', [
     { ...piece, stretch: { start: 0.0014, end: 2.5 }, offset: 0, bytes: 9 },
-    { ...piece, id: 'b', stretch: { start: 3 }, offset: 70 },
+    { ...piece, id: 'b', stretch: { start: 2.9996 }, offset: 70 },
   ]);
   assert.deepEqual(list.at(0), {
     ...piece,

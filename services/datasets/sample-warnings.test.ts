@@ -42,3 +42,16 @@ test('what cannot be read is said with the reason', async (context) => {
     '1 of 3 train pictures that were looked at cannot be read and would be left out: 2.png: Input buffer contains unsupported image format',
   ]);
 });
+
+test('eight samples are looked at evenly over a set, wherever they lie, and none above 64 MB', async () => {
+  const columns = (byteLengths: number[]): SampleColumns => {
+    const ids = byteLengths.map((_, i) => `${i}`);
+    return { ids, paths: ids.map((id) => `${id}.png`), labels: ids.map(() => 0), byteLengths };
+  };
+  const sets = { train: columns(Array(12).fill(1)), validation: columns([2 ** 26 + 1, 2 ** 26]), test: columns([]) };
+  const found = await sampleWarnings(
+    { warnings: async (set, samples) => [[set, ...(await Promise.all(samples.map(({ read }) => read())))].join(' ')] },
+    { sets, root: '/', remote: { read: async ({ path }) => Buffer.from(path) } },
+  );
+  assert.deepEqual(found, ['train 0.png 1.png 3.png 4.png 6.png 7.png 9.png 10.png', 'validation 1.png', 'test']);
+});

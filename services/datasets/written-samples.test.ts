@@ -13,8 +13,8 @@ test('texts of a list are pieces of one file, counted in bytes', async (context)
     pieces: texts.map((text) => list.add(text)),
   }));
   assert.deepEqual(
-    pieces.map(({ offset }) => offset),
-    [0, 7, 7],
+    pieces.map(({ offset, bytes }) => `${offset}+${bytes}`),
+    ['0+7', '7+0', '7+1'],
   );
   assert.equal(await readFile(pieces[0]?.file as string, 'utf8'), 'Grüßez');
   assert.deepEqual(
@@ -24,6 +24,17 @@ test('texts of a list are pieces of one file, counted in bytes', async (context)
       sha256: createHash('sha256').update(text).digest('hex'),
     })),
   );
+});
+
+test('texts beyond what is kept in memory are written once, and each list has a file of its own', async (context) => {
+  const folder = await temporaryFolder(context);
+  const long = await listWriting(folder, 'list', async (list) => {
+    list.add('x'.repeat(2 ** 20));
+    return list.add('end');
+  });
+  const other = await listWriting(folder, 'another', async (list) => list.add('other'));
+  assert.equal((await readFile(long.file)).subarray(long.offset).toString().slice(0, 9), 'end');
+  assert.equal(await readFile(other.file, 'utf8'), 'other');
 });
 
 test('digests of more than a thousand texts stay in their order', async (context) => {

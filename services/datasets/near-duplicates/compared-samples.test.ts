@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
+import { stat, utimes } from 'node:fs/promises';
 import { test } from 'node:test';
 import type { DataManifest, SampleColumns } from '@thaw/common/data/manifest.ts';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { comparedSamples } from './compared-samples.ts';
 import { keepSplitCheck, readSplitCheck } from './kept-check.ts';
 
@@ -38,8 +39,16 @@ test('fewer samples are taken where they are large, and none that is too large t
       limits,
     ).length;
   assert.deepEqual([sized(700_000), sized(1_400_000), sized(2_800_000)], [8, 4, 2]);
-  const mixed = manifestOf(columns('a', [1, 64 * megabyte + 1, ...ones(198)]));
+  const mixed = manifestOf(columns('a', [1, 64 * megabyte + 1, 64 * megabyte, ...ones(197)]));
   assert.deepEqual(idsOf(mixed, { ...limits, train: 200 }).slice(0, 2), ['a0', 'a2']);
+});
+
+test('of a large data set 4000 training samples are compared, and 1000 of each other set', () => {
+  const ids = idsOf(manifestOf(columns('a', ones(4001)), columns('v', ones(1001)), columns('t', ones(1001))));
+  assert.deepEqual(
+    [...'avt'].map((set) => ids.filter((id) => id.startsWith(set)).length),
+    [4000, 1000, 1000],
+  );
 });
 
 test('a piece of a file and a stretch of a video are compared as such', () => {
@@ -50,12 +59,31 @@ test('a piece of a file and a stretch of a video are compared as such', () => {
   ]);
 });
 
+const manifest = manifestOf(columns('a', [1]));
+const check = { compared: { train: 1, validation: 0, test: 0 }, found: { validation: 0, test: 0 }, listed: [] };
+
 test('what a search found is known for the same data only', async (context) => {
   const folder = await temporaryFolder(context);
-  const manifest = manifestOf(columns('a', [1]));
-  const check = { compared: { train: 1, validation: 0, test: 0 }, found: { validation: 0, test: 0 }, listed: [] };
   assert.equal(await readSplitCheck(folder, manifest), null);
   await keepSplitCheck(folder, manifest, check);
   assert.deepEqual(await readSplitCheck(folder, manifest), check);
   assert.equal(await readSplitCheck(folder, { ...manifest, digest: 'sha256:2' }), null);
+});
+
+test('a kept search counts as used when it is read, and one of another version is not known', async (context) => {
+  const folder = await temporaryFolder(context);
+  const name = 'lookalikes/sha256-1.json';
+  await keepSplitCheck(folder, manifest, check);
+  await utimes(`${folder}/${name}`, 0, 0);
+  await readSplitCheck(folder, manifest);
+  assert.ok((await stat(`${folder}/${name}`)).mtimeMs > 0);
+  await writeFiles(folder, { [name]: JSON.stringify({ version: 0, check }) });
+  assert.equal(await readSplitCheck(folder, manifest), null);
+});
+
+test('a cache folder that keeps no search fails no job', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { lookalikes: 'a file where the folder would be' });
+  await keepSplitCheck(folder, manifest, check);
+  assert.equal(await readSplitCheck(folder, manifest), null);
 });

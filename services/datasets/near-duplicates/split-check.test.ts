@@ -187,3 +187,19 @@ it('reads pieces of a file on a disk and on a server, and names the most alike o
     assert.deepEqual([check.compared, isWhole], [{ train: 3, validation: 1, test: 2 }, false]);
   }
 });
+
+it('counts all copies and lists 24, equal ones by their ids and with the first of their originals', async () => {
+  await writeFile(path.join(folder, 'seven'), '7');
+  const ids = [...'abcdefghijklmnopqrstuvwxy'];
+  const inSet = (set: SplitName) => (id: string) => ({ set, id, path: 'seven' });
+  const samples = [
+    ...['first', 'second'].map(inSet('train')),
+    ...[...ids.slice(9), ...ids.slice(0, 9)].map(inSet('test')),
+  ];
+  const { check } = await checkSplits(samples, { fingerprints: numbers, dataRoot: folder });
+  assert.deepEqual(check.found, { validation: 0, test: 25 });
+  assert.deepEqual(
+    check.listed.map(({ id, other }) => `${id} ${other.id}`),
+    ids.slice(0, 24).map((id) => `${id} first`),
+  );
+});

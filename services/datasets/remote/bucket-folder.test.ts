@@ -27,7 +27,7 @@ async function listed(context: TestContext, objects: Parameters<typeof smallBuck
 
 test('classes of a bucket are listed over several pages, with the size of each sample', async (context) => {
   const cats = Object.fromEntries([1, 2, 3, 4, 5].map((i) => [`cat/${i}.png`, 'x'.repeat(i)]));
-  const others = { 'cat/6.tga': '', 'cat/.7.png': '', '.git/8.png': '', 'dog/deep/1.jpg': 'a dog' };
+  const others = { 'cat/6.tga': '', 'cat/.7.png': '', '.git/8.png': '', '.9.png': '', 'dog/deep/1.jpg': 'a dog' };
   const { lines, looked, warnings, told } = await listed(context, { ...cats, ...others });
   assert.deepEqual(lines, [...Object.keys(cats).map((id) => `${id} cat`), 'dog/deep/1.jpg dog']);
   assert.deepEqual([[...looked.bytes], told], [[1, 2, 3, 4, 5, 5], ['the list of s3://data']]);
@@ -45,6 +45,36 @@ test('tars of a bucket lie in folders of sets, or one is named', async (context)
   assert.deepEqual([await read(7), await read(0)], ['picture', '']);
   assert.deepEqual((await listed(context, objects, { source: 's3://data/old/0.tar' })).lines, ['0.tar/a.jpg 1']);
   assert.deepEqual((await listed(context, objects, { labels: 'numbers' })).samples.labels, ['1']);
+});
+
+test('tars that a pattern names are taken in the order of their names, and all have to be there', async (context) => {
+  const objects = { 'a.tar': tar, 'b.tar': tar, 'c.tar': tar, 'classes.txt': 'cat\ndog' };
+  const { lines } = await listed(context, objects, { source: 's3://data/{c,a}.tar' });
+  assert.deepEqual(lines, ['a.tar/a.jpg dog', 'c.tar/a.jpg dog']);
+  await assert.rejects(listed(context, objects, { source: 's3://data/{a,x,y}.tar' }), {
+    code: 'SourceNotFound',
+    message: 'spec.data.source: s3://data/{a,x,y}.tar: 2 of 3 tars are not there, such as x.tar',
+  });
+});
+
+test('a sample beside tars makes a folder of classes of them, but the names of classes are no text', async (context) => {
+  assert.deepEqual((await listed(context, { '0.tar': tar, 'a.png': '', 'cat/1.png': '' })).lines, ['cat/1.png cat']);
+  const objects = { '0.tar': tarFile({ 'a.txt': 'Hello', 'a.cls': '1' }), 'classes.txt': 'spam\nham' };
+  assert.deepEqual((await listed(context, objects, { of: texts })).lines, ['0.tar/a.txt ham']);
+});
+
+test('a list of any name is one where the job says so, and on a web server', async (context) => {
+  const objects = { list: 'path,label\n1.png,cat', '1.png': 'a' };
+  const address = `${await smallBucket(context, objects)}/data/list`;
+  for (const spec of [{ source: 's3://data/list', format: 'csv' }, { source: address }] as const) {
+    const { format, lines } = await listed(context, objects, spec);
+    assert.deepEqual([format, lines], ['csv', ['1.png cat']]);
+  }
+});
+
+test('the files of a folder may each be a group of their own', async (context) => {
+  const { lines } = await listed(context, { 'cat/1.png': '' }, { split: { ...split, group: 'path' } });
+  assert.deepEqual(lines, ['cat/1.png cat']);
 });
 
 test('a tar that changes while it is listed is refused', async (context) => {
@@ -85,6 +115,13 @@ const refusals: readonly (readonly [what: string, Record<string, string>, Partia
       {},
       'DataInvalid',
       /found no picture in "cow", "dog" \(1 \.tga\); expected one folder/,
+    ],
+    [
+      'more classes without samples than are named',
+      Object.fromEntries([...'abcdef'].map((name) => [`${name}/.keep`, ''])),
+      {},
+      'DataInvalid',
+      /found no picture in "a", "b", "c", "d", "e"; expected/,
     ],
     [
       'a packed tar',

@@ -3,7 +3,9 @@ import { test } from 'node:test';
 import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { indexDataSet } from '../index-data-set.ts';
+import { SampleList } from '../sample-list.ts';
 import { smallBucket } from './testing/small-bucket.ts';
+import { withoutMissing } from './without-missing.ts';
 
 test('a list in a bucket keeps the names of its labels, and its form, when a file is missing', async (context) => {
   const files = Array.from({ length: 10 }, (_, i) => `${i}.png`);
@@ -18,4 +20,18 @@ test('a list in a bucket keeps the names of its labels, and its form, when a fil
   const [whole, gap] = [await indexed('whole.jsonl'), await indexed('gap.jsonl')];
   assert.deepEqual([gap.missing, gap.manifest.classes, gap.labelForm], [['gone.png'], ['jump', 'run'], 'doccano']);
   assert.deepEqual(gap.manifest, whole.manifest);
+});
+
+test('a list without its missing files keeps its column of groups, and the rows that lack a value', () => {
+  const listed = new SampleList(
+    '/',
+    ['gone', 'here'].map((id) => ({ id, file: `/${id}`, label: 'cat' })),
+  );
+  listed.groupColumn = 'farm';
+  listed.lacking.push({ id: 'bare', column: 'label' });
+  const { ids, missing, groupColumn, lacking } = withoutMissing(listed, {
+    root: '/',
+    isThere: (file) => file === '/here',
+  });
+  assert.deepEqual([[...ids], missing, groupColumn, lacking], [['here'], ['gone'], 'farm', listed.lacking]);
 });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { it } from 'node:test';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { type ListedSample, SampleList } from '../sample-list.ts';
@@ -71,4 +72,23 @@ it('refuses too few groups, and too small a sample', () => {
 it('takes numbers for no classes, of which each would need two samples', () => {
   const list = listOf((place) => ({ label: String(place) }));
   assert.equal(choosingFolds(list, { ...spec, labels: 'numbers' }, { folds: 2, samplesMax: 10 }).foldOf.size, 10);
+});
+
+it('takes the samples whose ids have the lowest hashes', () => {
+  const [list, numbers] = [listOf(), { ...spec, labels: 'numbers' } as const];
+  const taken = (samplesMax: number) => [...choosingFolds(list, numbers, { folds: 2, samplesMax }).foldOf.keys()];
+  const hashed = taken(200).map((id) => `${createHash('sha256').update(`taken ${id}`).digest('hex')} ${id}`);
+  assert.deepEqual(
+    taken(6),
+    hashed
+      .sort()
+      .slice(0, 6)
+      .map((line) => line.split(' ')[1]),
+  );
+});
+
+it('takes just two samples of each class, and fewer where that is all there is', () => {
+  assert.equal(choosingFolds(listOf(), spec, { folds: 2, samplesMax: 4 }).foldOf.size, 4);
+  const three = listOf((place) => ({ set: place < 2 ? 'train' : place < 3 ? 'validation' : 'test' }));
+  assert.deepEqual([...choosingFolds(three, spec, { folds: 2, samplesMax: 3 }).foldOf.keys()], ['0', '1', '2']);
 });

@@ -17,6 +17,10 @@ test('one class is refused, and a folder of classes inside of it is proposed', (
   // One folder inside is no pair of classes, and neither are folders beside files.
   assert.throws(() => requireClasses(['all'], listed(['all/x/1.png', 'all'], ['all/x/2.png', 'all']), '/data'), one);
   assert.throws(() => requireClasses(['all'], listed(['all/x/1.png', 'all'], ['all/2.png', 'all']), '/data'), one);
+  assert.throws(
+    () => requireClasses(['all'], listed(['a/x/all/1.png', 'all'], ['a/y/all/1.png', 'all']), '/data'),
+    one,
+  );
   assert.throws(() => requireClasses(['all'], listed(['all/x/1.png', 'all'], ['all/y/1.png', 'all']), '/data'), {
     message: `${one.message}, as in "file:/data/all"`,
   });
@@ -61,4 +65,27 @@ test('each class needs a training sample, and five of those without one are name
     samples,
     sets.map(() => 'train'),
   );
+});
+
+test('an empty set is named by its folder, and in a job that repeats it is said that hashes decide', () => {
+  const [samples, sets] = [listed(['1', 'a'], ['2', 'b']), ['train', 'test'] as const];
+  const folders = { kind: 'explicit', train: 'learn', validation: 'check', test: 'exam' } as const;
+  assert.throws(() => requireSamples(samples, { sets, split: folders, dividedBy: 'folders' }), {
+    message: 'spec.data.split.validation: the validation set is empty (check); every set needs samples',
+  });
+  const stable = { kind: 'hash', train: 0.7, validation: 0.2, test: 0.1, isStable: true } as const;
+  assert.throws(
+    () => requireSamples(samples, { sets, split: stable, dividedBy: 'fractions' }),
+    /\(0\.2 of 2 samples\); every set needs samples: in a job that repeats their hashes decide/,
+  );
+});
+
+test('classes that validation or test lack are warned of, each with what follows from it', () => {
+  const samples = listed(...[...'ababab'].map((label, i) => [`${i}`, label] as const));
+  const warnings = (...others: SplitName[]) => requireTrainSamples(samples, ['train', 'train', ...others]);
+  assert.deepEqual(warnings('validation', 'validation', 'test', 'test'), []);
+  assert.deepEqual(warnings('validation', 'train', 'train', 'test'), [
+    'no validation sample shows b: the best epoch is chosen without looking at that',
+    'no test sample shows a: the test says nothing about that',
+  ]);
 });

@@ -66,6 +66,7 @@ for (const [what, before, after] of [
     'test train train train validation',
   ],
   ['never gives the last group of a class', 'train:a train:a test:b validation:c', 'test train train train'],
+  ['gives none but its own groups', 'test:a train:a train:a validation:b', 'test validation train train'],
   ['takes nothing where it has every class', 'train:ab train:a test:b', 'train train test'],
 ] as const) {
   test(`the training set ${what}`, () => {
@@ -79,4 +80,10 @@ test('a set that grows by a class gives back what no class needs, and a set with
   const { sets, ...groups } = groupsOf('train:a train:b train:b validation:a validation:a train:c');
   coverClasses(sets, groups, { train: 4, validation: 2, test: 0 });
   assert.equal(sets.join(' '), 'train validation train train validation train');
+});
+
+test('a set goes without a class whose groups training needs for other classes', () => {
+  const { sets, ...groups } = groupsOf('train:ab train:ac validation:d');
+  coverClasses(sets, groups, { train: 2, validation: 1, test: 0 });
+  assert.equal(sets.join(' '), 'train train validation');
 });

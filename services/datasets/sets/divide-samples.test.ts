@@ -79,6 +79,27 @@ test('groups that leave a set empty, and groups that a list divides, are said to
   assert.match(divideSamples(listed, { split, of: anySample }).warnings.join(), torn);
 });
 
+test('groups are torn where a class would otherwise not be trained, which numbers need not be', () => {
+  const list = samples(64, (i) => ({ likelyGroup: film(i), label: i % 4 === 0 ? `${i}` : '-1' }));
+  list.groupColumn = 'film';
+  const wholeBy = (labels: 'classes' | 'numbers') => divideSamples(list, { split, of: anySample, labels }).groupColumn;
+  assert.deepEqual([wholeBy('classes'), wholeBy('numbers')], [undefined, 'film']);
+});
+
+test('samples without a likely group are counted as none, whole or torn', () => {
+  const sets = ['train', 'validation', 'test'] as const;
+  const warnings = (more: (i: number) => Partial<ListedSample>) => {
+    const list = samples(30, (i) => ({ ...((i === 0 || i === 3) && { likelyGroup: 'pair' }), ...more(i) }));
+    list.groupColumn = 'group';
+    return divideSamples(list, { split, of: anySample }).warnings;
+  };
+  assert.match(warnings(() => ({})).join(), /^1 group of the column "group" stays whole/);
+  assert.deepEqual(
+    warnings((i) => ({ set: sets[i % 3] as SplitName })),
+    [],
+  );
+});
+
 const countsOf = (sets: readonly SplitName[]): number[] =>
   ['train', 'validation', 'test'].map((set) => sets.filter((one) => one === set).length);
 
@@ -102,6 +123,36 @@ test('likely groups stay whole when the missing set is taken, and no training se
   assert.deepEqual([tornOf(divided, film), new Set(divided.sets).size], [0, 3]);
   const untrained = samples(8, (i) => ({ set: i < 4 ? 'validation' : 'test' }));
   assert.deepEqual(countsOf(divideSamples(untrained, { split, of: anySample }).sets), [0, 4, 4]);
+});
+
+test('data with a training set alone gets no other', () => {
+  const { sets, warnings } = divideSamples(
+    samples(20, () => ({ set: 'train' })),
+    { split, of: anySample },
+  );
+  assert.deepEqual([countsOf(sets), warnings], [[20, 0, 0], []]);
+});
+
+test('in a stable division a sample stays in the set that was made, whatever is added', () => {
+  const setsOf = (count: number) => {
+    const list = samples(count, (i) => ({ set: i === 0 ? 'train' : 'validation' }));
+    return divideSamples(list, { split: { ...split, isStable: true }, of: anySample }).sets;
+  };
+  for (const count of [10, 20, 40]) assert.deepEqual(setsOf(80).slice(0, count), setsOf(count));
+});
+
+test('the validation set that is made of long videos shows their rare classes', () => {
+  const list = samples(61, (i) => {
+    const boxes = [{ label: i < 6 ? 1 + (i % 3) : 0, edges: [0, 0, 1, 1], isIgnored: false }] as const;
+    return {
+      label: '',
+      set: i < 60 ? 'train' : 'test',
+      regions: packRegions({ kind: 'boxes', width: 1, height: 1, boxes }),
+    };
+  });
+  list.regionNames = ['usual', 'dive', 'fall', 'flip'];
+  const { sets } = divideSamples(list, { split, of: anySample, labels: 'moments' });
+  for (const first of [0, 1, 2]) assert.deepEqual([sets[first], sets[first + 3]].sort(), ['train', 'validation']);
 });
 
 test('questions about one text move into the first set that has one of them', () => {
@@ -166,4 +217,7 @@ test('pictures of a rare object are spread over the folds, and only a label amon
   for (const number of [1, 2, 3, 4]) assert.equal(countsOf(setsOf(4, 'boxes', number).slice(0, 4))[2], 1);
   assert.throws(() => setsOf(1, 'boxes'), /found the class "rare" in one fold alone/);
   assert.equal(countsOf(setsOf(1, 'tags'))[2], 6);
+  // Without folds the objects decide nothing.
+  const plain = (count: number) => divideSamples(withRare(count), { split, of: anySample, labels: 'boxes' }).sets;
+  for (const count of [1, 2, 3, 4]) assert.deepEqual(plain(count), plain(0));
 });

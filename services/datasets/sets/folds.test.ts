@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import fc from 'fast-check';
-import { hasFolds, splitByFold } from './folds.ts';
+import { foldOfEach, hasFolds, splitByFold } from './folds.ts';
 import type { ToDivide } from './units.ts';
 
 const rest = { train: 0.8, validation: 0.1 };
@@ -75,5 +75,25 @@ test('too few groups for the folds, and a class that one fold alone has, are ref
       message: 'spec.data.split.fold: found 3 groups for 5 folds; expected at most 3 folds',
     });
     assert.throws(() => splitByFold(rare, { ...rest, fold }), /found the class "rare" in one fold alone; expected two/);
+  }
+});
+
+/** One sample for each letter, which is its class. */
+const lettered = (labels: string): ToDivide[] => [...labels].map((label, i) => ({ id: `${i}`, label }));
+
+test('there may be as many folds as samples, and at least two are needed', () => {
+  assert.deepEqual([...foldOfEach(lettered('abc'), 3)].sort(), [1, 2, 3]);
+  assert.equal(foldOfEach(lettered('ab'), 3), 'found 2 samples for 3 folds; expected at most 2 folds');
+  assert.equal(foldOfEach(lettered('a'), 3), 'found 1 sample for 3 folds; expected more samples');
+  const together = lettered('ab').map((sample) => ({ ...sample, group: 'all' }));
+  assert.equal(foldOfEach(together, 2), 'found 1 group for 2 folds; expected more groups');
+});
+
+test('of several classes in one fold alone the first by name is said', () => {
+  for (const labels of ['abcde', 'edcba']) {
+    assert.throws(
+      () => setsOfAll(lettered(labels), 2),
+      /the class "a" in one fold alone; expected two samples or more/,
+    );
   }
 });

@@ -77,3 +77,21 @@ test('samples in other groups lose those that they had', () => {
   );
   assert.deepEqual([other.length, other.at(2)], [2, undefined]);
 });
+
+test('samples without a value in the column belong to no likely group, and stretches keep their own', () => {
+  assert.equal(groupsOf(inColumn({ file: '/1' }, { file: '/2' })), null);
+  const stretch = { start: 0, end: 1 };
+  const samples = inColumn(
+    { file: '/1', likelyGroup: 'x', stretch },
+    { file: '/1', stretch },
+    { file: '/2', likelyGroup: 'x', stretch },
+    { file: '/3', group: 'own', stretch },
+    { file: '/3', group: 'own', stretch },
+  );
+  assert.deepEqual(groupsOf(samples), ['x', 'x', 'x', 'own', 'own']);
+});
+
+test('groups that samples have already are not said to be clips of one video', () => {
+  const named = inColumn({ file: '/1', group: 'own' }, { file: '/2', group: 'own' });
+  assert.equal(likelyGroups(named, { sourceOf: videoOfClip }), null);
+});

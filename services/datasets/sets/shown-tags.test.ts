@@ -46,4 +46,6 @@ test('five of the labels that a set lacks are named', () => {
   const all = [...'abcdefg'];
   const { warnings } = shownTags(listed([all, all, []]), ['train', 'validation', 'test'], 'list.csv');
   assert.deepEqual(warnings, ['no test sample has a, b, c, d, e and 2 more: the test says nothing about that']);
+  const five = shownTags(listed([all, all, ['f', 'g']]), ['train', 'validation', 'test'], 'list.csv');
+  assert.deepEqual(five.warnings, ['no test sample has a, b, c, d, e: the test says nothing about that']);
 });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { ListedSample } from '../sample-list.ts';
@@ -115,4 +116,28 @@ test('in a stable division a sample keeps its set whatever comes or goes, and gr
     const count = [...sets.values()].filter((one) => one === set).length;
     assert.ok(count > 240 && count < 360, `${set}: ${count}`);
   }
+});
+
+test('a stable division cuts the range of the hash of a sample, or of its group', () => {
+  const setOf = (name: string): string => {
+    const [first = 0] = createHash('sha256').update(name).digest();
+    return first < 128 ? 'train' : first < 224 ? 'validation' : 'test';
+  };
+  const samples = Array.from({ length: 40 }, (_, i) => ({
+    id: `${i}`,
+    label: 'a',
+    ...(i % 2 === 1 && { group: `g${i}` }),
+  }));
+  assert.deepEqual(
+    splitSamples(samples, { train: 4, validation: 3, test: 1, isStable: true }),
+    samples.map(({ id, group }) => setOf(group ? `group ${group}` : `sample ${id}`)),
+  );
+});
+
+test('a set with half of its share stays as it is, and one with less is filled', () => {
+  const tested = (singles: number): number => {
+    const samples = Array.from({ length: 8 + singles }, (_, i) => ({ id: `${i}`, label: i < 8 ? 'usual' : `${i}` }));
+    return splitSamples(samples, { train: 6, validation: 1, test: 1 }).filter((set) => set === 'test').length;
+  };
+  assert.deepEqual([tested(8), tested(9)], [1, 2]);
 });

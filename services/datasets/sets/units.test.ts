@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { unitsOf } from './units.ts';
+
+test('a group has the class of most of its samples, and of equal ones the first by name', () => {
+  const samples = ['b x', 'a x', 'c', 'b x', 'b y', 'a y'].map((line, i) => {
+    const [label = '', group] = line.split(' ');
+    return { id: `${i}`, label, ...(group && { group }) };
+  });
+  const { labels, sizes, ofSamples, countsOf, hasGroups, showSeveral } = unitsOf(samples);
+  assert.deepEqual(
+    [labels, sizes, [...ofSamples]],
+    [
+      ['b', 'c', 'a'],
+      [3, 1, 2],
+      [0, 0, 1, 0, 2, 2],
+    ],
+  );
+  assert.deepEqual(
+    [0, 1].map((unit) => Object.fromEntries(countsOf(unit))),
+    [{ a: 1, b: 2 }, { c: 1 }],
+  );
+  assert.deepEqual([hasGroups, showSeveral], [true, false]);
+});
+
+test('a group shows all that its samples show', () => {
+  const samples = [
+    ['run', 'jump'],
+    ['run', 'fall'],
+  ].map((shows, i) => ({ id: `${i}`, label: '', group: 'x', shows }));
+  const { countsOf, showSeveral } = unitsOf(samples);
+  assert.deepEqual([Object.fromEntries(countsOf(0)), showSeveral], [{ run: 2, jump: 1, fall: 1 }, true]);
+});
