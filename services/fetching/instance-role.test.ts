@@ -12,6 +12,14 @@ test("a machine is asked for a role where its firmware is Amazon's, or the envir
   assert.equal(variables.AWS_EC2_METADATA_DISABLED, 'true');
   await writeFiles(firmware, { board_asset_tag: 'i-0123456789abcdef0\n' });
   assert.equal(await may({}), true);
-  const told = ['true', 'TRUE', 'false', ''].map((disabled) => may({ AWS_EC2_METADATA_DISABLED: disabled }));
-  assert.deepEqual(await Promise.all(told), [false, false, true, true]);
+  const told = ['true', 'TRUE', 'false', 'False', ''].map((disabled) => may({ AWS_EC2_METADATA_DISABLED: disabled }));
+  assert.deepEqual(await Promise.all(told), [false, false, true, true, true]);
+});
+
+test("Amazon's name as the vendor or on the chassis is enough", async (context) => {
+  for (const file of ['sys_vendor', 'chassis_asset_tag']) {
+    const firmware = await temporaryFolder(context);
+    await writeFiles(firmware, { [file]: 'Amazon EC2\n' });
+    assert.equal(await mayAskInstance({}, firmware), true, file);
+  }
 });

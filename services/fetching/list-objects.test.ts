@@ -37,3 +37,27 @@ it('refuses an answer that is no list of objects', async (context) => {
     message: 'data: s3://pictures/cat/ cannot be listed: its server answers with no list of objects',
   });
 });
+
+it('asks for page after page, for folders only where wanted, and leaves out objects that stand for folders', async (context) => {
+  const queries: string[] = [];
+  const server = createServer(({ url = '' }, response) => {
+    queries.push(url.replace('/pictures/?list-type=2&encoding-type=url&', ''));
+    const objects = ['set/', 'set/cat/', 'set/cat/1.png'].map(
+      (key) => `<Contents><Key>${key}</Key><Size>7</Size><ETag>&#34;e&#34;</ETag></Contents>`,
+    );
+    const next = `<IsTruncated>${!url.includes('token')}</IsTruncated><NextContinuationToken>a+&amp;b</NextContinuationToken>`;
+    response.end(`<ListBucketResult>${next}${objects.join('')}</ListBucketResult>`);
+  });
+  const root = bucketRoot('s3://pictures/set', 'data', {
+    endpoint: `http://127.0.0.1:${await listeningPort(context, server)}`,
+  });
+  for await (const { objects } of listObjects(root, '', { field: 'data', isFlat: false })) {
+    assert.deepEqual(objects, [{ path: 'cat/1.png', bytes: 7, etag: '"e"' }]);
+  }
+  await listObjects(root, 'a (b)/', { field: 'data', isFlat: true }).next();
+  assert.deepEqual(queries, [
+    'prefix=set%2F',
+    'prefix=set%2F&continuation-token=a%2B%26b',
+    'prefix=set%2Fa%20%28b%29%2F&delimiter=%2F',
+  ]);
+});

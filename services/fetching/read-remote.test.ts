@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import { type TestContext, test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import { listeningPort } from '../../test/support/loopback-proxy.ts';
 import { type ReadOptions, readRemote } from './read-remote.ts';
 import { webServer } from './web-server.ts';
@@ -27,6 +29,24 @@ test('a file of the largest size is read, and a part of one tells the length of 
     etag: null,
     fileBytes: 70,
   });
+});
+
+test('a file that was stored packed is read, though its server says the packed length', async (context) => {
+  const packed = gzipSync('12345');
+  const { bytes } = await read(context, (_, response) =>
+    response.writeHead(200, { 'content-encoding': 'gzip', 'content-length': packed.length }).end(packed),
+  );
+  assert.equal(bytes.toString(), '12345');
+});
+
+test('the connection of an answer that nobody reads is let go', async (context) => {
+  let closed: Promise<unknown> = Promise.resolve();
+  const unfinished: RequestListener = (_, response) => {
+    closed = once(response, 'close');
+    response.writeHead(404).write('no, because');
+  };
+  await assert.rejects(read(context, unfinished), { code: 'SourceNotFound' });
+  await closed;
 });
 
 const refusals: readonly (readonly [what: string, RequestListener, reason: string, Partial<ReadOptions>?])[] = [

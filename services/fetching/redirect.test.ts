@@ -45,6 +45,9 @@ for (const [from, location, reason] of [
   [outside, 'http://cdn.example/x', /^its server leads to http; expected https all the way$/],
   [outside, 'https://me:secret@cdn.example/x', /^its server leads to a user or password; expected an address without/],
   [outside, 'https://', /an address that cannot be read/],
+  [outside, 'https://me@cdn.example/x', /leads to a user or password/],
+  [outside, 'https://:secret@cdn.example/x', /leads to a user or password/],
+  [outside, 'https://minio.cluster:9000/', /^its server leads to minio\.cluster:9000, which is inside/],
   ...insideHosts.map((host) => [outside, `https://${host}/x`, /, which is inside of this network; expected/] as const),
 ] as const) {
   test(`${from} may not lead to ${location}`, async () => {
@@ -56,3 +59,20 @@ for (const [from, location, reason] of [
     assert.equal(found.mayPass, false);
   });
 }
+
+test('each private range is inside up to its last address, and no further', async () => {
+  const mayLeadTo = async (address: string) =>
+    (await redirectTarget(new URL(outside), 'https://other.example/', async (host) =>
+      host === 'other.example' ? [address] : lookup(host),
+    )) instanceof URL;
+  for (const [last, beside] of [
+    ['10.255.255.255', '11.0.0.0'],
+    ['100.127.255.255', '100.63.255.255'],
+    ['127.255.255.255', '126.255.255.255'],
+    ['172.31.255.255', '172.15.255.255'],
+    ['192.168.255.255', '192.169.0.0'],
+    ['febf::1', 'fec0::1'],
+  ] as const) {
+    assert.deepEqual([await mayLeadTo(last), await mayLeadTo(beside)], [false, true], last);
+  }
+});

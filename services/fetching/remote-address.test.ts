@@ -20,6 +20,10 @@ for (const [source, message] of [
   ['https://host/..%2Fnet.h5', /expected one file/],
   ['https://host/%zz.h5', /found https:\/\/host\/%zz\.h5; expected one file/],
   ['https://me:secret@host/net.h5', /found a user or password in front of host; expected an address without/],
+  ['https://secret@host/net.h5', /found a user or password in front of host/],
+  ['https://:secret@host/net.h5', /found a user or password in front of host/],
+  ['https://?key=secret', /found https:\/\/\?…; expected an address such as/],
+  ['s3://bucket/./net.h5', /expected a key without the parts/],
 ] as const) {
   test(`refused, without the secret in it: ${source}`, () => {
     assert.throws(
@@ -45,4 +49,10 @@ test('an address has a name, a digest where it says one, and a form without its 
   assert.ok(bucket.url.pathname.endsWith('/a%20%28b%29/50%25/net%2B1.h5'), bucket.url.href);
   assert.deepEqual([bucket.name, bucket.shown], ['net+1.h5', 's3://bucket/a (b)/50%/net+1.h5']);
   assert.deepEqual(['http://a', 's3://a', 'file:a', 'hf:a/b'].map(isRemote), [true, true, false, false]);
+});
+
+test('a model may be any kind of file that Thaw reads, in a folder of any name', () => {
+  for (const name of ['a.h5', 'a.hdf5', 'a.KERAS', 'a.onnx', 'a.safetensors', 'model.json']) {
+    assert.equal(parseAddress(`https://host/s3:/${name}`).name, name);
+  }
 });

@@ -12,6 +12,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { limitInstanceRole, mayAskInstance } from './instance-role.ts';
 import { type FoundKeys, keyFinder } from './s3-keys.ts';
+import { s3Bucket } from './s3-server.ts';
 
 const before = { ...process.env };
 const secretAccessKey = 'hunter2';
@@ -139,6 +140,30 @@ it('looks again where keys could not be renewed at once', async (context) => {
 it('says that there are none', async (context) => {
   await withHome(context, {});
   assert.deepEqual(await find(), { keys: null, reason: 'Could not load credentials from any providers' });
+});
+
+it('looks only once where there are none', async (context) => {
+  const log = path.join(await temporaryFolder(context), 'log');
+  await withHome(context, { config: `[default]\ncredential_process = printf . >> ${log}\n` });
+  const finding = keyFinder(process.env);
+  assert.equal((await finding()).keys, null);
+  await rm(log);
+  assert.equal((await finding()).keys, null);
+  await assert.rejects(readFile(log), { code: 'ENOENT' });
+});
+
+it('a bucket signs with the keys of a profile, unless variables give some', async (context) => {
+  await withHome(context, {
+    credentials: `[default]\naws_access_key_id = AKIAPROFILE\naws_secret_access_key = ${secretAccessKey}\n`,
+  });
+  const signer = async (keys: object) => {
+    const { server, url } = s3Bucket('photos', { ...keys, variables: process.env });
+    return (await server.readable(url, 60)).searchParams.get('X-Amz-Credential')?.split('/')[0];
+  };
+  assert.deepEqual(
+    [await signer({}), await signer({ accessKeyId: 'AKIAOWN', secretAccessKey })],
+    ['AKIAPROFILE', 'AKIAOWN'],
+  );
 });
 
 it('asks for the role of an instance only on one, or where an endpoint is set', async (context) => {

@@ -140,3 +140,41 @@ test('an answer that sends a request elsewhere names the region in a header or i
   assert.deepEqual(await Promise.all([regionOf(200), regionOf(403), regionOf(301, 'no.region/')]), [null, null, null]);
   assert.equal(await regionIn(new Response(xml('InvalidRequest'), { status: 400 })), null);
 });
+
+const question = { bucket: 'models', region: 'us-east-1', anonymousBecause: null };
+const refusalTo = (status: number, code: string, region?: string) =>
+  s3Refusal(new Response(xml(code), { status, headers: region ? { 'x-amz-bucket-region': region } : {} }), question);
+
+test('a bucket is said to lie elsewhere only where another region is the reason', async () => {
+  for (const [status, code, region, isMoved] of [
+    [301, '', 'eu-west-1', true],
+    [307, '', 'eu-west-1', true],
+    [400, 'IllegalLocationConstraintException', 'eu-west-1', true],
+    [400, 'AuthorizationHeaderMalformed', 'us-east-1', false],
+    [403, 'AccessDenied', 'eu-west-1', false],
+  ] as const) {
+    assert.equal(
+      /lies in the region/.test((await refusalTo(status, code, region)).reason),
+      isMoved,
+      `${status} ${code}`,
+    );
+  }
+});
+
+test('an error is explained, or asked again, by its code whatever its status', async () => {
+  for (const [code, meaning] of Object.entries({
+    NoSuchBucket: 'there is no bucket models at this endpoint',
+    NoSuchKey: 'the bucket models has no such key; expected s3://models/ and',
+    AccessDenied: 'AWS_ACCESS_KEY_ID may not read it',
+    AllAccessDisabled: 'AWS_ACCESS_KEY_ID may not read it',
+    InvalidAccessKeyId: 'it does not know AWS_ACCESS_KEY_ID',
+    SignatureDoesNotMatch: 'the request is not signed as it expects',
+    InvalidToken: 'AWS_SESSION_TOKEN does not belong to AWS_ACCESS_KEY_ID',
+  })) {
+    const { reason, mayPass } = await refusalTo(400, code);
+    assert.ok(reason.startsWith(`its server says 400 ${code}: ${meaning}`) && !mayPass, reason);
+  }
+  for (const code of ['SlowDown', 'InternalError', 'ServiceUnavailable']) {
+    assert.equal((await refusalTo(400, code)).mayPass, true, code);
+  }
+});

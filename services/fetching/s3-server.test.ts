@@ -43,3 +43,49 @@ test('credentials with a line break are refused by the name of their variable', 
       message: new RegExp(`^${name}: found a line break`),
     });
 });
+
+test('no address is signed with credentials that have a line break', async () => {
+  const { server, url } = s3Bucket('photos', { ...keys, sessionToken: 'a\nb' });
+  await assert.rejects(server.readable(url, 60), { code: 'SetupMissing' });
+});
+
+/** Stands in for the network with a server that denies everything, and names this region. Returns the addresses asked for. */
+function sendingOnTo(context: TestContext, region: string): string[] {
+  const addresses: string[] = [];
+  context.mock.method(globalThis, 'fetch', async (url: URL) => {
+    addresses.push(url.href);
+    return new Response(null, { status: 400, headers: { 'x-amz-bucket-region': region } });
+  });
+  return addresses;
+}
+
+test('a bucket of AWS is asked once more in its own region, and from then on there', async (context) => {
+  const addresses = sendingOnTo(context, 'eu-west-1');
+  const { server, url } = s3Bucket('photos', keys);
+  for (const name of ['a.png', 'b.png']) await server.ask(new URL(name, url), {}, context.signal);
+  const home = 'https://photos.s3.eu-west-1.amazonaws.com';
+  assert.deepEqual(addresses, [`${url}a.png`, `${home}/a.png`, `${home}/b.png`]);
+  const { origin, searchParams } = await server.readable(new URL('a.png', url), 60);
+  assert.deepEqual([origin, searchParams.get('X-Amz-Credential')?.split('/')[2]], [home, 'eu-west-1']);
+});
+
+test('a bucket at another endpoint is never looked for at AWS', async (context) => {
+  const addresses = sendingOnTo(context, 'eu-west-1');
+  const { server, url } = s3Bucket('photos', { ...keys, endpoint: 'http://minio.invalid' });
+  await server.ask(url, {}, context.signal);
+  assert.deepEqual(addresses, ['http://minio.invalid/photos/']);
+});
+
+test('a refusal names the bucket', async () => {
+  const endpoint = 'http://minio.invalid';
+  const { reason } = await s3Bucket('photos', { endpoint }).server.refusal(
+    new Response('<Code>NoSuchBucket</Code>', { status: 404 }),
+  );
+  assert.equal(reason, 'its server says 404 NoSuchBucket: there is no bucket photos at this endpoint');
+});
+
+test('a request that is given up fails with the reason for that', async (context) => {
+  const endpoint = `http://127.0.0.1:${await listeningPort(context, createServer())}`;
+  const { server, url } = s3Bucket('photos', { endpoint });
+  await assert.rejects(server.ask(url, {}, AbortSignal.abort(new Error('nothing came'))), { message: 'nothing came' });
+});

@@ -25,11 +25,17 @@ test('a server that is busy may be asked again, after the time that it says', ()
   assert.ok(soon > 55 && soon <= 60, `${soon}`);
 });
 
+test('a server that names a time is not asked a moment before it', (context) => {
+  context.mock.method(Date, 'now', () => 900);
+  assert.equal(refusalOf(answer(503, { 'retry-after': new Date(2000).toUTCString() }), 'busy').afterSeconds, 2);
+});
+
 test('an answer is packed where fetch would unpack it', () => {
   const packing = (name: string) => packingOf(answer(200, { 'content-encoding': name }));
   assert.deepEqual(['gzip', 'x-gzip', 'aws-chunked,br', 'aws-chunked', 'identity'].map(packing), [
     ...['gzip', 'x-gzip', 'aws-chunked,br', null, null],
   ]);
+  for (const name of ['deflate', 'zstd', 'compress', 'GZIP']) assert.equal(packing(name), name);
 });
 
 test('a source is being uploaded until the upload is whole', async (context) => {
@@ -71,6 +77,8 @@ test('what the hub refuses is explained by who asked', async () => {
   assert.match(await reason(403, { 'x-error-code': 'GatedRepo' }, account), /has no access/);
   assert.match(await reason(404, { 'x-error-code': 'RevisionNotFound' }), /no revision "v9"/);
   assert.match(await reason(403), /gives no access/);
+  assert.match(await reason(401, { 'x-error-message': 'Invalid credentials' }), /there is no model owner\/model/);
+  assert.match(await reason(401, { 'x-error-message': 'The token has expired' }, account), /does not accept HF_TOKEN/);
   assert.match(await reason(418), /the hub says 418/);
 });
 
@@ -79,7 +87,7 @@ test('a mirror is named by its plain address, and nobody is asked offline', asyn
   const { endpoint, isOffline } = await openHub(name, { endpoint: 'https://mirror.example/hub//' });
   assert.deepEqual([endpoint, isOffline], ['https://mirror.example/hub', false]);
   assert.equal((await openHub(name)).endpoint, 'https://huggingface.co');
-  for (const odd of ['ftp://a', 'a b', 'https://u:p@a', 'https://a?b']) {
+  for (const odd of ['ftp://a', 'a b', 'https://u:p@a', 'https://u@a', 'https://:p@a', 'https://a?b', 'https://a#b']) {
     await assert.rejects(openHub(name, { endpoint: odd }), { code: 'SetupMissing' }, odd);
   }
   const offline = await openHub(name, { isOffline: true });
@@ -94,6 +102,13 @@ test('a bucket of AWS is a host, unless its name has a dot, and at another endpo
   assert.equal(urlOf('photos', { endpoint: 'http://minio:9000/' }), 'http://minio:9000/photos/');
   const wrong = [{ region: 'eu west' }, { endpoint: 'minio:9000' }, { accessKeyId: 'a' }, { secretAccessKey: 'a' }];
   for (const environment of wrong) assert.throws(() => s3Bucket('photos', environment), { code: 'SetupMissing' });
+  for (const endpoint of ['a b', 'http://u@minio', 'http://:p@minio', 'http://minio?a', 'http://minio#a']) {
+    assert.throws(
+      () => s3Bucket('photos', { endpoint }),
+      { message: /^AWS_ENDPOINT_URL: found an address that/ },
+      endpoint,
+    );
+  }
 });
 
 test('an address that is signed is for one method and a time', async () => {
@@ -104,6 +119,7 @@ test('an address that is signed is for one method and a time', async () => {
   assert.deepEqual([read.pathname, read.searchParams.get('X-Amz-Expires')], ['/a%20b.png', '60']);
   assert.notEqual(read.searchParams.get('X-Amz-Signature'), write.searchParams.get('X-Amz-Signature'));
   assert.doesNotMatch(read.href, /secret/);
+  assert.equal(read.searchParams.get('X-Amz-Security-Token'), 'session');
   const open = s3Bucket('photos', {});
   assert.equal((await open.server.readable(object, 60)).href, object.href);
 });
@@ -116,7 +132,7 @@ test('files below a place have addresses with its folder, and their own names', 
     ['http://minio:9000/photos/a/b/c%20d/%231%3F.png', 's3://photos/a/b/c d/#1?.png'],
   );
   assert.deepEqual([bucket.prefix, bucketRoot('s3://photos', 'x', {}).prefix], ['a/b/', '']);
-  for (const odd of ['s3://p', 's3://photos/../x', 'photos/a']) {
+  for (const odd of ['s3://p', 's3://photos/../x', 's3://photos/./x', 'photos/a']) {
     assert.throws(() => bucketRoot(odd, 'spec.data.source', {}), {
       code: 'JobInvalid',
       message: /^spec\.data\.source: /,
@@ -127,4 +143,16 @@ test('files below a place have addresses with its folder, and their own names', 
   assert.equal(web.list.url.search, '?key=secret');
   assert.equal(web.fileAt('a b.png').url.href, 'https://host.example/data/a%20b.png');
   assert.throws(() => webRoot('https://u:p@host.example/l.csv', 'x'), { code: 'JobInvalid' });
+});
+
+test('a list is refused that has no address, a user, a password or a fragment, and no secret is quoted', () => {
+  for (const [list, found] of [
+    ['https://?key=secret', 'https://?…'],
+    ['https://me@host.example/l.csv', 'https://…@host.example/l.csv'],
+    ['https://:secret@host.example/l.csv', 'https://…@host.example/l.csv'],
+    ['https://host.example/l.csv?key=secret#a', 'https://host.example/l.csv?…#a'],
+  ] as const) {
+    const message = `data: found ${found}; expected https://HOST/LIST.csv`;
+    assert.throws(() => webRoot(list, 'data'), { code: 'JobInvalid', message });
+  }
 });

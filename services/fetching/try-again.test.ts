@@ -52,3 +52,16 @@ test('what has an answer is not asked for again', async () => {
   const answer = new ThawError('SourceNotFound', 'there is no such model');
   assert.deepEqual(await meeting([answer]), { outcome: answer, pauses: [], said: [] });
 });
+
+test('a disk that fails is not tried again, but a connection is', async () => {
+  const failing = (code: string): Error => Object.assign(new Error(code), { code });
+  for (const error of ['ENOSPC', 'EDQUOT', 'EROFS', 'EACCES', 'EIO'].map(failing)) {
+    assert.equal((await meeting([error])).outcome, error);
+  }
+  assert.equal((await meeting([failing('ECONNRESET')])).outcome, 'done');
+});
+
+test('just five minutes are waited for, and a wait of no time counts as a try', async () => {
+  const { outcome, pauses } = await meeting([busy({ 'retry-after': '300' }), busy({ 'retry-after': '0' })]);
+  assert.deepEqual([outcome, pauses], ['done', [300_000, 100]]);
+});

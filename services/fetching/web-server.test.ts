@@ -18,3 +18,21 @@ test('credentials follow a redirect within their server, and other headers to an
   await webServer.ask(new URL('/a', first), { range: 'bytes=1-', authorization: 'token' }, context.signal);
   assert.deepEqual(seen, ['/a bytes=1- token', '/b bytes=1- token', '/c bytes=1- undefined']);
 });
+
+test('only a redirect that names a place is followed, and a circle is not asked for again', async (context) => {
+  const server = createServer(({ url = '' }, response) => {
+    const [, status, next] = url.split('/');
+    response.writeHead(Number(status), next ? { location: next === 'again' ? url : `/${next}` } : {}).end();
+  });
+  const address = `http://127.0.0.1:${await listeningPort(context, server)}`;
+  const ask = async (place: string) => {
+    const answer = await webServer.ask(new URL(place, address), {}, context.signal);
+    return answer instanceof Response ? answer.status : answer;
+  };
+  for (const status of [301, 302, 303, 307, 308]) assert.equal(await ask(`/${status}/200`), 200);
+  assert.deepEqual([await ask('/201/200'), await ask('/302')], [201, 302]);
+  assert.deepEqual(await ask('/302/again'), {
+    reason: 'its server leads on 10 times; expected the file',
+    mayPass: false,
+  });
+});

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
@@ -82,6 +82,21 @@ test('a commit of the client is found by a branch or by itself, with its links a
   };
   const names = ['config.json 8', 'model.safetensors 5000'];
   assert.deepEqual(await Promise.all(['main', commit, 'v2', 'd'.repeat(40)].map(namesAt)), [names, names, null, null]);
-  await rm(path.join(snapshot, 'model.safetensors'));
+  await rename(path.join(snapshot, 'model.safetensors'), path.join(snapshot, 'model.safetensors.index.json'));
   assert.equal(await namesAt('main'), null);
+});
+
+test('files of the client have the digests that the hub lists, a large one also that of its pointer', async (context) => {
+  const commit = 'c'.repeat(40);
+  const cache = await clientCache(context, commit);
+  await writeFile(path.join(cache, 'models--owner--net', 'refs', 'main'), `${commit}\n`);
+  const sha256 = createHash('sha256').update(files['model.safetensors']).digest('hex');
+  // The blobs are from `git hash-object`, of the small file and of the large one's pointer in Git LFS.
+  assert.deepEqual(await clientCommit(cache, { repository: 'owner/net', revision: 'main' }), {
+    commit,
+    files: [
+      { name: 'config.json', bytes: 8, sha256: null, blob: '4a036f56bb619924ec4189bd84ed716c766971ae' },
+      { name: 'model.safetensors', bytes: 5000, sha256, blob: 'b643742d3b303b6328a71d90210926cfc2418a5e' },
+    ],
+  });
 });

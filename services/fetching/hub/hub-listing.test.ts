@@ -2,17 +2,18 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { type TestContext, test } from 'node:test';
 import { listeningPort } from '../../../test/support/loopback-proxy.ts';
-import { commitOf, filesOf } from './hub-listing.ts';
+import { commitOf, filesOf, HubUnreachable } from './hub-listing.ts';
 import { openHub } from './hub-server.ts';
 
 const name = { repository: 'owner/net', revision: 'v1' };
 const [commit, blob, sha256] = ['a'.repeat(40), 'b'.repeat(40), 'c'.repeat(64)];
 
-/** A hub that has these answers below the model's address; a number is a status, and anything else is not there. */
-async function hubWith(context: TestContext, answers: Readonly<Record<string, object | number>>) {
+/** A hub that has these answers below the model's address; a number is a status, a text a redirect, and anything else is not there. */
+async function hubWith(context: TestContext, answers: Readonly<Record<string, object | number | string>>) {
   const server = createServer(({ url = '' }, response) => {
     const answer = answers[url.replace('/api/models/owner/net', '')] ?? 404;
     if (typeof answer === 'number') response.writeHead(answer).end();
+    else if (typeof answer === 'string') response.writeHead(302, { location: answer }).end();
     else response.end(JSON.stringify(answer));
   });
   return openHub(name, { endpoint: `http://127.0.0.1:${await listeningPort(context, server)}` });
@@ -60,4 +61,25 @@ test('the files of a branch stand in for those of its commit only where that is 
   const forbidden = await hubWith(context, { [`/tree/${commit}`]: 403, '/tree/v1': [file('config.json')] });
   await assert.rejects(filesOf(forbidden, name, commit), /the hub gives no access to owner\/net/);
   await assert.rejects(filesOf(await hubWith(context, {}), name, commit), /there is no model owner\/net/);
+});
+
+test('the folder of a named file is looked for in the branch too, and may not be forbidden', async (context) => {
+  const namesWith = async (folder: object | number) => {
+    const hub = await hubWith(context, { [`/tree/${commit}`]: [], '/tree/v1/onnx': folder });
+    return (await filesOf(hub, { ...name, file: 'onnx/a.onnx' }, commit)).map((listed) => listed.name);
+  };
+  assert.deepEqual(await namesWith([file('onnx/a.onnx')]), ['onnx/a.onnx']);
+  await assert.rejects(namesWith(403), /the hub gives no access to owner\/net/);
+});
+
+test('a hub that is busy or leads in a circle is out of reach, and is named', async (context) => {
+  for (const [answer, reason] of [
+    [503, 'the hub says 503 Service Unavailable'],
+    ['v1', 'its server leads on 10 times; expected the file'],
+  ] as const) {
+    const hub = await hubWith(context, { '/revision/v1': answer });
+    const thrown = await commitOf(hub, name, { triesMax: 1 }).catch((error: unknown) => error);
+    assert.ok(thrown instanceof HubUnreachable);
+    assert.equal(thrown.message, `${hub.endpoint}: ${reason}`);
+  }
 });

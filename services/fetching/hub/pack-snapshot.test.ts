@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { copyFile, mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
@@ -29,4 +30,21 @@ test('a packed model opens from another cache folder, though no hub answers ther
     assert.deepEqual(await readFile((await copied.fetch('config.json'))?.file ?? ''), config);
   }
   assert.equal(packed.length, 3, 'one file and two notes');
+});
+
+test('files that are named by what the model has are packed instead, before the notes, each with its digest', async (context) => {
+  const { endpoint, close } = await smallHub({ 'config.json': Buffer.from('{}'), 'net.onnx': Buffer.from('graph') });
+  context.after(close);
+  const packed = await packSnapshot('hf:owner/net', {
+    hub: { endpoint },
+    cacheDirectory: await temporaryFolder(context),
+    scratch: await temporaryFolder(context),
+    names: ['config.json'],
+    namesInstead: ({ files }) => files.map(({ name }) => name).filter((name) => name.endsWith('.onnx')),
+  });
+  assert.match(packed.map((file) => file.path).join(), /^sources\/\w+\/net\.onnx(,sources\/hub\/\w+\.json){2}$/);
+  for (const { place, bytes, sha256 } of packed) {
+    const content = await readFile(place);
+    assert.deepEqual([bytes, sha256], [content.length, createHash('sha256').update(content).digest('hex')]);
+  }
 });

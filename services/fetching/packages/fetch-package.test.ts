@@ -2,12 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import type { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { zipBytes } from '../../../test/support/fixtures/zip-bytes.ts';
+import { programsOnPath } from '../../setup/testing/shell-programs.ts';
 import { unpackArchive, withPackage } from './fetch-package.ts';
 import type { PinnedPackage } from './package-pins.ts';
 
@@ -76,5 +78,24 @@ for (const [registry, client] of [
       },
     );
     assert.deepEqual(said, [`${from} for example:lesions`]);
+  });
+}
+
+for (const [registry, call] of [
+  ['pypi', /^python3 -m pip download /],
+  ['npm', /^npm pack --silent lesions@1\.0 --pack-destination /],
+] as const) {
+  test(`a package of ${registry} is fetched by its client, and lies unpacked for as long as it is used`, async (context) => {
+    // Both clients are told their folder last. To unpack is to copy here.
+    const download = 'for last; do :; done; printf weights > "$last/archive"';
+    const python3 = `if [ "$1" = -c ]; then mkdir "$4" && cp "$3" "$4/model"; else ${download}; fi`;
+    const { calls } = await programsOnPath(context, { npm: download, python3 });
+    const sha256 = createHash('sha256').update('weights').digest('hex');
+    const { folder, model } = await withPackage({ ...pin, registry, sha256 }, { what: 'a test' }, async (folder) => ({
+      folder,
+      model: await readFile(path.join(folder, 'model'), 'utf8'),
+    }));
+    assert.deepEqual([model, existsSync(path.dirname(folder))], ['weights', false]);
+    assert.match((await calls())[0] ?? '', call);
   });
 }

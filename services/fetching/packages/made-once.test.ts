@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -30,4 +30,12 @@ test('one that fails leaves nothing behind', async (context) => {
   });
   await assert.rejects(failing, /disk full/);
   assert.deepEqual(await readdir(parent), []);
+});
+
+test('a folder that cannot be given its name is not said to be there', async (context) => {
+  const folder = path.join(await temporaryFolder(context), 'pictures');
+  await assert.rejects(
+    madeOnce(folder, (work) => rm(work, { recursive: true })),
+    { code: 'ENOENT' },
+  );
 });

@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { createServer, type OutgoingHttpHeaders } from 'node:http';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { listeningPort } from '../../test/support/loopback-proxy.ts';
+import { download } from './download.ts';
+import { parseAddress } from './remote-address.ts';
+
+type Answer = readonly [status: number, headers?: OutgoingHttpHeaders, body?: string];
+
+/** Goes on with a file of just the largest size, of which `begun` is there. Gives its content, and the ranges asked for. */
+async function continued(context: TestContext, begun: string, ...answers: readonly Answer[]) {
+  const ranges: string[] = [];
+  const server = createServer(({ headers: { range = 'all' } }, response) => {
+    const [status, headers, body] = answers[ranges.push(range) - 1] ?? [404];
+    response.writeHead(status, headers).end(body);
+  });
+  const address = parseAddress(`http://127.0.0.1:${await listeningPort(context, server)}/net.h5`);
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { part: begun, 'part.etag': '"a"' });
+  const part = path.join(folder, 'part');
+  await download(address, { part, known: null, limits: { bytesMax: 7, pauseMilliseconds: 0 } });
+  return [await readFile(part, 'utf8'), ...ranges];
+}
+
+const whole: Answer = [200, { 'content-length': 7 }, 'weights'];
+
+test('a part is completed by a server that names neither its ETag nor its whole length', async (context) => {
+  for (const length of [{ 'content-length': 4 }, {}]) {
+    const rest: Answer = [206, { 'content-range': 'bytes 3-6/*', ...length }, 'ghts'];
+    assert.deepEqual(await continued(context, 'wei', rest), ['weights', 'bytes=3-']);
+  }
+});
+
+test('a download starts anew where its part is empty, or the server has no such part', async (context) => {
+  assert.deepEqual(await continued(context, '', whole), ['weights', 'all']);
+  for (const status of [412, 416]) {
+    assert.deepEqual(await continued(context, 'old', [status], whole), ['weights', 'bytes=3-', 'all']);
+  }
+});

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { readdir, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { fetchHubFile } from './fetch-hub-file.ts';
+import { openHub } from './hub-server.ts';
+import { smallHub } from './testing/small-hub.ts';
+
+const [repository, name, content] = ['owner/net', 'net.bin', 'weights'];
+const sha256 = createHash('sha256').update(content).digest('hex');
+const blob = createHash('sha1').update(`blob 7\0${content}`).digest('hex');
+
+for (const [what, begun, listed, requests] of [
+  ['a part is completed', 'wei', { sha256, blob }, [`${name} bytes=3-`]],
+  ['all of it is not fetched again', content, { sha256: null, blob }, []],
+  ['more than is listed is fetched anew', `${content}!`, { sha256, blob }, [name]],
+] as const) {
+  test(`of a file that an earlier run has begun, ${what}`, async (context) => {
+    const { endpoint, commit, asked, close } = await smallHub({ [name]: Buffer.from(content) });
+    context.after(close);
+    const cacheDirectory = await temporaryFolder(context);
+    const folder = path.join(cacheDirectory, 'sources', listed.sha256 ?? blob);
+    await writeFiles(folder, { [`${name}.begun`]: begun });
+    const hub = await openHub({ repository, revision: commit }, { endpoint });
+    const fetched = await fetchHubFile({ name, bytes: 7, ...listed }, { hub, repository, commit, cacheDirectory });
+    assert.deepEqual(fetched, { name, file: path.join(folder, name), sha256 });
+    assert.deepEqual([await readFile(fetched.file, 'utf8'), await readdir(folder)], [content, [name]]);
+    assert.deepEqual(
+      asked.map((request) => path.basename(request)),
+      requests,
+    );
+  });
+}

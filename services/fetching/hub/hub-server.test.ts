@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { createServer } from 'node:http';
+import { type TestContext, test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { listeningPort } from '../../../test/support/loopback-proxy.ts';
+import { openHub } from './hub-server.ts';
+
+const name = { repository: 'owner/net', revision: 'main' };
+
+/** Asks twice at a hub that refuses every token with these words, and is busy for everybody else. */
+async function askedTwice(context: TestContext, words: string, token?: string) {
+  const askers: string[] = [];
+  const server = createServer(({ headers: { authorization } }, response) => {
+    askers.push(authorization ?? 'nobody');
+    response.writeHead(authorization ? 401 : 503, { 'x-error-message': words }).end();
+  });
+  const endpoint = `http://127.0.0.1:${await listeningPort(context, server)}`;
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { token: 'login' });
+  const hub = await openHub(name, { endpoint, token, tokenFile: `${folder}/token` });
+  await hub.ask(new URL(endpoint), {}, context.signal);
+  const response = await hub.ask(new URL(endpoint), {}, context.signal);
+  assert.ok(response instanceof Response);
+  return { askers, reason: (await hub.refusal(response)).reason };
+}
+
+test('a login that the hub does not accept is left out from then on, and not blamed for a busy hub', async (context) => {
+  assert.deepEqual(await askedTwice(context, 'Invalid credentials'), {
+    askers: ['Bearer login', 'nobody', 'nobody'],
+    reason: 'the hub says 503 Service Unavailable',
+  });
+});
+
+test('HF_TOKEN is never left out, nor is a login that is refused for another reason', async (context) => {
+  assert.deepEqual((await askedTwice(context, 'Invalid credentials', 'own')).askers, ['Bearer own', 'Bearer own']);
+  assert.deepEqual((await askedTwice(context, 'Repository not found')).askers, ['Bearer login', 'Bearer login']);
+});
+
+test('a token that cannot be sent does not matter offline', async () => {
+  assert.equal((await openHub(name, { token: 'a\nb', isOffline: true })).isOffline, true);
+  await assert.rejects(openHub(name, { token: 'a\nb' }), { code: 'SetupMissing' });
+});
