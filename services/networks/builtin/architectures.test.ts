@@ -5,7 +5,8 @@ import type { Graph } from '@thaw/common/model/graph.ts';
 import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { architectureOf, architectures } from './architectures.ts';
-import type { BuildOptions } from './network.ts';
+import { builtinTopology } from './builtin-model.ts';
+import { type BuildOptions, roundedFilters } from './network.ts';
 
 function built(name: string, options: Partial<BuildOptions> & { readonly published?: boolean } = {}): Graph {
   const architecture = architectureOf(name);
@@ -41,7 +42,9 @@ test('every builtin has its numbers here', () => {
 for (const [name, withoutTop, withTop, blocks] of cases) {
   test(`${name} has as many parameters as in Keras`, () => {
     assert.equal(parametersAsKerasCounts(built(name)), withoutTop);
-    assert.equal(parametersAsKerasCounts(built(name, { classes: 1000 })), withTop);
+    const classifier = built(name, { classes: 1000 });
+    assert.equal(parametersAsKerasCounts(classifier), withTop);
+    assert.equal(classifier.layers.at(-1)?.config.activation, 'softmax');
   });
 
   test(`${name} has ${blocks} blocks, the first of which can be trained`, () => {
@@ -135,6 +138,7 @@ test('normalisations and activations have the settings that the published weight
     ['mobilenetV2', 'ReLU', 'max_value', [6]],
     ['efficientnetB0', 'BatchNormalization', 'epsilon', [1e-3]],
     ['efficientnetB0', 'Activation', 'activation', ['swish']],
+    ['efficientnetB0', 'Conv2D', 'activation', [undefined, 'swish', 'sigmoid']],
   ] as const) {
     assert.deepEqual(settingsOf(built(name), kind, key), expected, `${name}: ${key}`);
   }
@@ -146,4 +150,45 @@ test('EfficientNet drops whole blocks, the later of its sixteen more often', () 
     settingsOf(built('efficientnetB0'), 'Dropout', 'rate'),
     withSums.map((block) => (0.2 * block) / 16),
   );
+});
+
+test('InceptionV3 has its narrow windows and the branches of its joins in the order of Keras', () => {
+  const { layers } = built('inceptionV3');
+  const windows = layers
+    .map(({ config }) => String(config.kernel_size))
+    .filter((size) => /^(1,[37]|[37],1)$/.test(size));
+  assert.equal(windows.join(' '), `${'1,7 7,1 7,1 1,7 7,1 1,7 '.repeat(4)}1,7 7,1${' 1,3 3,1'.repeat(4)}`);
+  const layerAt = (wanted: string) => layers.find(({ path }) => path === wanted);
+  const branchesOf = (join: string) =>
+    layerAt(`backbone/${join}`)
+      ?.inputs.map((input) => layerAt(input)?.outputShape.at(-1))
+      .join(' ');
+  assert.deepEqual(['mixed0', 'mixed3', 'mixed8', 'mixed9'].map(branchesOf), [
+    '64 64 96 32',
+    '384 96 288',
+    '320 192 768',
+    '320 768 768 192',
+  ]);
+});
+
+test('EfficientNet’s weights are the published ones where all three variances are, to a thousandth', () => {
+  const arePublished = (...variance: number[]) =>
+    architectures.efficientnetB0.arePublished(
+      new Map([['backbone/normalization/variance', { shape: [3], data: Float32Array.from(variance) }]]),
+    );
+  assert.deepEqual([arePublished(0.2295, 0.2235, 0.225), arePublished(0.229, 0.224, 0.227)], [true, false]);
+  assert.equal(architectures.efficientnetB0.arePublished(new Map()), false);
+});
+
+test('filters are rounded to multiples of 8, and lose no more than their share', () => {
+  assert.deepEqual(
+    [2, 11, 12, 35, 36].map((wanted) => roundedFilters(wanted)),
+    [8, 16, 16, 32, 40],
+  );
+  assert.equal(roundedFilters(10, 0.8), 8);
+});
+
+test('a network is built for the pictures of a sample, also of a clip, or else for its own', () => {
+  const sizeFor = (...inputShape: number[]) => builtinTopology('vgg16', inputShape).graph.layers[0]?.outputShape.join();
+  assert.deepEqual([sizeFor(32, 64, 3), sizeFor(8, 32, 64, 3), sizeFor()], ['32,64,3', '32,64,3', '224,224,3']);
 });

@@ -24,3 +24,8 @@ it('writes settings with their types, and tensors of several pieces at multiples
   assert.deepEqual(readGguf(file), { settings, tensors });
   assert.equal(file.length % 32, 0);
 });
+
+it('writes no tensor with fewer numbers than its shape says, which would shift all later ones', () => {
+  const short = { name: 'short', shape: [2], values: () => [new Float32Array(1)] };
+  assert.throws(() => [...ggufPieces({}, [short])], /short has as many numbers as its shape says/);
+});

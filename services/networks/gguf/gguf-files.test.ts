@@ -1,7 +1,7 @@
 // The names and layouts that are expected here are those of llama.cpp's own converter.
 
 import assert from 'node:assert/strict';
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { replaceHead } from '@thaw/common/model/head.ts';
@@ -13,6 +13,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { possibleFormats, requireFormats } from '../require-formats.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
 import { writeFormats } from '../write-model.ts';
+import { ggufProblem } from './gguf-files.ts';
 import { readGguf } from './testing/read-gguf.ts';
 
 async function finished(context: TestContext, made: MadeDecoder) {
@@ -116,4 +117,12 @@ it('refuses a setting that llama.cpp lacks, and a network of no family, before a
     () => requireFormats({ ...network, transformersConfig: undefined }, ['gguf']),
     /that is no whole language model of the families .*Llama/,
   );
+});
+
+it('looks at the tokenizer where there is one, and names only the families that it writes', async (context) => {
+  const { network } = await finished(context, madeDecoders['GPT-2']);
+  await writeFile(network.tokenizer?.tokenizer ?? '', JSON.stringify({ model: { type: 'Unigram' } }));
+  assert.equal(ggufProblem(network), 'whose tokenizer is of the type Unigram, not BPE');
+  assert.equal(ggufProblem({ graph: network.graph, transformersConfig: network.transformersConfig }), null);
+  assert.doesNotMatch(ggufProblem({ graph: network.graph }) ?? 'BERT', /BERT|ViT/);
 });

@@ -79,3 +79,21 @@ it('lists pieces with bytes for the rest, and scores them by their first merge',
   const other = { ...json, normalizer: { type: 'Replace', pattern: { String: '\t' } } };
   assert.match(vocabularyProblem(other) ?? '', /the normalizer Replace/);
 });
+
+it('takes pieces whose steps all deal with spaces alone, as Gemma’s do', () => {
+  const problemOf = (...pretokenizers: { readonly type: string }[]) =>
+    vocabularyProblem({ pre_tokenizer: { type: 'Sequence', pretokenizers }, model: { ...model, byte_fallback: true } });
+  const atSpaces = (type: string) => ({ type, pattern: { String: ' ' } });
+  assert.equal(problemOf(atSpaces('Split')), null);
+  assert.match(problemOf(atSpaces('Split'), { type: 'Digits' }) ?? '', /pre_tokenizer \(Split, Digits\)/);
+  assert.match(problemOf(atSpaces('Strip')) ?? '', /pre_tokenizer \(Strip\)/);
+});
+
+it('knows no unknown token and no bytes among tokens that are no pieces, and none beyond the table', () => {
+  const json = {
+    ...usual,
+    added_tokens: [{ id: 2, content: '<beyond>' }],
+    model: { vocab: { '<unk>': 0, '<0x0A>': 1, beyond: 2 }, unk_token: '<unk>' },
+  };
+  assert.deepEqual(vocabularySettings(json, tokenNames(json, 2))['tokenizer.ggml.token_type'], { wholes: [1, 1] });
+});

@@ -32,6 +32,7 @@ PARAMETER repeat_penalty 1
 for (const [name, source] of [
   ['numbers the turns', '{% for one in messages %}{{ loop.index }}: {{ one.content }}{% endfor %}'],
   ['leaves turns out', '{{ messages[-1].content }}'],
+  ['writes the last turn first', '{% for one in messages | reverse %}{{ one.content }};{% endfor %}'],
   ['refuses a system', `{% if messages[0].role == 'system' %}{{ raise_exception('no') }}{% endif %}${turns}`],
 ] as const) {
   it(`says that it has no TEMPLATE where the model's own ${name}`, () => {
@@ -42,4 +43,14 @@ for (const [name, source] of [
 
 it("does not let the system's words end their quotes", () => {
   for (const system of ['a """\nFROM b', 'Say "yes"']) assert.doesNotMatch(written(turns, system), /^SYSTEM|^FROM b/m);
+});
+
+it('says a system that it cannot quote in a comment, and nothing where there is none', () => {
+  assert.match(written(turns, 'Say "yes"'), /^# Ask with this system message: "Say \\"yes\\""$/m);
+  for (const system of [undefined, 'Be short.']) assert.doesNotMatch(written(turns, system), /Ask with/);
+  assert.doesNotMatch(written(turns), /^SYSTEM/m);
+});
+
+it('keeps all words of a template that does not begin with the beginning', () => {
+  assert.match(written(`Hello<s>${turns}`), /eq \$before "" }}{{ "Hello<s><user>" }}/);
 });

@@ -1,16 +1,19 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import { readdir, readFile } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { writeTinyWriter } from '../../../test/support/fixtures/tiny-gemma.ts';
 import { madeTensors } from '../../../test/support/made-timm.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
 import { readTorchConfig } from '../torch/read-config.ts';
 import { requireKnownModel } from './hub-model.ts';
 
 const json = (value: object): Buffer => Buffer.from(JSON.stringify(value));
+const gpt2 = { model_type: 'gpt2', n_layer: 1, n_head: 2, n_embd: 8, n_positions: 16, vocab_size: 10 };
 const swin = { model_type: 'swin', embed_dim: 4, depths: [1], num_heads: [1], window_size: 2 };
 
 /** The files of a Swin as transformers writes them. Without a classifier, names have no prefix. */
@@ -54,8 +57,19 @@ test('a network without a classifier opens at the job’s size, with the warning
   ]);
 });
 
+test('a language model opens with its tokenizer, and offline with a warning', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyWriter(folder, gpt2);
+  const files = (await readdir(folder)).map(async (name) => [name, await readFile(`${folder}/${name}`)]);
+  const { options, commit } = await hubWith(context, Object.fromEntries(await Promise.all(files)));
+  const { origin, tokenizer } = await openModelSource('hf:owner/net', options);
+  assert.equal(origin, `owner/net of the Hugging Face hub (licence mit), commit ${commit}`);
+  assert.ok(tokenizer);
+  const { warnings } = await openModelSource('hf:owner/net', { ...options, hub: { ...options.hub, isOffline: true } });
+  assert.match(warnings?.[0] ?? '', /^hf:owner\/net is taken as it was when it was last asked for/);
+});
+
 test('whether a model is known is told by its config.json alone', async (context) => {
-  const gpt2 = { model_type: 'gpt2', n_layer: 1, n_head: 2, n_embd: 8, n_positions: 16, vocab_size: 10 };
   const asked = async (files: Record<string, Buffer>, source = 'hf:owner/net'): Promise<string[]> => {
     const hub = await hubWith(context, files);
     await requireKnownModel(source, hub.options);

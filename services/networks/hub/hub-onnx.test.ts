@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
+import type { Snapshot } from '@thaw/fetching/hub/open-snapshot.ts';
 import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { anOnnxFile, someNumbers } from '../onnx/reading/testing/an-onnx-file.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
+import { hubOnnxFiles, openHubOnnx } from './hub-onnx.ts';
 
 const withOperation = (operation: string, dataFile: string): Buffer =>
   Buffer.from(anOnnxFile({ nodes: [['y', operation, 'x kernel']], weights: { kernel: [2, 3, 1, 1] }, dataFile }));
@@ -21,7 +23,10 @@ async function hubWithOnnx(context: TestContext) {
   context.after(close);
   const folder = await temporaryFolder(context);
   const options = { baseDirectory: folder, cacheDirectory: folder, hub: { endpoint } };
-  return { asked, open: (source: string) => openModelSource(source, options) };
+  return {
+    asked,
+    open: (source: string, isOffline = false) => openModelSource(source, { ...options, hub: { endpoint, isOffline } }),
+  };
 }
 
 test('a file opens by its name or its page, with the weights beside it and the model’s pixels', async (context) => {
@@ -32,6 +37,7 @@ test('a file opens by its name or its page, with the weights beside it and the m
     ['onnx/model.onnx', 'preprocessor_config.json', 'onnx/model.onnx_data'],
   );
   assert.ok(preprocessing);
+  assert.match((await open('hf:owner/net/onnx/model.onnx', true)).warnings?.[0] ?? '', /is taken as it was/);
   assert.equal((await open('hf:owner/net/onnx/model.onnx@main')).digest, digest);
   assert.equal((await open('https://huggingface.co/owner/net/blob/main/onnx/model.onnx')).digest, digest);
   await assert.rejects(open('hf:owner/net/onnx/net.onnx'), { message: /found no file .* such as onnx\/model\.onnx/ });
@@ -42,4 +48,28 @@ test('a quantised file is refused before its weights are fetched', async (contex
   await assert.rejects(open('hf:owner/net/onnx/model_int8.onnx'), { code: 'NotSupported', message: /ConvInteger/ });
   assert.ok(asked.some((request) => request.includes('model_int8.onnx')));
   assert.ok(!asked.some((request) => request.includes('onnx_data')));
+});
+
+/** A model that lists these files, of which none is fetched. */
+function listing(...names: readonly string[]): Snapshot {
+  const files = names.map((name) => ({ name, bytes: 0, sha256: null, blob: '' }));
+  return { repository: 'owner/net', commit: 'abc', licence: null, warning: null, files, fetch: async () => null };
+}
+
+test('a file needs the processor, and all files whose names begin with its own', () => {
+  const snapshot = listing('a.onnx', 'a.onnx_data', 'b.onnx', 'int8/a.onnx');
+  assert.deepEqual(hubOnnxFiles(snapshot, 'hf:owner/net/a.onnx'), [
+    'preprocessor_config.json',
+    'a.onnx',
+    'a.onnx_data',
+  ]);
+  assert.equal(hubOnnxFiles(snapshot, 'hf:owner/net'), null);
+});
+
+test('in place of a missing file five others are proposed, if there are any', async () => {
+  await assert.rejects(openHubOnnx(listing(...[...'abcdef'].map((name) => `${name}.onnx`)), 'x.onnx', []), {
+    code: 'SourceNotFound',
+    message: /found no file x\.onnx at commit abc; expected one such as a\.onnx, b\.onnx, c\.onnx, d\.onnx, e\.onnx$/,
+  });
+  await assert.rejects(openHubOnnx(listing('a.onnx_data'), 'x.onnx', []), /; expected a model with one$/);
 });

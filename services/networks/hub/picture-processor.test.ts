@@ -12,6 +12,11 @@ const convnext = { ...values, image_processor_type: 'ConvNextImageProcessor' };
 /** Each form of the file, and how transformers' own processor prepares a picture by it. */
 const forms: readonly (readonly [what: string, file: object, expected: object])[] = [
   ['ConvNext, 224', { ...convnext, size: 224, crop_pct: 0.9 }, { size: 224, resize: 'crop', cropFraction: 0.9 }],
+  [
+    'ConvNext, by its share alone',
+    { ...values, size: 383, crop_pct: 1 },
+    { size: 383, resize: 'crop', cropFraction: 1 },
+  ],
   ['ConvNext, 384', { ...convnext, size: { shortest_edge: 384 } }, { size: 384, resize: 'squash' }],
   ['ViT', { ...values, size: { height: 224, width: 224 } }, { size: 224, resize: 'squash' }],
   [
@@ -86,4 +91,30 @@ test('a network whose pictures were not scaled bicubic is warned of, with the na
     scaledOtherwise('n', readPictureProcessor({ size: 8, resample }, 'p').interpolation);
   assert.deepEqual(warnings(2), ['n was trained on pictures that were scaled bilinear; Thaw scales them bicubic']);
   assert.deepEqual(warnings(3), []);
+  const names = [0, 1, 4, 5, 9].map((resample) => readPictureProcessor({ size: 8, resample }, 'p').interpolation);
+  assert.deepEqual(names, ['nearest', 'lanczos', 'box', 'hamming', '9']);
+});
+
+test('pixels are normalised as for ImageNet where the file names no values, after its own factor', () => {
+  const { scale, mean, std } = readPictureProcessor({ size: 4096, rescale_factor: 0.5 }, 'p').preprocessing;
+  assert.deepEqual([scale, mean, std], [0.5, [0.485, 0.456, 0.406], [0.229, 0.224, 0.225]]);
+});
+
+test('refused: values that no picture can be prepared by, each by its field', () => {
+  for (const [field, value] of [
+    ['size', 7],
+    ['size', 4097],
+    ['crop_pct', 0],
+    ['crop_pct', 1.1],
+    ['do_resize', false],
+    ['rescale_factor', 0],
+    ['image_std', [1, 1, 0]],
+    ['image_mean', [0.5]],
+  ] as const) {
+    assert.throws(() => readPictureProcessor({ size: 8, [field]: value }, 'p'), {
+      code: 'NotSupported',
+      message: new RegExp(`^p: ${field}`),
+    });
+  }
+  for (const file of [[], 'text']) assert.throws(() => readPictureProcessor(file, 'p'), /expected object/);
 });

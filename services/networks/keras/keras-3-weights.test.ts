@@ -12,12 +12,16 @@ const groups: readonly (readonly [place: string, name: string | null, arrays: nu
   ['layers/dense_2', null, 1],
   ['layers/functional', 'base', 0],
   ['layers/functional/part', 'inner', 1],
-  ['optimizer', 'adam', 1],
+  ...['optimizer', 'metrics', '_metrics', 'compile_metrics', 'loss_tracker', 'layers/dense/seed_generator'].map(
+    (place) => [place, 'of training', 1] as const,
+  ),
 ];
 
 test('layers are named by their groups, else by the config, else not at all; the optimizer is none', async () => {
   const bytes = await hdf5Bytes((file) => {
     file.create_group('layers');
+    putArray(file, 'steps', floats([1]));
+    putArray(file.create_group('vars'), '0', floats([1], 7));
     for (const [place, name, arrays] of groups) {
       file.create_group(place);
       const vars = groupAt(file, place).create_group('vars');
@@ -30,6 +34,7 @@ test('layers are named by their groups, else by the config, else not at all; the
   assert.deepEqual(
     layers?.map(({ name, kind, counter, arrays }) => [name, kind, counter, arrays.map(({ tensor }) => tensor.data[0])]),
     [
+      [null, '', 0, [7]],
       ['first', 'dense', 0, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]],
       ['second', 'dense', 1, [0]],
       [null, 'dense', 2, [0]],

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
@@ -24,7 +25,7 @@ import {
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type ZipEntry, zipBytes } from '../../../test/support/fixtures/zip-bytes.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
-import { readKerasWeights } from './keras-file.ts';
+import { isKerasFile, readKerasWeights } from './keras-file.ts';
 
 const topology = functional([kerasInput(), convolution('conv', ['input']), convolution('last', ['conv'])]);
 const first = { 'conv/kernel:0': floats([3, 3, 3, 4], 0.25), 'conv/bias:0': floats([4]) };
@@ -200,6 +201,22 @@ const refused: readonly (readonly [what: string, bytes: () => Promise<Uint8Array
     () => archive((entries) => entries.slice(0, 2)),
     /^m\.h5: found metadata\.json, config\.json; expected model\.weights\.h5 in a \.keras archive$/,
   ],
+  ['an empty archive', () => archive(() => []), /^m\.h5: found nothing; expected config\.json/],
+  [
+    'an archive of other things',
+    () => archive(() => [...'abcdef'].map((name) => ({ name, content: '' }))),
+    /^m\.h5: found a, b, c, d, e; expected config\.json/,
+  ],
+  [
+    'an archive with weights in the older layout',
+    async () => saying('model.weights.h5', { content: await hdf5Bytes(legacy()) }),
+    /^m\.h5: model\.weights\.h5: found no group "layers"; expected weights of Keras 3$/,
+  ],
+  [
+    'a config larger than one is',
+    () => saying('config.json', { content: randomBytes(340_000), said: { unpackedBytes: 2 ** 26 + 1 } }),
+    /^m\.h5: config\.json: found 67108865 bytes; expected at most 67108864$/,
+  ],
   ['an archive without a config', () => archive(([one]) => (one ? [one] : [])), /expected config\.json/],
   [
     'a config that is cut off',
@@ -344,3 +361,24 @@ for (const [what, bytes] of whole) {
     assert.notEqual(other?.digest, digest);
   });
 }
+
+test('a file of Keras is told by its ending, in any case', () => {
+  const sources = ['file:m.h5', 'file:m.HDF5', 'file:m.keras', 'file:m.h5/model.json', 'hf:owner/m.h5'];
+  assert.deepEqual(sources.map(isKerasFile), [true, true, true, false, false]);
+});
+
+test('hard_sigmoid of Keras 2 is read, and the same weights in another network have another digest', async (context) => {
+  const file = path.join(await temporaryFolder(context), 'm.h5');
+  const digestWith = async (activation: string) => {
+    const model = functional([kerasInput(), convolution('conv', ['input'], 4, { activation })]);
+    await writeFile(
+      file,
+      await hdf5Bytes((root) => {
+        legacy({ conv: first }, model)(root);
+        root.create_attribute('keras_version', '2.13.1');
+      }),
+    );
+    return (await readKerasWeights(file)).digest;
+  };
+  assert.notEqual(await digestWith('hard_sigmoid'), await digestWith('relu'));
+});

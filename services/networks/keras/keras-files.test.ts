@@ -13,6 +13,7 @@ import { openModelSource } from '../sources/open-model-source.ts';
 import { writeHdf5, writeHdf5File } from './hdf5-file.ts';
 import { openKerasArchive } from './keras-archive.ts';
 import { openBytes } from './keras-bytes.ts';
+import { readKerasWeights } from './keras-file.ts';
 import { withHdf5 } from './keras-hdf5.ts';
 import { writeKerasArchive } from './write-archive.ts';
 import { writeKerasH5 } from './write-h5.ts';
@@ -69,7 +70,14 @@ function isExported({ graph }: LayerCase): boolean {
 }
 
 it('has what only Keras reads: versions, the date, and the counter of a Normalization', async () => {
-  const one = chain('x', [['Normalization', { axis: -1 }]], [2]);
+  const one = chain(
+    'x',
+    [
+      ['Normalization', { axis: -1 }],
+      ['Normalization', { axis: -1, mean: [0, 0], variance: [1, 1] }],
+    ],
+    [2],
+  );
   const { weights } = caseValues(one);
   await formats.h5(one.graph, weights);
   await formats.keras(one.graph, weights);
@@ -81,15 +89,42 @@ it('has what only Keras reads: versions, the date, and the counter of a Normaliz
       }
       const names = ['mean', 'variance', 'count'].map((name) => `x_layer0/${name}:0`);
       assert.deepEqual(root.group('model_weights/x_layer0')?.attribute('weight_names'), names);
+      assert.deepEqual(root.group('model_weights/x_layer1')?.attribute('weight_names'), []);
+      assert.deepEqual(root.group('model_weights/top_level_model_weights')?.attribute('weight_names'), []);
     });
     const { metadata, weights: stored } = await openKerasArchive(archive, 'keras');
     assert.match(JSON.stringify(metadata), /^{"keras_version":"3\.[\d.]+","date_saved":"1970-01-01@00:00:00"/);
-    const keys = await withHdf5(stored, 'keras', (root) => root.group('layers/normalization/vars')?.keys());
-    assert.deepEqual(keys, ['0', '1', '2']);
+    const keys = await withHdf5(stored, 'keras', (root) =>
+      ['normalization', 'normalization_1'].map((layer) => root.group(`layers/${layer}/vars`)?.keys()),
+    );
+    assert.deepEqual(keys, [['0', '1', '2'], []]);
   } finally {
     h5.close();
     archive.close();
   }
+});
+
+it('what Thaw notes of a model comes back from both formats', async () => {
+  const content = {
+    graph: chain('x', [['ReLU']], [2]).graph,
+    weights: new Map(),
+    metadata: { cut: 'a', labels: ['é'] },
+  };
+  await writeKerasH5(inFolder('noted.h5'), content);
+  await writeKerasArchive(inFolder('noted.keras'), content, new Date(0));
+  for (const name of ['noted.h5', 'noted.keras']) {
+    assert.deepEqual((await readKerasWeights(inFolder(name))).said, content.metadata, name);
+  }
+});
+
+it('arrays with slashes in their names share their groups', async (context) => {
+  const file = inFolder('groups.h5');
+  await writeHdf5File(file, (root) => {
+    for (const name of ['a/b/one', 'a/b/two']) root.array(name, { shape: [1], data: Float32Array.of(1) });
+  });
+  const bytes = openBytes(file, file);
+  context.after(bytes.close);
+  assert.deepEqual(await withHdf5(bytes, file, (root) => root.group('a/b')?.keys()), ['one', 'two']);
 });
 
 it('a list that is longer than an attribute may be comes back from several', async () => {

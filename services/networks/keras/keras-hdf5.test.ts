@@ -54,3 +54,22 @@ test('a packed array may be larger than its file, but not a hundred times', asyn
   assert.equal(await read(packed(20_000), lengthOf), 20_000);
   await assert.rejects(read(packed(500_000), lengthOf), /2000000 bytes; expected what the file can hold$/);
 });
+
+test('an array that is not packed may not be larger than its file', async () => {
+  const hollow: Write = (file) =>
+    file.create_dataset({ name: 'hollow', data: new Float32Array(1), maxshape: [null], chunks: [1] }).resize([20_000]);
+  await assert.rejects(
+    read(hollow, (root) => root.array('hollow')),
+    /80000 bytes; expected what the file can hold$/,
+  );
+});
+
+test('an array of more than 16 MB, which is read in pieces, has each row at its place', async () => {
+  const width = 2 ** 21 + 1;
+  const values = new Float32Array(2 * width).fill(1, 0, width).fill(2, width);
+  const { data } = await read(
+    (file) => putArray(file, 'large', [[2, width], values]),
+    (root) => root.array('large'),
+  );
+  assert.deepEqual([data[0], data[width - 1], data[width], data.at(-1)], [1, 1, 2, 2]);
+});

@@ -160,3 +160,32 @@ test('a stack with one channel twice, or with channels of two layers, is refused
   const other = operation('Relu', 'other', tensor('input'));
   assert.throws(() => read(other, ...stacked([2, 1, 0], ['input', 'other', 'input'])), { code: 'ModelInvalid' });
 });
+
+test('a stack is refused whose parts are anything but whole channels', () => {
+  const stack = operation('Stack', 'stack', [tensor('part')]);
+  for (const part of [
+    operation('GetItem', 'part', tensor('input'), [backwards, 0]),
+    operation('GetItem', 'part', tensor('input'), [ellipsis, 0, 0]),
+    operation('GetItem', 'part', tensor('input'), 0),
+    operation('GetItem', 'part', 1, [ellipsis, 0]),
+    operation('Take', 'part', tensor('input'), [ellipsis, 0]),
+    kerasLayer('ReLU', 'part', ['input']),
+  ]) {
+    assert.throws(() => read(part, stack), { code: 'ModelInvalid' }, JSON.stringify(part));
+  }
+});
+
+test('an operation with operands that it cannot have is refused, not guessed at', () => {
+  for (const odd of [
+    operation('Stack', 'o', []),
+    operation('Stack', 'o', tensor('input')),
+    operation('Multiply', 'o', tensor('input'), []),
+    operation('Multiply', 'o', 2, 3),
+    operation('Relu', 'o', 2),
+    operation('GetItem', 'o', 2, [ellipsis, backwards]),
+    { ...operation('Relu', 'o'), inbound_nodes: [{}] },
+    { ...lambda('nn.relu', 'input', {}), inbound_nodes: [{}] },
+  ]) {
+    assert.throws(() => read(odd), { code: 'ModelInvalid', message: /^b\/(o|nn\.relu)\b/ }, JSON.stringify(odd));
+  }
+});

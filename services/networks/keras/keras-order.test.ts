@@ -30,3 +30,19 @@ for (const [layers, order] of networks) {
     assert.equal(listed.map(({ path }) => path.replace('backbone/', '')).join(' '), order);
   });
 }
+
+test('layers that do not lead to the output are not listed, and make no other one deeper', () => {
+  const model = functional([
+    kerasInput([4]),
+    kerasLayer('ReLU', 'a', ['input']),
+    kerasLayer('ReLU', 'b', ['input']),
+    kerasLayer('ReLU', 'aside', ['b']),
+    kerasLayer('ReLU', 'further', ['aside']),
+    kerasLayer('Add', 'sum', ['a', 'b']),
+  ]);
+  const listed = kerasOrder(readLayersModel(model, { prefix: 'x' }).graph);
+  assert.deepEqual(
+    listed.map(({ path }) => path),
+    ['x/input', 'x/a', 'x/b', 'x/sum'],
+  );
+});

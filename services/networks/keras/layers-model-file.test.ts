@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { tinyModel, writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
 import { readLayersModelFile } from './layers-model-file.ts';
 
@@ -76,3 +76,28 @@ for (const [what, change, code, message] of refused) {
     });
   });
 }
+
+test('refused: a manifest that is no list of groups with paths and weights', async (context) => {
+  const folder = await temporaryFolder(context);
+  for (const weightsManifest of [{}, [null], [{ paths: [] }], [{ weights: [] }], [{ paths: [1], weights: [] }]]) {
+    await writeFiles(folder, { 'model.json': JSON.stringify({ modelTopology: {}, weightsManifest }) });
+    await assert.rejects(readLayersModelFile('.', folder), {
+      code: 'ModelInvalid',
+      message: /found no modelTopology and weightsManifest/,
+    });
+  }
+});
+
+test('weight files are joined as they are listed, and notes are read only of a model that Thaw wrote', async (context) => {
+  const folder = await temporaryFolder(context);
+  const read = async (generatedBy: string, labels: unknown) => {
+    const weightsManifest = [['c', 'a'], ['b']].map((paths) => ({ paths, weights: [] }));
+    const json = JSON.stringify({ generatedBy, modelTopology: {}, weightsManifest, userDefinedMetadata: { labels } });
+    await writeFiles(folder, { 'model.json': json, a: 'A', b: 'B', c: 'C' });
+    return readLayersModelFile('.', folder);
+  };
+  const { weightBytes, labels } = await read('thaw', ['cat']);
+  assert.deepEqual([Buffer.from(weightBytes).toString(), labels], ['CAB', ['cat']]);
+  assert.equal((await read('keras', ['cat'])).labels, undefined);
+  await assert.rejects(read('thaw', 'cat'), /model\.json: userDefinedMetadata\.labels: /);
+});

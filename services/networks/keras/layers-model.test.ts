@@ -126,6 +126,7 @@ test('sizes that the model names stay, and the frames of a clip are not its conc
   assert.deepEqual(shapeFor([8, null, 3], [6, 10, 3]), [8, 10, 3]);
   assert.deepEqual(shapeFor([null, null, 3], [4, 6, 10, 3]), [6, 10, 3]);
   assert.deepEqual(shapeFor([8, 8, 3], [16]), [8, 8, 3]);
+  assert.throws(() => read(functional([kerasLayer('InputLayer', 'input', [])]), [8, 8, 3]), { code: 'ModelInvalid' });
 });
 
 test('the first layer of a Sequential of Keras 3 may have the shape of the input', () => {
@@ -171,6 +172,12 @@ const refused: readonly (readonly [what: string, model: unknown, message: RegExp
     /backbone\/conv: malformed inbound_nodes/,
   ],
   ['an empty Sequential', sequential([]), /backbone: a Sequential without layers/],
+  ['a Sequential without a list', { class_name: 'Sequential', config: {} }, /backbone: a Sequential without layers/],
+  ['a config that is a text', { class_name: 'Functional', config: 'a' }, /the model: found no class_name and config/],
+  ['a config that is null', { class_name: 'Functional', config: null }, /the model: found no class_name and config/],
+  ['no list of outputs', { class_name: 'Model', config: { layers: [kerasInput()] } }, /found no output_layers/],
+  ['an empty name', withInput(kerasLayer('Flatten', '', ['input'])), /backbone: a Flatten layer without a name/],
+  ['a reference that is null', withInput({ ...shared, inbound_nodes: [[null]] }), /found the reference null; expected/],
   [
     'a layer without a name',
     withInput({ class_name: 'Flatten', config: {} }),

@@ -67,6 +67,14 @@ const matched: readonly (readonly [what: string, names: readonly string[], layer
     ['a', 'b'],
     [stored('outer/b', 2), stored('outer/a', 1, first)],
   ],
+  ['layers of one name, by their whole paths', ['m/x/a', 'm/y/a'], [stored('m/y/a', 2), stored('m/x/a', 1, first)]],
+  ['layers of one name, by their outermost models', ['m/x/a', 'n/x/a'], [stored('n/a', 2), stored('m/a', 1, first)]],
+  [
+    'automatic names that count in each model',
+    ['m/conv2d', 'n/conv2d'],
+    [stored('n/conv2d', 2), stored('m/conv2d', 1, first)],
+  ],
+  ['layers beside one without arrays', ['a'], [stored('pool', 0, { arrays: [] }), stored('a', 1, first)]],
 ];
 
 for (const [what, names, layers] of matched) {
@@ -123,6 +131,32 @@ test('automatic names of which the file has more are never guessed at', () => {
   assert.throws(() => matchLayers(chainOf('conv2d', 'conv2d_1'), layers, 'm.h5'), /conv2d is missing/);
 });
 
+test('layers that could be several, or are of another class, are never guessed at', () => {
+  for (const [names, layers] of [
+    [['a'], [stored('m/a', 1, first), stored('n/a', 2, first)]],
+    [
+      ['conv2d', 'conv2d_1'],
+      [stored('m/conv2d_5', 1, first), stored('n/conv2d_5', 2)],
+    ],
+    [['conv2d'], [stored('conv2d_5', 1, { kind: 'dense', ...first })]],
+    [['a'], [stored(null, 1, { kind: 'conv2d', counter: 1, ...first })]],
+  ] as const) {
+    assert.throws(() => matchLayers(chainOf(...names), layers, 'm.h5'), new RegExp(`backbone/${names[0]} is missing`));
+  }
+});
+
+test('layers without names count class by class, and one without weights takes none', () => {
+  const layers = [kerasInput(), convolution('a', ['input']), kerasLayer('ReLU', 'relu', ['a'])];
+  const { graph } = readLayersModel(functional(layers), { prefix: 'backbone' });
+  const file = [
+    stored(null, 1, { kind: 'conv2d', ...first }),
+    stored(null, 2, { kind: 're_lu', place: 'layers/re_lu' }),
+  ];
+  assert.throws(() => matchLayers(graph, file, 'm.h5'), {
+    message: 'm.h5: weights do not fit the layers:\n  layers/re_lu belongs to no layer',
+  });
+});
+
 test('wherever the counters of a file start and however it is sorted, the n-th convolution is the n-th', () => {
   const counts = fc.record({ layers: fc.integer({ min: 1, max: 12 }), start: fc.nat(200) });
   fc.assert(
@@ -149,6 +183,7 @@ test('classes are spelled as Keras spells them', () => {
     'dense',
     'global_average_pooling2d',
   ]);
+  assert.deepEqual(['Conv2DTranspose', 'own>Layer'].map(snakeCase), ['conv2d_transpose', 'own_layer']);
   assert.deepEqual(splitCounter('conv2d_12'), { base: 'conv2d', counter: 12 });
   assert.deepEqual(splitCounter('conv2d'), { base: 'conv2d', counter: 0 });
 });

@@ -33,6 +33,21 @@ test('a tensor does not change with the bytes it was read from', () => {
   assert.equal(data[0], 1);
 });
 
+test('quantised numbers are scaled and shifted, and halves are read as IEEE 754 has them', () => {
+  for (const [quantization, stored, expected] of [
+    [{ dtype: 'uint8', scale: 0.5, min: -3 }, Uint8Array.of(0, 255), [-3, 124.5]],
+    [{ dtype: 'uint16', scale: 0.25, min: 2 }, Uint16Array.of(1, 65_535), [2.25, 16_385.75]],
+    [
+      { dtype: 'float16' },
+      Uint16Array.of(0x3c00, 0xc100, 0x7bff, 0x0400, 0x8003),
+      [1, -2.5, 65_504, 2 ** -14, -3 * 2 ** -24],
+    ],
+  ] as const) {
+    const weights = decodeWeights([{ ...float('a', stored.length), quantization }], new Uint8Array(stored.buffer), 'w');
+    assert.deepEqual(weights.get('a')?.data, Float32Array.from(expected), quantization.dtype);
+  }
+});
+
 const refused: readonly (readonly [what: string, specs: unknown, bytes: Uint8Array, message: RegExp])[] = [
   ['a truncated file', [float('a', 2)], bytesOf(1), /^w is truncated: a ends at byte 8, the file has 4$/],
   ['a cut tensor', [float('a', 1)], bytesOf(1).subarray(1), /^w is truncated: a ends at byte 4, the file has 3$/],
@@ -66,6 +81,14 @@ const refused: readonly (readonly [what: string, specs: unknown, bytes: Uint8Arr
     Uint8Array.of(0, 0x7c),
     /^w: a: found Infinity at element 0; expected finite weights$/,
   ],
+  [
+    'half of no number',
+    [{ ...float('a', 1), quantization: { dtype: 'float16' } }],
+    Uint8Array.of(1, 0x7c),
+    /found NaN/,
+  ],
+  ['a size that is not whole', [float('a', 0.5, 2)], bytesOf(1), /^w: found the weight entry /],
+  ['an entry without a type', [{ name: 'a', shape: [1] }], bytesOf(1), /^w: found the weight entry /],
   ['a huge size', [float('a', 2 ** 40, 2 ** 40)], bytesOf(1), /^w is truncated/],
 ];
 

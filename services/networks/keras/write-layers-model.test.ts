@@ -4,9 +4,9 @@ import { chain, type Step } from '../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
 import { writeLayersModel } from './write-layers-model.ts';
 
-/** What model.json says of one layer that reads a vector. */
-function written(step: Step) {
-  const one = chain('x', [step], [2]);
+/** What model.json says of one layer, which reads a vector unless `input` is another shape. */
+function written(step: Step, input = [2]) {
+  const one = chain('x', [step], input);
   const { modelTopology, weightsManifest } = Object(writeLayersModel(one.graph, caseValues(one).weights, {}).modelJson);
   const { class_name: kind, config } = modelTopology.model_config.config.layers[1];
   const { name: _, ...settings } = config;
@@ -15,6 +15,7 @@ function written(step: Step) {
 
 test('layers that TensorFlow.js lacks are written as others that compute the same', () => {
   assert.deepEqual(written(['Flatten']), ['Activation', { activation: 'linear' }, []]);
+  assert.deepEqual(written(['Flatten'], [2, 2]), ['Flatten', {}, []]);
   assert.deepEqual(written(['Activation', { activation: 'silu' }]), ['Activation', { activation: 'swish' }, []]);
   assert.deepEqual(written(['Normalization', { axis: -1, mean: [1, -6], variance: [4, 16] }]), [
     'Rescaling',

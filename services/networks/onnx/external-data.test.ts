@@ -20,3 +20,9 @@ test('large constants fill one file after the other, and lie where their tensors
     assert.deepEqual(stored.subarray(Number(offset), Number(offset) + Number(length)), constants[i]);
   }
 });
+
+test('a file is filled to its last byte', () => {
+  const external = externalData('model.onnx', 2048);
+  for (const length of [1024, 1024]) external.put(new Uint8Array(length));
+  assert.deepEqual([...external.files.keys()], ['model.onnx_data']);
+});

@@ -9,6 +9,7 @@ import { chain, type Step } from '../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
 import { onnxFilesOf, writeOnnx } from './onnx-files.ts';
 import { decodeModel } from './reading/onnx-model.ts';
+import type { SourceInput } from './source-names.ts';
 
 const preprocessing = { ...pixelPresets.tf, height: 2, width: 2, resize: 'squash' };
 const classifier = (activation: string): Step[] => [['Flatten'], ['Dense', { units: 2, activation }]];
@@ -17,16 +18,26 @@ interface Wishes {
   readonly steps?: readonly Step[];
   readonly input?: readonly number[];
   readonly resize?: string;
+  /** The input of the file of ONNX that the network was read from. */
+  readonly onnx?: SourceInput;
 }
 
 async function written(context: TestContext, task: TaskName, wishes: Wishes = {}) {
-  const { steps = classifier('softmax'), input = [2, 2, 3], resize = 'squash' } = wishes;
+  const { steps = classifier('softmax'), input = [2, 2, 3], resize = 'squash', onnx } = wishes;
   const out = await temporaryFolder(context);
   const files = resultFiles(out);
   await mkdir(files.modelFolder);
   const one = chain('x', steps, input);
   const about = { task, classes: ['cat', 'dog'], weightsDigest: 'sha256:0', temperature: 1 };
-  const network = { ...one, ...caseValues(one), ...about, preprocessing: { ...preprocessing, resize } };
+  const layers = one.graph.layers.map((layer, i) =>
+    i === 0 ? { ...layer, config: { ...layer.config, onnx } } : layer,
+  );
+  const network = {
+    graph: { ...one.graph, layers },
+    ...caseValues(one),
+    ...about,
+    preprocessing: { ...preprocessing, resize },
+  };
   await writeOnnx(out, network);
   assert.deepEqual(onnxFilesOf(out, network), [files.onnx]);
   const json = (file: string) => readFile(file, 'utf8').then(JSON.parse, () => null);
@@ -58,6 +69,9 @@ test('there is a config.json only where a pipeline would give the model’s own 
     ['regression', {}, ['ViTImageProcessor', false]],
     ['imageClassification', { steps: classifier('sigmoid') }, ['ViTImageProcessor', false]],
     ['imageClassification', { resize: 'pad' }, [null, false]],
+    ['imageClassification', { onnx: { name: 'pixel_values', areChannelsLast: false } }, ['ViTImageProcessor', true]],
+    ['imageClassification', { onnx: { name: 'pixel_values', areChannelsLast: true } }, ['ViTImageProcessor', false]],
+    ['imageClassification', { onnx: { name: 'x', areChannelsLast: false } }, ['ViTImageProcessor', false]],
   ] as const) {
     const { processor, config } = await written(context, task, wishes);
     assert.deepEqual([processor, config !== null], expected, `${task} ${JSON.stringify(wishes)}`);

@@ -4,7 +4,7 @@ import { relativeDistance } from '../../../test/support/tensor-distance.ts';
 import { onnxProgram } from './onnx-program.ts';
 import { decodeModel, type OnnxModel } from './reading/onnx-model.ts';
 import { pictureInput } from './reading/picture-input.ts';
-import { anOnnxFile, outputOf, someNumbers } from './reading/testing/an-onnx-file.ts';
+import { anOnnxFile, type FileWishes, outputOf, someNumbers } from './reading/testing/an-onnx-file.ts';
 import { translate } from './reading/translate.ts';
 import { onnxFile } from './write-onnx.ts';
 
@@ -58,4 +58,18 @@ test('what is written back computes the same', async () => {
   const pictures = someNumbers([2, 2, 2, 3]);
   const found = await outputOf(networkOf(writtenBack(read)), pictures);
   assert.ok(relativeDistance(found, await outputOf(networkOf(read), pictures)) < 1e-5);
+});
+
+test('a mean that drops one axis of a convolution’s map is written back with the others in their order', async () => {
+  const pictures = someNumbers([1, 2, 2, 3]);
+  for (const axis of [1, 2, 3]) {
+    const nodes = [
+      ['map', 'Conv', 'x kernel'],
+      ['mean', 'ReduceMean', 'map', { axes: [axis], keepdims: [0] }],
+      ['flat', 'Flatten', 'mean'],
+    ] satisfies FileWishes['nodes'];
+    const read = decodeModel(anOnnxFile({ nodes, weights: { kernel: [4, 3, 1, 1] }, input: [1, 3, 2, 2] }), 'net.onnx');
+    const found = await outputOf(networkOf(writtenBack(read)), pictures);
+    assert.ok(relativeDistance(found, await outputOf(networkOf(read), pictures)) < 1e-5, `axis ${axis}`);
+  }
 });

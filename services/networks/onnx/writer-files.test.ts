@@ -8,6 +8,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { tinyDecoder, writeTinyWriter } from '../../../test/support/fixtures/tiny-gemma.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
 import { writeFormats } from '../write-model.ts';
+import { onnxFilesOf } from './onnx-files.ts';
 import { writeWriter } from './writer-files.ts';
 
 /** A made network with the head that a job puts on it, and what lies in the folder of its result. */
@@ -36,6 +37,7 @@ test('config.json tells transformers.js of the files, in whichever order formats
   const told = async () => JSON.parse(await config())['transformers.js_config'];
   await writeFormats(out, network, { formats: ['onnx', 'safetensors'], endedAt: 0 });
   assert.deepEqual(await names(), ['onnx/model.onnx']);
+  assert.deepEqual(onnxFilesOf(out, network), [resultFiles(out).writerOnnx]);
   assert.deepEqual(await told(), { dtype: 'fp32', use_external_data_format: false });
   assert.match(await config(), /"final_logit_softcapping": 30\.0/);
   await writeWriter(out, network, { metadata: {}, fileBytesMax: 50_000 });
@@ -48,4 +50,5 @@ test('GPT-2 keeps its file for whole texts', async (context) => {
   const { out, network, names } = await resultOf(context, gpt2);
   await writeFormats(out, network, { formats: ['onnx'], endedAt: 0 });
   assert.deepEqual(await names(), ['model.onnx', 'onnx/model.onnx']);
+  assert.deepEqual(onnxFilesOf(out, network), [resultFiles(out).onnx, resultFiles(out).writerOnnx]);
 });

@@ -15,24 +15,35 @@ const networks: Readonly<Record<string, string>> = {
     'features.denseblock1.denselayer2|.conv1 features.denseblock1.denselayer2|.conv2',
   "torchvision's EfficientNet":
     'features.0|.0 features.1.0|.block.0.0 features.1.0|.block.1.fc1 features.1.0|.block.1.fc2 features.1.0|.block.2.0',
+  'a network with named and numbered parts': 'layers.0|.conv layers.0|.1',
   "transformers' ViT":
     'vit.embeddings|.patch_embeddings.projection vit.encoder.layer.0|.attention.query vit.encoder.layer.0|.output.dense',
 };
 
+/** The block of each kernel, by their modules with spaces between them. */
+function blocksOf(written: string): unknown[] {
+  const modules = written.split(' ');
+  const weights = [{ name: 'kernel', shape: [1], role: 'kernel' }] as const;
+  const layers = modules.map(
+    (path): Layer => ({ path, kind: 'Dense', config: {}, inputs: [], weights, outputShape: [1] }),
+  );
+  return withBlocks(layers, new Map(modules.map((module) => [module, module]))).map(({ config }) => config.block);
+}
+
 for (const [name, marked] of Object.entries(networks)) {
   test(`finds the blocks of ${name}`, () => {
-    const modules = marked.split(' ').map((one) => one.replace('|', ''));
-    const weights = [{ name: 'kernel', shape: [1], role: 'kernel' }] as const;
-    const layers = modules.map(
-      (path): Layer => ({ path, kind: 'Dense', config: {}, inputs: [], weights, outputShape: [1] }),
-    );
-    const found = withBlocks(layers, new Map(modules.map((module) => [module, module])));
     assert.deepEqual(
-      found.map(({ config }) => config.block),
+      blocksOf(marked.replaceAll('|', '')),
       marked.split(' ').map((one) => one.split('|')[0]),
     );
   });
 }
+
+test('finds no block in a mere list, around one kernel, or in a number that counts nothing', () => {
+  for (const modules of ['layers.0.0 layers.0.1', 'layers.0.conv layers.1.conv', 'conv.a conv.b conv2.a conv2.b']) {
+    assert.deepEqual(new Set(blocksOf(modules)), new Set([undefined]), modules);
+  }
+});
 
 test('finds the module of a node in what each exporter keeps', () => {
   const plain: OnnxNode = {
@@ -52,6 +63,7 @@ test('finds the module of a node in what each exporter keeps', () => {
     [{ name: 'node_Conv_312', metadata }, 'layer3.0.bn1'],
     [{ name: 'node_Conv_312', metadata, input: ['x', 'layer3.0.conv1.weight'] }, 'layer3.0.conv1'],
     [{ name: 'node_Conv_312', output: ['backbone/layer3.0.conv1/conv'] }, 'layer3.0.conv1'],
+    [{ name: '/model/backbone/stem/Conv', output: ['/model/backbone/stem/Conv_output_0'] }, 'model.backbone.stem'],
     [{ name: 'Conv_7' }, ''],
   ];
   for (const [node, module] of nodes) assert.equal(moduleOf({ ...plain, ...node }), module);

@@ -17,7 +17,7 @@ import { openModelSource } from '../../sources/open-model-source.ts';
 import { onnxProgram } from '../onnx-program.ts';
 import { onnxFile } from '../write-onnx.ts';
 import { decodeModel } from './onnx-model.ts';
-import { onnxFilesAt } from './onnx-places.ts';
+import { isOnnxSource, onnxFilesAt } from './onnx-places.ts';
 import { anOnnxFile, type FileWishes, someNumbers } from './testing/an-onnx-file.ts';
 
 const classifier: FileWishes = {
@@ -136,6 +136,7 @@ test('the size is the job’s, else the file’s, else that of preprocessor_conf
   const sizeOf = async (wishes: FileWishes, beside: Beside) =>
     inputShapeOf((await opened(context, wishes, beside)).graph);
   assert.deepEqual(await sizeOf(classifier, { files, inputShape: [6, 10, 3] }), [6, 10, 3]);
+  assert.deepEqual(await sizeOf(classifier, { inputShape: [4, 6, 10, 3] }), [6, 10, 3]);
   assert.deepEqual(await sizeOf(classifier, { files }), [8, 8, 3]);
   assert.deepEqual(await sizeOf(open, { files }), [12, 12, 3]);
   assert.deepEqual(Object((await opened(context, open, { files })).preprocessing).mean, [0.5, 0.5, 0.5]);
@@ -209,6 +210,7 @@ const refusals: readonly (readonly [FileWishes, RegExp, Beside?])[] = [
   ],
   [{ nodes: [['lost', 'Relu', 'y']] }, /found the input "y"|found no input/],
   [placed, /\(Add\): found the shapes .* exported for pictures of 8 x 8; leave/, { inputShape: [6, 6, 3] }],
+  [{ ...placed, input: [1, 3, 0, 0] }, /\(Add\): found the shapes (?!.*exported)/, { inputShape: [6, 6, 3] }],
 ];
 
 test('refusals name the file, what was found and what would be right', async (context) => {
@@ -233,7 +235,32 @@ test('weights beside the graph are read from disk and from the web, and sent to 
   const fetched = await openModelSource(address, { baseDirectory: folder, cacheDirectory: folder });
   assert.equal(fetched.digest, digest);
   assert.match(fetched.warnings?.at(-1) ?? '', /net\.onnx\.data has the weights of net\.onnx .* no digest pins it/);
+  assert.match(fetched.warnings?.[0] ?? '', /models\/net\.onnx is taken as it is today/);
   const file = path.join(folder, 'net.onnx');
   await writeFile(file, files['net.onnx']);
   assert.deepEqual(await onnxFilesAt(file, 'net.onnx'), [file, `${file}.data`]);
+  const processor = path.join(folder, 'preprocessor_config.json');
+  await writeFile(processor, '{}');
+  assert.deepEqual(await onnxFilesAt(file, 'net.onnx'), [file, `${file}.data`, processor]);
+});
+
+test('a network that PyTorch exported is called so', async (context) => {
+  // The producer is field 2 of the model, here with 7 bytes.
+  const files = { 'net.onnx': Buffer.concat([anOnnxFile(classifier), Buffer.from('\x12\x07pytorch')]) };
+  assert.equal((await opened(context, classifier, { files })).modelName, 'a network of PyTorch');
+  assert.equal((await opened(context, classifier)).modelName, undefined);
+});
+
+test('a source is one of ONNX by the ending of its path', () => {
+  for (const source of [
+    'file:a.ONNX',
+    'https://host/a.onnx?key=1',
+    'http://host/a.onnx',
+    's3://bucket/a.onnx#sha256=1',
+  ]) {
+    assert.equal(isOnnxSource(source), true, source);
+  }
+  for (const source of ['file:a.onnx/model.json', 'https://host/a.h5?from=a.onnx', 'hf:owner/net/a.onnx']) {
+    assert.equal(isOnnxSource(source), false, source);
+  }
 });

@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { type Bytes, bytesInMemory, openBytes } from './keras-bytes.ts';
+
+/** The length, and what reading up to four bytes from the second one gives. */
+function readFrom(bytes: Bytes): string {
+  const into = Buffer.alloc(4);
+  return `${bytes.length} ${into.subarray(0, bytes.read(into, 1))}`;
+}
+
+test('bytes are read up to their end, be it that of a file, of a part of it, or in memory', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { letters: 'abcdefgh' });
+  const file = openBytes(`${folder}/letters`, 'letters');
+  context.after(file.close);
+  const all = [file, file.part(2, 3), file.part(5, 9), bytesInMemory(Buffer.from('abc'))];
+  assert.deepEqual(all.map(readFrom), ['8 bcde', '3 de', '3 gh', '3 bc']);
+});
+
+test('a file that cannot be opened is said with the reason', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { plain: '' });
+  assert.throws(() => openBytes(`${folder}/plain/m.h5`, 'plain/m.h5'), {
+    code: 'SourceNotFound',
+    message: /file:plain\/m\.h5 cannot be read: ENOTDIR/,
+  });
+});

@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type ChainedLayer, layerChain } from '@thaw/common/testing/layer-chain.ts';
+import { withFeatures } from './features.ts';
+
+const conv = (name: string, kernel_size = 1): ChainedLayer => [name, 'Conv2D', { filters: 4, kernel_size }];
+const reshape = (name: string, ...target_shape: number[]): ChainedLayer => [name, 'Reshape', { target_shape }];
+const mean: ChainedLayer = ['mean', 'GlobalAveragePooling2D'];
+const dense: ChainedLayer = ['fc', 'Dense', { units: 5 }];
+
+const networks: readonly (readonly [what: string, cut: string, ...layers: ChainedLayer[]])[] = [
+  ['the map that is averaged', 'map', conv('map'), mean, dense],
+  ['a map of one pixel', 'map', conv('map', 2), reshape('flat', 4), dense],
+  ['a flattened map', 'flat', conv('map'), reshape('flat', 16), dense],
+  [
+    'a flattened map behind an earlier mean',
+    'flat',
+    conv('map'),
+    mean,
+    reshape('again', 2, 2, 1),
+    reshape('flat', 4),
+    dense,
+  ],
+  ['what a convolution reads that is called classifier', 'map', conv('map'), conv('classifier.1'), mean],
+  ['the last convolution of any other name', 'last', conv('map'), conv('last'), mean],
+  ['the output, where that is normalised', 'norm', conv('map'), mean, dense, ['norm', 'LayerNormalization']],
+];
+
+for (const [what, cut, ...layers] of networks) {
+  test(`a new head goes on ${what}`, () =>
+    assert.equal(withFeatures(layerChain([2, 2, 3], ...layers)).defaultCut, cut));
+}

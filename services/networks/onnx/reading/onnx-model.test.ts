@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { decodeModel, modelMessage } from './onnx-model.ts';
+
+const named = (...names: readonly string[]) => names.map((name) => ({ name }));
+const decoded = (graph: object, sets: readonly object[] = []) =>
+  decodeModel(modelMessage.encode(modelMessage.fromObject({ graph, sets })).finish(), 'net.onnx');
+
+test('the output is the most useful one that transformers names, or else the first', () => {
+  const outputs = ['hidden', 'pooler_output', 'image_embeds', 'logits'];
+  for (const [i, name] of outputs.entries()) {
+    assert.equal(decoded({ outputs: named(...outputs.slice(0, i + 1), 'other') }).output, name);
+  }
+  assert.throws(() => decoded({ inputs: named('x') }), { code: 'ModelInvalid', message: /no graph with an output/ });
+});
+
+test('only what the output depends on is read, and weights are no inputs', () => {
+  const { nodes, tensors, inputs } = decoded({
+    nodes: [
+      { name: 'aside', input: ['other', 'spare'], output: ['unused', ''] },
+      { name: 'first', input: ['x', 'kernel'], output: ['map'] },
+      { name: 'last', input: ['map', ''], output: ['y'] },
+    ],
+    tensors: named('kernel', 'spare'),
+    inputs: named('x', 'kernel', 'other'),
+    outputs: named('y'),
+  });
+  assert.deepEqual(
+    [nodes, tensors, inputs].map((list) => list.map(({ name }) => name).join()),
+    ['first,last', 'kernel', 'x'],
+  );
+});
+
+test('the version is that of the standard operations, under either of their names', () => {
+  for (const domain of ['', 'ai.onnx']) {
+    assert.equal(
+      decoded({ outputs: named('y') }, [
+        { domain: 'ai.onnx.ml', version: 3 },
+        { domain, version: 17 },
+      ]).version,
+      17,
+    );
+  }
+});
