@@ -14,7 +14,8 @@
  * for a row, and each file for one encoding; lists in JSON cells were empty; an apostrophe before a text like a formula
  * was a part of it; a column called group divided no texts, a field called split no conversations, and a listed name
  * had its extension. They found groups only in a column called group or by names of files, and a class with three
- * groups could miss a set. Rules 2 read each label by itself and took errors of spreadsheets as classes; they knew only
+ * groups could miss a set. For a missing set they took each number, and each list of labels, for a class, and could move
+ * validation videos into training. Rules 2 read each label by itself and took errors of spreadsheets as classes; they knew only
  * the documented names of columns, grouped only by the job or by stretches, and read no HEIC.
  * Rules 1 also skipped .jfif and .jpe files in folders, as 0.1.0 did, and divided each class by itself.
  */

@@ -221,3 +221,13 @@ test('pictures of a rare object are spread over the folds, and only a label amon
   const plain = (count: number) => divideSamples(withRare(count), { split, of: anySample, labels: 'boxes' }).sets;
   for (const count of [1, 2, 3, 4]) assert.deepEqual(plain(count), plain(0));
 });
+
+test('numbers get a missing set as samples without classes, but not in a run that earlier rules began', () => {
+  const counted = (other: SplitName, dataRules?: 3) => {
+    const list = samples(120, (i) => ({ label: String(i), set: i < 80 ? 'train' : other }));
+    return countsOf(divideSamples(list, { split, of: anySample, labels: 'numbers', dataRules }).sets);
+  };
+  assert.deepEqual(counted('validation'), [80, 20, 20]);
+  assert.deepEqual(counted('test'), [72, 8, 40]);
+  assert.deepEqual(counted('validation', 3), [120, 0, 0]);
+});
