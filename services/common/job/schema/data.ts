@@ -53,7 +53,7 @@ export const dataSchema = z
     source: source(
       'The samples: a folder of class folders, tar shards, or a list of files or texts with labels ' +
         '(docs/data.md). For a language model any folder, list or file of texts. Relative paths start at the ' +
-        'job file. Also s3://BUCKET/KEY, or a CSV on a web server, whose paths start at its folder.',
+        'job file. Also s3://BUCKET/KEY, or a list or tar on a web server; a list’s paths start at its folder.',
       'file:PATH, example:NAME, s3://BUCKET/KEY or https://HOST/LIST.csv',
     ),
     format: z

@@ -16,7 +16,6 @@ import {
   openTensor,
   typeNumber,
 } from './tensor-memory.ts';
-import { transposeOf } from './transposed-matrices.ts';
 
 /** A node of a graph: an operation's output, a placeholder or a constant. */
 export interface Node extends NodeOutput {
@@ -141,6 +140,12 @@ export function buildGraph(library: Library, products: Products = 'float32'): Gr
     dispose: () => library.TF_DeleteGraph(graph),
   };
   return builder;
+}
+
+/** The transpose of a matrix that is fed. */
+function transposeOf(graph: GraphBuilder, fed: Node): Node {
+  const order = graph.constant({ shape: [2], values: Int32Array.of(1, 0) });
+  return { ...(graph.operation('Transpose', [fed, order])[0] as Node), transpose: fed };
 }
 
 function setAttribute(library: Library, description: Pointer, name: string, value: Attributes[string]): void {

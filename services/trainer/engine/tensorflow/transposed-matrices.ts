@@ -3,12 +3,6 @@
 
 import type { Attributes, GraphBuilder, Node, NodeInput } from './graph.ts';
 
-/** The transpose of a matrix that is fed. */
-export function transposeOf(graph: GraphBuilder, fed: Node): Node {
-  const order = graph.constant({ shape: [2], values: Int32Array.of(1, 0) });
-  return { ...(graph.operation('Transpose', [fed, order])[0] as Node), transpose: fed };
-}
-
 /** Adds an operation that has no need to turn such a matrix. Returns null, and adds nothing, for other operations. */
 export function withoutTurning(
   graph: GraphBuilder,
