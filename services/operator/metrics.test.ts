@@ -52,3 +52,21 @@ it('a complete job tells what it was tested with, and one without a status is pe
   assert.match(text, /^thaw_operator_jobs\{state="Pending"\} 1$/m);
   assert.match(text, /^thaw_operator_requests_total 7$/m);
 });
+
+it('jobs are counted by state, and those that should have no coordinator miss none', async () => {
+  const { status } = reconcile(someFacts({}));
+  const inState = (state: string) => aJob({}, { ...status, state });
+  const stopped = [...['Queued', 'Suspended', 'Suspending', 'Paused'].map(inState), aJob({ suspend: true }, status)];
+  const jobs = new Map<string, FineTuneJob>();
+  const registry = new Registry();
+  operatorMetrics(registry, { jobs: () => jobs, sweeps: () => new Map(), requests: () => 0 });
+  for (const [at, job] of stopped.entries()) jobs.set(`${at}`, job);
+  assert.doesNotMatch(await registry.metrics(), /^thaw_operator_coordinator_up\{/m);
+  for (const state of ['Pending', 'Preparing']) {
+    jobs.set('absent', inState(state));
+    assert.match(await registry.metrics(), /^thaw_operator_coordinator_up\S+ 0$/m, state);
+  }
+  jobs.set('another', inState('Queued'));
+  assert.match(await registry.metrics(), /^thaw_operator_jobs\{state="Queued"\} 2$/m);
+  assert.match(await registry.metrics(), /^thaw_operator_job_info\S+state="Training",reason="Training"\} 1$/m);
+});

@@ -27,3 +27,21 @@ it('tells how far a sweep is, and what each trial was last compared by', async (
     `thaw_operator_trial_result{${own},finetunejob="rates-1",settings="l2 0.1"} 0.9`,
   ]);
 });
+
+it('tells the state of each sweep with its reason, and counts trials in every state', async () => {
+  const { metadata } = aJob();
+  const trials = ['trained', 'failed', 'impossible', 'failed'].map((state) => ({ state, standings: [] }));
+  const statuses = { new: undefined, old: { state: 'Failed', reason: 'SweepFailed', trials } };
+  const sweeps = Object.entries(statuses).map(
+    ([name, status]) => [name, { metadata: { ...metadata, name }, status } as unknown as FineTuneSweep] as const,
+  );
+  const registry = new Registry();
+  sweepMetrics(registry, () => new Map(sweeps));
+  assert.deepEqual((await registry.metrics()).match(/state=".*\} [1-9]$/gm), [
+    'state="Pending",reason=""} 1',
+    'state="Failed",reason="SweepFailed"} 1',
+    'state="trained"} 1',
+    'state="failed"} 2',
+    'state="impossible"} 1',
+  ]);
+});

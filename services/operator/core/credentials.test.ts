@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { annotations } from '@thaw/common/cluster/names.ts';
-import { aJob, aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts';
+import { aJob, annotated, aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts';
 import { reconcile } from './reconcile.ts';
 
 const resting = { replicas: { broker: 0, coordinator: 0, trainer: 0 }, pods: [], says: null } as const;
@@ -35,17 +35,24 @@ it('a foreign job loses its trainers, its coordinator and its broker in turn, an
 });
 
 it('a foreign job that is suspended, paused or cancelled is not started', () => {
-  const job = aJob();
-  const marked = (marks: Record<string, string>) => ({ ...job, metadata: { ...job.metadata, annotations: marks } });
   const status = { ...reconcile(someFacts()).status, paused: { at: pause, isTrained: false } };
   const jobs = {
     Suspended: aJob({ suspend: true }),
-    Paused: { ...marked({ [annotations.pause]: pause }), status },
-    Cancelled: marked({ [annotations.cancelled]: '' }),
+    Paused: { ...annotated({ [annotations.pause]: pause }), status },
+    Cancelled: annotated({ [annotations.cancelled]: '' }),
   };
   for (const [state, one] of Object.entries(jobs)) {
     const { replicas, needsCredentials, takesOver, status: now } = foreign({ ...resting, job: one });
     assert.deepEqual([now.state, replicas, needsCredentials, takesOver], [state, resting.replicas, false, false]);
     assert.equal(foreign({ job: one }).replicas.trainer, 0, state);
   }
+});
+
+it('a job whose Deployments were deleted gets a Secret before they are made again', () => {
+  assert.equal(reconcile({ ...someFacts({ says: null }), deployments: new Map() }).needsCredentials, true);
+});
+
+it('a foreign job that is over is not taken over', () => {
+  const { status } = reconcile(someFacts({ says: { state: 'Succeeded' } }));
+  assert.equal(foreign({ job: aJob({}, status) }).takesOver, false);
 });

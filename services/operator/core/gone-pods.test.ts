@@ -139,3 +139,26 @@ it('a pod whose volumes are not mounted says so after a while', () => {
     /in use on another node.*kubectl describe pod digits-0a1b2-coordinator-z -n team/,
   );
 });
+
+it('a pod is lost thirty seconds after its time to end', () => {
+  const lost = [-29.999, -30].map((seconds) => livingAndGone([pod('trainer', running, at(seconds))], now).gone.length);
+  assert.deepEqual(lost, [0, 1]);
+});
+
+it('pods that are gone come newest first, by the last thing that was reported of them', () => {
+  const evicted = ended('Evicted', 'no room');
+  const terminated = { exitCode: 1, finishedAt: at(-10) };
+  const pods = [
+    pod('trainer', evicted),
+    pod('trainer', { ...evicted, containerStatuses: [{ name: 'trainer', restartCount: 0, state: { terminated } }] }),
+    // An eviction is told also where somebody has deleted the pod since.
+    pod(
+      'trainer',
+      { ...evicted, conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: at(-20) }] },
+      at(5),
+    ),
+    pod('trainer', { phase: 'Succeeded', startTime: at(-30) }),
+  ];
+  const told = livingAndGone(pods, now).gone.map((one) => `${(now - one.at) / 1000} ${one.problem.reason}`);
+  assert.deepEqual(told, ['10 Evicted', '20 Evicted', '30 PodEnded', '60 Evicted']);
+});

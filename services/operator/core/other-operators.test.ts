@@ -29,3 +29,8 @@ for (const [what, other, isLeft] of [
 it('an operator does not give way to itself', () => {
   assert.equal(isLeftToOther('team', 'team', [operator('team', {})]), false);
 });
+
+it('one operator of the team is enough, and without any the namespace is served', () => {
+  assert.equal(isLeftToOther('team', 'thaw-system', [operator('lab', {}), operator('team', {})]), true);
+  assert.equal(isLeftToOther('team', 'thaw-system', []), false);
+});

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts';
+import { annotations } from '@thaw/common/cluster/names.ts';
+import { aJob, annotated, aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts';
 import type { PodFacts } from './facts.ts';
 import { outcomeOf } from './outcome.ts';
 
@@ -44,8 +45,30 @@ it('a job fails when a trainer has ended soon seven times in a row, and none tak
     ended({ hasEndedSoon: false }),
     ended({ isReady: true }),
     ended({}, 'BrokerLost'),
+    ended({}, 'CoordinatorLost'),
+    ended({ problem: null }),
     ended({}, 'EngineUnavailable', 1),
   ]) {
     assert.equal(goesOn, null);
   }
+});
+
+it('a condition that is not true ends nothing', () => {
+  const job = aJob({}, { conditions: [{ type: 'Failed', status: 'False' }] } as never);
+  assert.equal(outcomeOf(someFacts({ job })), null);
+});
+
+it('a job fails in the second in which its deadline is reached', () => {
+  const after = (activeSeconds: number) =>
+    outcomeOf(someFacts({ job: aJob({ activeDeadlineSeconds: 100 }, { conditions: [], activeSeconds } as never) }));
+  assert.deepEqual([after(99), after(100)?.reason], [null, 'DeadlineExceeded']);
+});
+
+it('a cancelled job ends at once where it has no coordinator that could store anything', () => {
+  const job = annotated({ [annotations.cancelled]: '' });
+  const [without, withOne] = [0, 1].map((coordinator) => outcomeOf(someFacts({ job, replicas: { coordinator } })));
+  assert.deepEqual(
+    [without, withOne],
+    [{ type: 'Failed', reason: 'Cancelled', message: 'cancelled by its user' }, null],
+  );
 });

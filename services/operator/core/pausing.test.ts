@@ -28,6 +28,12 @@ describe('a trial of a sweep', () => {
     assert.deepEqual([status.state, status.paused, replicas.coordinator], ['Paused', pausing.status.paused, 0]);
   });
 
+  it('has no figures in its status where it has none', () => {
+    const unjudged = { ...says, standing: { ...standing, hasValue: false } };
+    const { status } = reconcile(someFacts({ job: aTrial(pauseAt(3)), says: unjudged }));
+    assert.deepEqual(status.paused, { at: pauseAt(3), isTrained: false });
+  });
+
   for (const [what, next] of [
     ['to a later epoch', pauseAt(9)],
     ['to its end', null],

@@ -169,3 +169,59 @@ it('an error keeps all its lines, and a message is cut at a thousand characters'
   assert.equal(problem(unscheduled('x'.repeat(1000)))?.message, 'x'.repeat(1000));
   assert.equal(problem(unscheduled('x'.repeat(1001)))?.message, `${'x'.repeat(999)}…`);
 });
+
+it('a Deployment is refused only by a failure that holds', () => {
+  const refusal = (type: string, status: string) => {
+    const conditions = [{ type, status, message: 'a webhook says no' }];
+    return deploymentFacts({ apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: {}, status: { conditions } })
+      .refusal;
+  };
+  assert.deepEqual(
+    [refusal('Available', 'True'), refusal('ReplicaFailure', 'False'), refusal('ReplicaFailure', 'True')],
+    [null, null, { reason: 'PodsRefused', message: 'a webhook says no' }],
+  );
+});
+
+it('nothing is wrong with a pod that starts, or whose sidecar runs again', () => {
+  for (const reason of ['CrashLoopBackOff', 'ContainerCreating', 'PodInitializing']) {
+    assert.equal(problem({ containerStatuses: [waitingFor(reason, '')] }), null, reason);
+  }
+  const sidecar = { ...aSidecar, lastState: { terminated: { exitCode: 1 } } };
+  assert.equal(problem({ containerStatuses: [sidecar, { name: 'coordinator', restartCount: 0 }] }), null);
+});
+
+it('a pod that has a node awaits no workspace', () => {
+  const spec = { nodeName: 'node-7', volumes: [{ persistentVolumeClaim: { claimName: 'thaw' } }] };
+  assert.equal(podFacts({ apiVersion: 'v1', kind: 'Pod', metadata, spec }).awaitsWorkspace, false);
+});
+
+it('no remedy is named that would not help', () => {
+  const trainer = { ...metadata, labels: { [labels.role]: 'trainer' } };
+  const said = (message: string) => {
+    const spec = { volumes: [{ persistentVolumeClaim: { claimName: 'own' } }] };
+    return podFacts({ apiVersion: 'v1', kind: 'Pod', metadata: trainer, spec, status: unscheduled(message) ?? {} })
+      .problem?.message;
+  };
+  assert.equal(said('1 node(s) had untolerated taint'), '1 node(s) had untolerated taint');
+  assert.equal(
+    said('volume node affinity conflict'),
+    'volume node affinity conflict; `kubectl describe pvc own -n team` says why',
+  );
+});
+
+it('volumes are missed after twenty seconds, unless the pod has its sandbox', () => {
+  const reason = (sandbox: string, now: number) => {
+    const conditions = [{ type: 'PodReadyToStartContainers', status: sandbox }];
+    const status = { phase: 'Pending', startTime: '1970-01-01T00:00:00Z', conditions };
+    return podFacts({ apiVersion: 'v1', kind: 'Pod', metadata, status }, now).problem?.reason;
+  };
+  assert.deepEqual(
+    [reason('False', 19_999), reason('False', 20_000), reason('True', 20_000)],
+    [undefined, 'WaitingForVolume', undefined],
+  );
+});
+
+it('of a long log the last three lines are shown, without the greeting of TensorFlow', () => {
+  const log = 'one\ntwo\nthree\nI0000 00:00:1.5 device found\nfour\n';
+  assert.equal(problem(ended(3, log))?.message, 'ended with exit code 3: two / three / four');
+});

@@ -46,6 +46,7 @@ const add = (trainers: number): QueueStep => ({ kind: 'add', trainers });
 const shrink = (name: string, trainers: number): QueueStep => ({ kind: 'shrink', name, trainers });
 const to = (kind: 'start' | 'giveBack' | 'withdraw' | 'decline', name = 'more-1'): QueueStep => ({ kind, name });
 const suspended = { job: aJob({ suspend: true }) };
+const pending = Array.from({ length: 4 }, () => aPod('trainer', { isReady: false, isRunning: false }));
 
 describe('the room of a job', () => {
   const cases: readonly [what: string, situation: Situation, step: QueueStep | null][] = [
@@ -68,6 +69,14 @@ describe('the room of a job', () => {
       to('start'),
     ],
     ['is kept while pods are in it', { replicas: 1, working: 4, more: [{}] }, null],
+    [
+      'is not in use by pods that only wait',
+      { replicas: 4, more: [{ hasStarted: false }], facts: { pods: pending } },
+      null,
+    ],
+    ['loses an addition that is just what it has too much', { replicas: 2, more: [{}] }, to('withdraw')],
+    ['is declined once', { replicas: 4, more: [{ isElsewhere: true, isActive: false }] }, null],
+    ['is kept while all of it is evicted', { replicas: 4, working: 4, first: evicted, more: [evicted] }, null],
     ['is kept for pods that are to come', { replicas: 2, more: [{}], facts: { replicas: { trainer: 4 } } }, null],
     ['shrinks in its newest part', { replicas: 5, working: 5, more: [{}, {}] }, shrink('more-2', 1)],
     ['loses an addition that is empty', { replicas: 1, working: 1, more: [{}] }, to('withdraw')],
@@ -132,6 +141,12 @@ describe('a job that asks for more trainers', () => {
   it('is suspended to give back room that its minimum needs', () => {
     const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4, min: 3 } });
     assert.deepEqual(decided({ replicas: 4, working: 4, more: [evicted], facts: { job } }).ask, { kind: 'suspend' });
+  });
+
+  it('trains on where its minimum is left after an eviction', () => {
+    const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4, min: 2 } });
+    const { ask } = decided({ replicas: 4, working: 4, more: [evicted], facts: { job } });
+    assert.deepEqual(ask, { kind: 'scale', replicas: 2 });
   });
 
   it('scales itself beyond its room only where that can grow', () => {

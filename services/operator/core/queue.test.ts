@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
-import { aJob, type SomeFacts, someFacts } from '../testing/some-facts.ts';
+import { aJob, conditionText, type SomeFacts, someFacts } from '../testing/some-facts.ts';
 import type { QueueFacts, WorkloadFacts } from './facts.ts';
 import type { QueueStep } from './queue.ts';
 import { type Decision, reconcile } from './reconcile.ts';
@@ -26,11 +25,6 @@ const noPods: SomeFacts = { pods: [], says: null, replicas: { broker: 0, coordin
 const admitted = { state: 'admitted', hasStarted: true } as const;
 const suspended = aJob({ suspend: true });
 const over = { ...noPods, says: { state: 'Succeeded' } } as const;
-
-function conditionText({ conditions }: FineTuneJobStatus, wanted: string): string {
-  const { status, reason, message } = conditions.find(({ type }) => type === wanted) ?? {};
-  return `${status} ${reason}: ${message}`;
-}
 
 function decided(queue: QueueFacts, changes: SomeFacts = {}): Decision {
   return reconcile(someFacts({ queue, ...changes }));
@@ -73,10 +67,14 @@ describe('a Workload', () => {
     ['is made once the pods are gone that had begun without one', inQueue(null), {}, null],
     ['is not made for a suspended job', inQueue(null), { ...noPods, job: suspended }, null],
     ['is not made for a job that is over', inQueue(null), over, null],
+    ['is not made for a job that has left its queue', inQueue(null, null), noPods, null],
+    ['waits as it is while its job stays the same', inQueue({}), noPods, null],
     ['follows its job as long as it waits', inQueue({ isAsAsked: false }), noPods, 'renew'],
     ['stays as it is once there is room', inQueue({ state: 'reserved', isAsAsked: false }), noPods, null],
     ['says that its job trains', inQueue({ state: 'admitted' }), {}, 'start'],
     ['says so once', inQueue(admitted), {}, null],
+    ['does not say so before a trainer is ready', inQueue({ state: 'admitted' }), { says: { trainersReady: 0 } }, null],
+    ['does not say so after the end', inQueue({ state: 'admitted' }), { says: { state: 'Succeeded' } }, null],
     ['keeps its room until the last pod is gone', inQueue({ state: 'evicted' }), {}, null],
     ['goes back into the queue then', inQueue({ state: 'evicted' }), noPods, 'giveBack'],
     ['goes when its user suspends the job', inQueue(admitted), { ...noPods, job: suspended }, 'withdraw'],
@@ -85,6 +83,7 @@ describe('a Workload', () => {
     ['is over with its job', inQueue(admitted), over, 'finish'],
     ['is over only once', inQueue({ state: 'finished' }), over, null],
     ['is made anew for a job that is not over', inQueue({ state: 'finished' }), noPods, 'withdraw'],
+    ['is not made anew before its pods are gone', inQueue({ state: 'finished' }), {}, null],
   ];
   for (const [what, queue, facts, step] of cases) {
     it(what, () => assert.equal(decided(queue, facts).queueStep, step));

@@ -143,6 +143,8 @@ describe('trainers for which the cluster has no room', () => {
     assert.deepEqual(asked([placed, pending], {}, 2), [null, 2]);
     assert.deepEqual(asked([pending, pending]), [one, 2]);
     assert.deepEqual(asked([placed, placed]), [null, 2], 'these start');
+    const pulling = { ...pending, problem: { reason: 'ImagePullBackOff', message: 'slow' } };
+    assert.deepEqual(asked([placed, pulling]), [null, 2], 'this one has a node');
   });
 });
 
@@ -189,6 +191,16 @@ describe('scaling', () => {
     assert.equal(rescale({}), null, 'the user has it');
     assert.equal(rescale({ autoscale: {}, replicas: 6 }), null, 'the coordinator is asked for them first');
     assert.equal(rescale({ autoscale: {}, replicas: 6 }, { trainersAsked: 6 }), null, 'it has them');
+    assert.equal(rescale({ autoscale: {} }, { advice: null }), null, 'there is no advice');
+    assert.equal(rescale({ autoscale: {} }, { state: 'Exporting', trainersAsked: 1 }), null, 'it has another number');
+    const job = aJob({ suspend: true, trainers: { ...aJob().spec.trainers, autoscale: {} } });
+    assert.equal(reconcile(someFacts({ job, says: { advice, state: 'Suspended' } })).rescale, null, 'it is suspended');
+  });
+
+  it('changes nothing while the model is exported', () => {
+    const job = aJob({ trainers: { ...aJob().spec.trainers, replicas: 4 } });
+    const { ask, replicas } = reconcile(someFacts({ job, says: { state: 'Exporting' } }));
+    assert.deepEqual([ask, replicas], [null, { broker: 1, coordinator: 1, trainer: 2 }]);
   });
 
   it('never counts more trainers than there are pods', () => {
@@ -245,6 +257,13 @@ describe('suspending', () => {
     const waiting = after(after(someFacts(), { job }, 1), { job, says: null }, 30);
     assert.equal(reconcile(waiting).replicas.trainer, 2);
     assert.equal(reconcile(after(someFacts({ job }), { job, says: null }, 61)).replicas.trainer, 0);
+  });
+
+  it('takes the trainers of a job that has run when its state is stored, or after a minute', () => {
+    const asked = after(someFacts(), { job }, 1);
+    const trainers = (state: string, seconds: number) =>
+      reconcile(after(asked, { job, says: { state } }, seconds)).replicas.trainer;
+    assert.deepEqual([trainers('Suspended', 1), trainers('Storing', 59), trainers('Storing', 60)], [0, 2, 0]);
   });
 
   it('goes on when it is resumed', () => {

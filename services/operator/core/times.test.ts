@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { aJob, someFacts, startedAt } from '../testing/some-facts.ts';
 import { activeSeconds, activeTime } from './active-time.ts';
 import { conditionsOf } from './conditions.ts';
+import type { ProgressWords } from './facts.ts';
 import { isOverdue } from './overdue.ts';
 import { statusOf, timeText } from './status.ts';
 
@@ -18,6 +19,7 @@ test('a job has run for the time before its last suspension and since it began a
   assert.deepEqual(activeTime({ activeSince: at(50) }, true, now), { activeSince: at(50) });
   assert.deepEqual(activeTime({ activeSeconds: 30, activeSince: at(90) }, false, now), { activeSeconds: 40 });
   assert.deepEqual(activeTime(undefined, false, now), {});
+  assert.deepEqual(activeTime({ activeSince: at(89.4) }, false, now), { activeSeconds: 11 });
 });
 
 test('times are short enough for a column', () => {
@@ -97,4 +99,15 @@ test('a job that ends while it has no coordinator keeps its figures, and has no 
   assert.deepEqual(statusOf(unheard, null).progress, status.progress);
   const { progress } = statusOf(unheard, { type: 'Failed', reason: 'Cancelled', message: 'another trial is better' });
   assert.deepEqual([progress?.loss, progress?.now, progress?.estimatedRemaining], ['0.5000', undefined, undefined]);
+});
+
+test('progress names the phases that people know, and the time left in whole seconds if there is any', () => {
+  const shown = (changes: Partial<ProgressWords>) => {
+    const progress = { ...(someFacts().coordinator.said?.progress as ProgressWords), ...changes };
+    return statusOf(someFacts({ says: { progress } }), null).progress ?? assert.fail('no progress');
+  };
+  const phases = ['loading', 'evaluate'].map((phase) => shown({ phase }).now);
+  assert.deepEqual([phases, 'now' in shown({ phase: 'other' })], [['loading', 'evaluation'], false]);
+  const left = [0.4, 0.6].map((remainingSeconds) => shown({ remainingSeconds }).estimatedRemaining);
+  assert.deepEqual(left, [undefined, '1s']);
 });

@@ -26,3 +26,11 @@ it('nor is one that has been ready for a moment only', () => {
   const coordinator = { said: null, isReachable: false, waitsFor: { reason: 'BrokerUnreachable', message: '' } };
   assert.equal(reconcile({ ...facts, pods, coordinator }).status.reason, undefined);
 });
+
+it('a broker that has been ready for ten seconds should have been reached', () => {
+  const facts = someFacts({ replicas: { trainer: 0 } });
+  const coordinator = { said: null, isReachable: false, waitsFor: { reason: 'BrokerUnreachable', message: '' } };
+  const reasonAfter = (milliseconds: number) =>
+    reconcile({ ...facts, pods: [aPod('broker', { readyAt: facts.now - milliseconds })], coordinator }).status.reason;
+  assert.deepEqual([9999, 10_000].map(reasonAfter), ['Starting', 'BrokerUnreachable']);
+});

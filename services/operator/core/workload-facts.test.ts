@@ -10,6 +10,7 @@ import {
   givenBack,
   type PodSetUpdate,
   shrunk,
+  started,
   type Workload,
   workloadOf,
 } from '../objects/workload.ts';
@@ -60,6 +61,13 @@ describe('what Kueue says of a job', () => {
       aWorkload([reserved, is('Admitted'), is('Evicted', 'Preempted', 'for b')]),
       'evicted',
       'Preempted: for b',
+    ],
+    ['evicted without a reason', aWorkload([reserved, is('Evicted', '', 'why')]), 'evicted', 'Evicted: why'],
+    [
+      'a check that gives no words',
+      { ...aWorkload(), status: { conditions: [reserved], admissionChecks: [{ name: 'nodes', state: 'Retry' }] } },
+      'reserved',
+      'WaitingForQuota: waits in the queue team: nodes: Retry',
     ],
     [
       'back in the queue',
@@ -133,6 +141,33 @@ describe('a Workload', () => {
     assert.deepEqual([trainers(smaller), trainers(givenBack(smaller, now))], [1, 2]);
   });
 
+  it('returns to the queue at once only where Kueue expects that', () => {
+    const requeued = (reason: string) =>
+      givenBack(aWorkload([is('Evicted', reason)]), now).status?.conditions?.find(({ type }) => type === 'Requeued')
+        ?.status;
+    assert.deepEqual(['Preempted', 'NodeFailures', 'PodsReadyTimeout'].map(requeued), ['True', 'True', 'False']);
+  });
+
+  it('gives every condition a time, which stays as long as its status does', () => {
+    const [earlier, later] = ['2025-01-01T00:00:00Z', now.toISOString()];
+    const timeAfter = (held: ObjectCondition) =>
+      started(aWorkload([held]), now).status?.conditions?.[0]?.lastTransitionTime;
+    const dated = { ...is('PodsReady'), lastTransitionTime: earlier };
+    assert.deepEqual([dated, { ...dated, status: 'False' }, is('PodsReady')].map(timeAfter), [earlier, later, later]);
+  });
+
+  it('has the labels by which the operator and people find it, and goes with its job', () => {
+    const { uid } = aJob().metadata;
+    const { labels, ownerReferences } = aWorkload().metadata;
+    assert.deepEqual(labels, {
+      'app.kubernetes.io/managed-by': 'thaw-operator',
+      'thaw.dev/job': 'digits',
+      'thaw.dev/job-uid': uid,
+      'kueue.x-k8s.io/job-uid': uid,
+    });
+    assert.equal(ownerReferences?.[0]?.uid, uid);
+  });
+
   it('says how its job ended', () => {
     const over = finished(aWorkload([reserved]), now, { isComplete: true, message: 'trained' });
     assert.equal(queueFacts(queued(), over)?.workload?.state, 'finished');
@@ -168,6 +203,11 @@ describe('an addition', () => {
   it('is of no use to trainers that a check has placed', () => {
     const canGrow = (workload: Workload) => queueFacts(urgent, workload)?.workload?.canGrow;
     assert.deepEqual([canGrow(first), canGrow(placed(first, 'spot', booked))], [true, false]);
+    assert.equal(canGrow(placed(first, 'spot', [{ name: 'broker', annotations: { booking: 'one' } }])), true);
+  });
+
+  it('is not elsewhere while the first Workload has no room', () => {
+    assert.equal(queueFacts(urgent, aWorkload(), [placed(addition, 'spot')])?.additions[0]?.isElsewhere, false);
   });
 
   it('is still seen when the job has left its queue', () => {

@@ -61,3 +61,22 @@ it('where the cluster chooses the users of pods, none is named', () => {
   const { runAsUser, fsGroup } = podOf(undefined, { podUsers: 'cluster' }).securityContext;
   assert.deepEqual([runAsUser, fsGroup], [undefined, undefined]);
 });
+
+it('a broker has a volume of the size and the class of the settings, and sees only its own secrets', () => {
+  const [claim, , pods] = brokerObjects(aJob(), { ...settings, brokerSize: '3Gi', storageClass: 'fast' }).map(Object);
+  assert.deepEqual(claim.spec, {
+    accessModes: ['ReadWriteOnce'],
+    resources: { requests: { storage: '3Gi' } },
+    storageClassName: 'fast',
+  });
+  const files = (...keys: string[]) => ({
+    secretName: 'digits-0a1b2-credentials',
+    defaultMode: 0o440,
+    items: keys.map((key) => ({ key, path: key })),
+  });
+  assert.deepEqual(pods.spec.template.spec.volumes.slice(1), [
+    { name: 'data', persistentVolumeClaim: { claimName: claim.metadata.name } },
+    { name: 'certificates', secret: files('ca.pem', 'broker.pem', 'broker-key.pem') },
+    { name: 'config', secret: files('nats.conf') },
+  ]);
+});

@@ -25,6 +25,12 @@ it('an operator with the same key is let in a month later; with another key, or 
 
   const again = await operatorAccess(job, aKey(1), new Date());
   assert.deepEqual([await answerTo(again.certificates), again.token], ['let in', stringData.token]);
+  const [coordinator, trainer] = ['coordinator', 'trainer'].map(
+    (user) => new URL(stringData[`nats-url-${user}`] ?? ''),
+  );
+  assert.equal(trainer?.host, 'digits-0a1b2-broker.team.svc:4222');
+  assert.notEqual(trainer?.username, coordinator?.username);
+  assert.notEqual(trainer?.password, coordinator?.password);
   const otherJob = { ...job, metadata: { ...job.metadata, uid: 'another' } };
   for (const other of [
     await operatorAccess(job, aKey(2), new Date()),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { Condition, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import { reconcile } from '../core/reconcile.ts';
 import { aJob, aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts';
 import { eventsOf } from './job-event.ts';
@@ -40,4 +40,30 @@ it('a reason that comes back is told again, with the time of its return', () => 
 it('a job that was cancelled, as the losers of a sweep are, is no warning', () => {
   const { status } = reconcile(someFacts({ says: { state: 'Cancelled' } }));
   assert.deepEqual(eventsOf(aJob(), status, new Date(0)).map((event) => Object(event).type), ['Normal']); // biome-ignore format: one line
+});
+
+function eventFor(changes: Partial<Condition>) {
+  const condition = { type: 'Running', status: 'False', reason: 'Starting', message: '', ...changes } as Condition;
+  return Object(eventsOf(aJob(), { conditions: [condition] }, new Date(255))[0]);
+}
+
+it('an event names its job, and has the first thousand characters of the message', () => {
+  const { apiVersion, kind, metadata } = aJob();
+  const at = '1970-01-01T00:00:00.255Z';
+  assert.deepEqual(eventFor({ message: 'x'.repeat(1001) }), {
+    ...{ apiVersion: 'v1', kind: 'Event', metadata: { name: 'digits.starting.ff', namespace: 'team' } },
+    involvedObject: { apiVersion, kind, name: 'digits', namespace: 'team', uid: metadata.uid, resourceVersion: '7' },
+    ...{ type: 'Normal', reason: 'Starting', message: 'x'.repeat(1000), source: { component: 'thaw-operator' } },
+    ...{ firstTimestamp: at, lastTimestamp: at, count: 1 },
+  });
+});
+
+it('the steps of an ordinary life are no warnings, unless a pod fails or nobody answers', () => {
+  const ordinary = [
+    ...['Preparing', 'Gathering', 'Exporting', 'Testing', 'Chosen', 'Suspending', 'Suspended', 'Paused', 'Cancelling'],
+    ...['EarlierJobEnding', 'WaitingForQuota', 'TrainersStarting', 'TrainersLeaving', 'NewCredentials', 'Scheduled'],
+  ];
+  for (const reason of ordinary) assert.equal(eventFor({ reason }).type, 'Normal', reason);
+  for (const reason of ['Evaluating', 'Storing']) assert.deepEqual(eventFor({ reason }), {}, reason);
+  assert.deepEqual([eventFor({ type: 'Degraded' }).type, eventFor({ status: 'Unknown' }).type], ['Warning', 'Warning']);
 });

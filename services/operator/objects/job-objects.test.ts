@@ -5,7 +5,7 @@ import { aJob } from '../testing/some-facts.ts';
 import { coordinatorAddress, coordinatorObjects, pausingTemplate } from './coordinator.ts';
 import { certificateKeys } from './credentials.ts';
 import type { Deployment } from './kubernetes.ts';
-import { policyObjects } from './policies.ts';
+import { policyObjects, takeoverPolicy } from './policies.ts';
 import { settingsOf } from './settings.ts';
 import { workspaceObjects } from './workspace.ts';
 
@@ -26,6 +26,14 @@ test('what the settings leave open has defaults, and what they name wrongly is r
   assert.deepEqual(settingsOf({ ...images, imagePullSecrets: ' x, ,y ' }, 'n').imagePullSecrets, ['x', 'y']);
   const wrong = [{ image: 'a' }, { ...images, workspaceAccess: 'ReadOnlyMany' }, { ...images, podUsers: 'root' }];
   for (const data of wrong) assert.throws(() => settingsOf(data, 'n'), { code: 'SetupMissing' });
+});
+
+test('what the settings name is taken', () => {
+  const given = {
+    ...{ image: 'a', trainerImage: 'b', storageClass: 'fast', workspaceSize: '5Gi', brokerSize: '2Gi' },
+    ...{ workspaceAccess: 'ReadWriteOnce', podUsers: 'cluster' },
+  };
+  assert.deepEqual(settingsOf(given, 'n'), { ...given, imagePullSecrets: [], namespace: 'n' });
 });
 
 interface Pod {
@@ -113,6 +121,8 @@ test('a coordinator that is started again knows where its trial pauses now', () 
   const paused = { ...job, metadata: { ...job.metadata, annotations: { 'thaw.dev/pause': pause } } };
   const env = [{ name: 'THAW_JOB_OVERRIDES', value: `{"pause":${pause}}` }];
   assert.deepEqual(pausingTemplate(paused, deployment), { spec: { containers: [{ name: 'coordinator', env }] } });
+  assert.equal(pausingTemplate(paused, undefined), null);
+  assert.equal(pausingTemplate(paused, coordinatorObjects(paused, settings).at(-1) as Deployment), null);
 });
 
 test('each pod can be reached by those who need it, and everybody reads metrics', () => {
@@ -136,9 +146,38 @@ test('each pod can be reached by those who need it, and everybody reads metrics'
   ]);
 });
 
+test('only the operator of the named namespace reaches a coordinator, and metrics name nobody', () => {
+  const operatorIn = (namespace: string) => ({
+    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
+    podSelector: { matchLabels: { 'app.kubernetes.io/name': 'thaw-operator' } },
+  });
+  const { policyTypes, ingress } = Object(policyObjects(aJob(), settings)[0]).spec;
+  assert.deepEqual(
+    [policyTypes, ingress[0].from[1], ingress[1]],
+    [['Ingress'], operatorIn('thaw-system'), { ports: [{ port: 9464 }] }],
+  );
+  assert.deepEqual(Object(takeoverPolicy(aJob(), 'lab')).spec.ingress, [
+    { ports: [{ port: 7000 }], from: [operatorIn('lab')] },
+  ]);
+});
+
+test('a Deployment begins without pods, never has two versions of one, and finds them by uid and role', () => {
+  const { job, deployment, service } = coordinatorOf();
+  const matchLabels = { 'thaw.dev/job-uid': job.metadata.uid, 'thaw.dev/role': 'coordinator' };
+  const { template: _template, ...spec } = deployment.spec;
+  assert.deepEqual(spec, {
+    replicas: 0,
+    strategy: { type: 'Recreate' },
+    revisionHistoryLimit: 0,
+    selector: { matchLabels },
+  });
+  assert.deepEqual(Object(service).spec.selector, matchLabels);
+});
+
 test('only the claim that jobs share by default is made', () => {
   const [claim] = workspaceObjects(aJob(), { ...settings, storageClass: 'fast', workspaceSize: '5Gi' });
-  assert.equal(claim?.metadata.name, 'thaw');
+  const labels = { 'app.kubernetes.io/managed-by': 'thaw-operator', 'app.kubernetes.io/part-of': 'thaw' };
+  assert.deepEqual(claim?.metadata, { name: 'thaw', namespace: 'team', labels }, 'no job owns it');
   assert.deepEqual((claim as unknown as { spec: object }).spec, {
     accessModes: ['ReadWriteOnce'],
     resources: { requests: { storage: '5Gi' } },

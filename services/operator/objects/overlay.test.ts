@@ -6,6 +6,9 @@ const cases: readonly [what: string, base: unknown, over: unknown, expected: unk
   ['maps are merged', { a: 1, b: { c: 2 } }, { b: { d: 3 } }, { a: 1, b: { c: 2, d: 3 } }],
   ['null takes a field away', { a: 1, b: 2 }, { b: null }, { a: 1 }],
   ['other values are replaced', { a: 1, b: [1, 2] }, { a: { c: 3 }, b: [3] }, { a: { c: 3 }, b: [3] }],
+  ['a map takes the place of null', { a: null }, { a: { b: 1 } }, { a: { b: 1 } }],
+  ['a list without names is replaced', [{ key: 'a' }, null], [{ name: 'b' }], [{ name: 'b' }]],
+  ['a list without names replaces', [{ name: 'a' }], [null], [null]],
   [
     'named things are found by name, and new ones come last',
     { containers: [{ name: 'trainer', image: 'a' }, { name: 'other' }] },

@@ -20,7 +20,14 @@ it('pods go to the nodes of the flavor that has room for them, and keep what the
     },
     status: {
       admissionChecks: [
-        { name: 'nodes', state: 'Ready', podSetUpdates: [{ name: 'trainer', annotations }, { name: 'broker' }] },
+        {
+          name: 'nodes',
+          state: 'Ready',
+          podSetUpdates: [
+            { name: 'trainer', annotations },
+            { name: 'broker', labels: { of: 'broker' } },
+          ],
+        },
       ],
     },
   } as unknown as Workload;

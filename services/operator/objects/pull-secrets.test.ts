@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { KubernetesObject } from './kubernetes.ts';
-import { withPullSecrets } from './pull-secrets.ts';
+import { pullSecretsOf, withPullSecrets } from './pull-secrets.ts';
 import { settingsOf } from './settings.ts';
 
 test('pods of jobs pull with the Secrets of the settings, unless the job names its own', () => {
@@ -15,4 +15,5 @@ test('pods of jobs pull with the Secrets of the settings, unless the job names i
   assert.deepEqual(secretsIn('Deployment', {}), [{ name: 'one' }, { name: 'two' }]);
   assert.deepEqual(secretsIn('Deployment', { imagePullSecrets: [{ name: 'own' }] }), [{ name: 'own' }]);
   assert.equal(secretsIn('Service', {}), undefined);
+  assert.deepEqual(pullSecretsOf({ imagePullSecrets: [] }), {});
 });

@@ -29,11 +29,17 @@ describe('a trainer asks its node', () => {
     });
   }
 
+  it('for whole mebibytes, and for nothing that its user has asked for', () => {
+    const size = trainerSize(jobWith({ resources: { requests: { cpu: 1 } } }), { ...needs, memoryBytes: 2 ** 20 + 1 });
+    assert.deepEqual(size.resources, { requests: { memory: '2Mi', 'ephemeral-storage': '3072Mi' } });
+  });
+
   it('for one card, or for what its user calls a part of one', () => {
     const asked = (limits?: Quantities) =>
       trainerSize(jobWith({ gpus: 1, ...(limits && { resources: { limits } }) }), needs).resources.limits;
     assert.deepEqual(asked(), { 'nvidia.com/gpu': 1 });
     assert.deepEqual(asked({ memory: '9Gi' }), { 'nvidia.com/gpu': 1 });
+    assert.deepEqual(asked({ 'nvidia.com/gpu': 1 }), { 'nvidia.com/gpu': 1 });
     for (const name of ['nvidia.com/mig-1g.10gb', 'nvidia.com/gpu.shared'])
       assert.equal(asked({ [name]: 1 }), undefined);
   });
@@ -50,6 +56,11 @@ describe('the caches of a trainer', () => {
       THAW_FEATURE_BYTES: String(10 * gibibyte),
       THAW_DISK_BYTES: String(4 * gibibyte),
     });
+  });
+
+  it('have whole bytes of what is requested, before the coordinator has read the job', () => {
+    const job = jobWith({ resources: { requests: { memory: 1003, 'ephemeral-storage': 2001 } } });
+    assert.deepEqual(trainerSize(job, null).environment, { THAW_FEATURE_BYTES: '250', THAW_DISK_BYTES: '1000' });
   });
 
   it('leave the memory without which there is no training', () => {

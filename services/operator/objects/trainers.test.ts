@@ -10,8 +10,8 @@ interface Pod {
 }
 
 /** Where a trainer sees shared features, and whether it is to run beside its coordinator. */
-function sharing(shared: string, workspaceAccess: Settings['workspaceAccess'] = 'ReadWriteOnce') {
-  const job = aJob({ trainers: { ...aJob().spec.trainers, cache: { shared } } });
+function sharing(shared: string, workspaceAccess: Settings['workspaceAccess'] = 'ReadWriteOnce', pvc?: string) {
+  const job = aJob({ ...(pvc && { workspace: { pvc } }), trainers: { ...aJob().spec.trainers, cache: { shared } } });
   const [pods] = trainerObjects(job, { trainerImage: 'thaw', workspaceAccess } as Settings);
   const { spec } = (pods as unknown as { readonly spec: { readonly template: { readonly spec: Pod } } }).spec.template;
   const mount = spec.containers[0]?.volumeMounts.find(({ name }) => name === 'features') ?? null;
@@ -22,6 +22,7 @@ it('trainers see one folder of the workspace, where features are shared', () => 
   const mount = { name: 'features', mountPath: '/workspace/cache/team', subPath: 'cache/team' };
   assert.deepEqual(sharing('file:./cache/team/'), { mount, isBeside: true });
   assert.deepEqual(sharing('file:cache/team', 'ReadWriteMany'), { mount, isBeside: false });
+  assert.deepEqual(sharing('file:cache/team', 'ReadWriteOnce', 'own'), { mount, isBeside: false });
 });
 
 it('all of the workspace, what leads out of it and volumes of their own are not mounted for trainers', () => {
@@ -43,4 +44,28 @@ it('a trainer is told the grace period that its template gives to its pod', () =
     return pods?.spec.template?.spec.containers[0]?.env?.find(({ name }) => name === 'THAW_GRACE_SECONDS')?.value;
   };
   assert.deepEqual([told({}), told({ spec: { terminationGracePeriodSeconds: 300 } })], ['30', '300']);
+  const given = [0, -1, 1.5].map((seconds) => told({ spec: { terminationGracePeriodSeconds: seconds } }));
+  assert.deepEqual(given, ['0', '30', '30']);
+});
+
+it('a trainer finds its coordinator, its certificates and its cache, and goes by the name of its pod', () => {
+  const [pods] = trainerObjects(aJob(), { trainerImage: 'thaw-trainer' } as Settings);
+  const { image, command, env, readinessProbe } = Object(pods?.spec.template?.spec.containers[0]);
+  assert.deepEqual(
+    [image, command, readinessProbe.httpGet],
+    ['thaw-trainer', ['thaw-trainer'], { path: '/ready', port: 9464 }],
+  );
+  for (const [name, value] of Object.entries({
+    THAW_REPLACED: '1',
+    THAW_COORDINATOR: 'digits-0a1b2-coordinator.team.svc:7000',
+    THAW_CERTS: '/certs',
+    THAW_CACHE: '/cache',
+    THAW_TRAINER_LISTEN: '[::]:7002',
+    THAW_METRICS_LISTEN: '[::]:9464',
+    THAW_TRAINER_NAME: { fieldRef: { fieldPath: 'metadata.name' } },
+    THAW_TOKEN: { secretKeyRef: { name: 'digits-0a1b2-credentials', key: 'token' } },
+  })) {
+    const found = env.find((one: { name: string }) => one.name === name);
+    assert.deepEqual(found?.value ?? found?.valueFrom, value, name);
+  }
 });

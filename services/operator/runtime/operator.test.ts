@@ -5,6 +5,7 @@ import { it, type TestContext } from 'node:test';
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, kueueLabels, labels, managerName, type PodRole } from '@thaw/common/cluster/names.ts';
 import { nameLabel } from '@thaw/common/cluster/operator-reach.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -183,6 +184,20 @@ it('the pods of a job with the credentials of another key are ended, and begin a
   }
 });
 
+it('a job that another operator has taken over is left to that one', async (context) => {
+  const { api, job, start, deployment } = await aCluster(context, { suspend: true });
+  await makeObjects(api, job, { settings, key: someKey });
+  await start();
+  api.change(deployment('coordinator') as Deployment, {
+    metadata: { annotations: { [annotations.takenBy]: 'other' } },
+  });
+  await settled();
+  api.writes.length = 0;
+  api.change(job, { spec: { suspend: false } });
+  await settled();
+  assert.deepEqual(api.writes, []);
+});
+
 it('a refusal is told in the status, and tried again after two seconds, then after four', async (context) => {
   const { api, job, start, current, pass } = await aCluster(context);
   api.change(job, { metadata: inQueue });
@@ -201,6 +216,7 @@ it('a refusal is told in the status, and tried again after two seconds, then aft
 for (const [what, fail, reason] of [
   ['settings that cannot be used are told', () => settingsOf({}, 'thaw-system'), 'SetupMissing'],
   ['a broken connection is not told', () => Promise.reject(new Error('socket hang up')), undefined],
+  ['an error of the operator is not told', () => Promise.reject(new ThawError('Internal', 'a bug')), undefined],
   ['an object that is gone is not told', () => Promise.reject(new ApiRefusal(404, 'NotFound', 'gone')), undefined],
   ['a conflict is not told', () => Promise.reject(new ApiRefusal(409, 'Conflict', 'modified')), undefined],
 ] as const) {

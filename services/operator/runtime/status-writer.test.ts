@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
+import type { ConditionType, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import { statusOf } from '../core/status.ts';
 import { aJob, someFacts } from '../testing/some-facts.ts';
@@ -10,12 +10,13 @@ import { workQueue } from './work-queue.ts';
 function aWriter() {
   const clock = { now: 100_000 };
   const written: FineTuneJobStatus[] = [];
+  const events: string[] = [];
   const api = {
     replace: async (_path: string, job: { readonly status: FineTuneJobStatus }) => {
       written.push(job.status);
       return job;
     },
-    create: async () => undefined,
+    create: async ({ reason }: { readonly reason: string }) => void events.push(reason),
   };
   const writer = statusWriter({
     api,
@@ -24,7 +25,7 @@ function aWriter() {
     monotonic: () => clock.now,
     written: () => undefined,
   } as never);
-  return { clock, written, writer };
+  return { clock, written, events, writer };
 }
 
 test('progress is written every ten seconds, and what people wait for at once', async () => {
@@ -47,14 +48,36 @@ test('progress is written every ten seconds, and what people wait for at once', 
   );
 });
 
+test('a new stage and new words are written at once, but for the words of a job that runs', async () => {
+  const isWritten = async (before: FineTuneJobStatus, status: FineTuneJobStatus): Promise<boolean> => {
+    const { written, writer } = aWriter();
+    await writer.write(aJob(), before);
+    await writer.write(aJob({}, before), status);
+    return written.length === 2;
+  };
+  const reworded = (status: FineTuneJobStatus, type: ConditionType) => {
+    const conditions = status.conditions.map((one) => (one.type === type ? { ...one, message: 'other' } : one));
+    return isWritten(status, { ...status, conditions });
+  };
+  const training = statusOf(someFacts({ says: { trainersReady: 1 } }), null);
+  const gathering = statusOf(someFacts({ says: { state: 'Gathering' } }), null);
+  assert.equal(await reworded(training, 'Running'), false);
+  assert.equal(await reworded(training, 'Resizing'), true);
+  assert.equal(await reworded(gathering, 'Running'), true);
+  const next = { ...training, progress: { ...training.progress, stage: 'all' } } as FineTuneJobStatus;
+  assert.equal(await isWritten(training, next), true);
+});
+
 test('a job whose objects are refused waits, and says why', async () => {
-  const { written, writer } = aWriter();
+  const { written, events, writer } = aWriter();
   const now = new Date(0);
   await writer.refused(aJob(), { reason: 'Forbidden', message: 'pods "a" is forbidden: exceeded quota: b' }, now);
   await writer.refused(aJob(), { reason: '', message: 'no' }, now);
   const [first, second] = written;
   assert.deepEqual([first?.state, first?.reason, first?.trainers.readyOfWanted], ['Pending', 'QuotaExceeded', '0/2']);
   assert.deepEqual([second?.reason, second?.conditions[0]?.lastTransitionTime], ['Refused', now.toISOString()]);
+  assert.deepEqual([first?.observedGeneration, first?.conditions[0]?.observedGeneration], [3, 3]);
+  assert.deepEqual(events, ['QuotaExceeded', 'Refused']);
 });
 
 test('a job is looked at by one worker at a time, and once for changes that come together', async () => {

@@ -16,7 +16,8 @@ import { pathOf } from '../adapters/resource-paths.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
 import { overlaid } from '../objects/overlay.ts';
 import { ApiServer, settled } from '../testing/api-server.ts';
-import { startedAt } from '../testing/some-facts.ts';
+import { aJob, startedAt } from '../testing/some-facts.ts';
+import { sweepReader } from './read-sweep.ts';
 import { type HeldJob, type HeldSweep, runSweeps } from './sweeps.ts';
 
 const example = parse(await readFile(path.join(repositoryRoot, 'examples', 'digits-sweep.yaml'), 'utf8')) as HeldSweep;
@@ -147,4 +148,45 @@ it('a sweep whose job is a path says so, and has no trials', async (context) => 
   await api.until(status);
   assert.deepEqual([status()?.reason, api.all('FineTuneJob')], ['JobInvalid', []]);
   assert.ok(status()?.conditions.some(({ message }) => message.includes('spec.job: found the path digits.yaml')));
+});
+
+it('a job of another namespace takes no name from a trial, and a sweep that is gone is left alone', async (context) => {
+  const { api, sweep, status } = aCluster(context);
+  api.put({ ...aJob(), metadata: { ...aJob().metadata, name: 'digits-sweep-1', namespace: 'elsewhere' } } as HeldJob);
+  await api.until(status);
+  await settled();
+  assert.deepEqual(
+    api.all('FineTuneJob').map((job) => job.metadata.namespace),
+    ['elsewhere', 'team'],
+  );
+  api.writes.length = 0;
+  api.delete(sweep);
+  await settled();
+  assert.deepEqual(api.writes, []);
+});
+
+for (const [code, reason, told] of [
+  [403, 'Forbidden', 'Forbidden'],
+  [404, 'NotFound', 'Starting'],
+  [409, 'Conflict', 'Starting'],
+] as const) {
+  it(`a sweep says ${told} after the answer ${reason} to a new trial`, async (context) => {
+    const { api, status } = aCluster(context);
+    let tries = 0;
+    api.refuses = (request) =>
+      request === 'create FineTuneJob' && tries++ === 0 ? new ApiRefusal(code, reason, 'no') : null;
+    await api.until(status);
+    await settled();
+    const isReadAgain = api.reads.some((read) => read.endsWith('/finetunesweeps/digits-sweep'));
+    assert.deepEqual([status()?.reason, isReadAgain], [told, code === 409]);
+  });
+}
+
+it('a sweep is read once for each version of it', async () => {
+  const reader = sweepReader();
+  const version = (generation: number) =>
+    overlaid(example, { metadata: { ...metadata, generation }, spec: { job: 'a.yaml' } }) as HeldSweep;
+  const [first, again, next] = await Promise.all([1, 1, 2].map((generation) => reader.read(version(generation))));
+  reader.forget(metadata.uid);
+  assert.deepEqual([again === first, next === first, (await reader.read(version(2))) === next], [true, false, false]);
 });

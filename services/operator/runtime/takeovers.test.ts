@@ -22,7 +22,12 @@ function aCluster() {
     create: async ({ metadata }: KubernetesObject) => made.push(metadata.name) > 0,
   } as unknown as KubernetesApi;
   const common = { api, written, deploymentsOf: () => [...held.values()], monotonic: () => time.now };
-  return { made, time, operator: (name: string) => takeovers({ ...common, fingerprint: name, ownNamespace: name }) };
+  return {
+    held,
+    made,
+    time,
+    operator: (name: string) => takeovers({ ...common, fingerprint: name, ownNamespace: name }),
+  };
 }
 
 it('a job is foreign until its Secret is replaced, and then lets its new operator in', async () => {
@@ -63,4 +68,33 @@ it('a job that was forgotten is not lost to whoever has its name next', async ()
   assert.equal(one.isLost(job), true);
   one.forget('team/digits');
   assert.equal(one.isLost(job), false);
+});
+
+it('the five minutes begin when a job is taken, however long nothing was written before', async () => {
+  const { operator, time } = aCluster();
+  const one = operator('one');
+  await one.begin(job);
+  for (const now of [0, 400_000]) {
+    time.now = now;
+    assert.equal(one.isLost(job), false);
+  }
+  await operator('two').begin(job);
+  assert.equal(one.isLost(job), true);
+});
+
+it('a job is foreign while any Deployment lacks the mark, also one without a coordinator', async () => {
+  const { operator, held } = aCluster();
+  const one = operator('one');
+  await one.finish(job);
+  held.delete('digits-0a1b2-coordinator');
+  held.set('digits-0a1b2-trainer', {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: metaOf(job, 'trainer'),
+    spec: {},
+  });
+  await one.begin(job);
+  assert.equal(one.isForeign(job), true);
+  await one.finish(job);
+  assert.equal(one.isForeign(job), false);
 });

@@ -32,7 +32,7 @@ function aKueue(context: TestContext) {
   const ending = new AbortController();
   context.after(() => ending.abort());
   const time = { passed: 0 };
-  const watched = { api, path: pathOf('Workload', 'team'), changed: () => undefined, signal: ending.signal };
+  const watched = { api, path: pathOf('Workload', null), changed: () => undefined, signal: ending.signal };
   const workloads = kueueWorkloads({
     ...{ api, onlyNamespace: 'team', clock: { monotonic: () => time.passed, wall: () => startedAt } },
     settings: async () => settingsOf({ image: 'a', trainerImage: 'b' }, 'thaw-system'),
@@ -120,6 +120,7 @@ it('more trainers are asked for on the nodes of the first ones, in Workloads tha
   like('digits-0a1b2-more-9');
   like('digits-0a1b2-more-20', { deletionTimestamp: '2026-01-01T00:00:00Z' });
   like('digits-0a1b2-more-30', { labels: {} });
+  like('digits-0a1b2-more-40', { namespace: 'elsewhere' });
   await step({ kind: 'add', trainers: 1 });
   assert.deepEqual(await additions(), ['more-1', 'more-9', 'more-10', 'more-11']);
   const all = await step({ kind: 'decline', name: 'digits-0a1b2-more-9' });

@@ -1,6 +1,11 @@
 // Facts of one job for tests: those of a job with two trainers at work, changed as a test wants.
 
-import type { FineTuneJob, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
+import {
+  type ConditionType,
+  conditionOf,
+  type FineTuneJob,
+  type FineTuneJobStatus,
+} from '@thaw/common/cluster/fine-tune-job.ts';
 import type { PodRole } from '@thaw/common/cluster/names.ts';
 import { apiVersion, type JobSpec, jobKind, jobSchema } from '@thaw/common/job/schema/job.ts';
 import type { CoordinatorWords, Facts, GonePod, PodFacts } from '../core/facts.ts';
@@ -31,6 +36,16 @@ export function aJob(changes: Partial<JobSpec> = {}, status?: FineTuneJobStatus)
     spec: { ...parsed.spec, ...changes },
     ...(status && { status }),
   };
+}
+
+export function annotated(annotations: Readonly<Record<string, string>>, job = aJob()): FineTuneJob {
+  return { ...job, metadata: { ...job.metadata, annotations } };
+}
+
+/** A condition in a line, as in `False Suspended: spec.suspend is true`. */
+export function conditionText(of: Pick<FineTuneJobStatus, 'conditions'>, type: ConditionType): string {
+  const { status, reason, message } = conditionOf({ status: of }, type) ?? {};
+  return `${status} ${reason}: ${message}`;
 }
 
 export function aPod(role: PodRole, changes: Partial<PodFacts> = {}): PodFacts {

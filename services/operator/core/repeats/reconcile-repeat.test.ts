@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { conditionOf, type FineTuneJob, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
 import { repeatedRun } from '../../objects/repeated-run.ts';
-import { aJob, someFacts } from '../../testing/some-facts.ts';
+import { aJob, annotated, conditionText, someFacts } from '../../testing/some-facts.ts';
 import { reconcile } from '../reconcile.ts';
 import { reconcileRepeat } from './reconcile-repeat.ts';
 
@@ -173,3 +173,101 @@ for (const [what, repeat, metadata, message] of [
     assert.match(conditionOf({ status }, 'Running')?.message ?? '', message);
   });
 }
+
+it('takes a name that just leaves room for a time', () => {
+  const nights = new Nights();
+  nights.change({}, { name: 'a'.repeat(26) });
+  assert.equal(nights.look('01T12:00:00').begin?.length, 40);
+});
+
+it('makes runs that belong to it and wait in its queue, and have none of its other labels', () => {
+  const queueing = { 'kueue.x-k8s.io/queue-name': 'night', 'kueue.x-k8s.io/priority-class': 'low' };
+  const nights = new Nights();
+  nights.change({}, { labels: { ...queueing, 'app.kubernetes.io/managed-by': 'Helm' } });
+  const { apiVersion, kind, metadata } = nights.job;
+  assert.deepEqual(repeatedRun(nights.job, 'run').metadata, {
+    name: 'run',
+    namespace: 'team',
+    labels: { ...queueing, 'thaw.dev/run-of': 'digits' },
+    annotations: { 'thaw.dev/generation': '4' },
+    ownerReferences: [
+      { apiVersion, kind, name: 'digits', uid: metadata.uid, controller: true, blockOwnerDeletion: true },
+    ],
+  });
+});
+
+it('takes a limit from the run under way that its user has taken from the job', () => {
+  const nights = new Nights();
+  nights.look('01T12:00:00');
+  nights.change({ trainers: { ...nights.job.spec.trainers, replicas: 5, min: 3, max: undefined } });
+  assert.deepEqual(nights.look('01T12:00:04').change, {
+    run: 'digits-260101-120000',
+    body: {
+      metadata: { annotations: { 'thaw.dev/generation': '4' } },
+      spec: {
+        suspend: false,
+        activeDeadlineSeconds: null,
+        trainers: { replicas: 5, min: 3, max: null, autoscale: null },
+      },
+    },
+  });
+});
+
+it('cancels its run once, and does not count that as a failure of the run', () => {
+  const nights = new Nights();
+  nights.look('01T12:00:00');
+  const cancelled = { 'thaw.dev/cancelled': '' };
+  nights.change({}, { annotations: cancelled });
+  nights.runs = nights.runs.map((run) => annotated(cancelled, run));
+  assert.equal(nights.look('01T12:00:02').change, null);
+  nights.say({ state: 'Cancelled' });
+  const { status } = nights.look('01T12:01:00');
+  assert.equal(conditionText(status, 'Failed'), 'True Cancelled: cancelled by its user');
+  assert.deepEqual(
+    [conditionOf({ status }, 'Degraded')?.status, status.completionTime],
+    ['False', '2026-01-01T12:01:00Z'],
+  );
+});
+
+it('deletes no run that is under way, however old it is', () => {
+  const nights = afterFirstNight();
+  nights.look('02T01:00:00');
+  const [first = assert.fail('no run')] = nights.runs;
+  for (const name of ['digits-260103-010000', 'digits-260104-010000']) {
+    nights.runs.push({ ...first, metadata: { ...first.metadata, name } });
+  }
+  assert.deepEqual(nights.look('04T02:00:00').remove, []);
+});
+
+it('shows the conditions that its run has, under the name of the run', () => {
+  const nights = new Nights();
+  nights.look('01T12:00:00');
+  const conditions = [{ type: 'Running', status: 'False', reason: 'Forbidden', message: 'no' }];
+  nights.runs = nights.runs.map((run) => ({ ...run, status: { state: 'Pending', conditions } as never }));
+  const { status } = nights.look('01T12:00:02');
+  assert.deepEqual(
+    status.conditions.map(({ type }) => type),
+    ['Running', 'Degraded'],
+  );
+  assert.equal(conditionText(status, 'Running'), 'False Forbidden: digits-260101-120000: no');
+});
+
+it('says between runs how the last one failed, and nothing of one that was deleted under way', () => {
+  const [failed, deleted] = [new Nights(), new Nights()];
+  for (const nights of [failed, deleted]) nights.look('01T12:00:00');
+  failed.say({ state: 'Failed', reason: 'NonFinite', message: 'the loss is NaN' });
+  deleted.runs = [];
+  const next = 'False Scheduled: the next run begins at 2026-01-02T01:00:00Z';
+  assert.deepEqual(
+    [failed, deleted].map((nights) => conditionText(nights.look('01T13:00:00').status, 'Running')),
+    [`${next}; digits-260101-120000 has failed: the loss is NaN`, next],
+  );
+});
+
+it('shows no result of one run when another one is served', () => {
+  const nights = afterFirstNight();
+  nights.look('02T01:00:00');
+  nights.say({ state: 'Succeeded', serving: { isServed: false, reason: 'worse', before: 'digits-251231-010000' } });
+  const { repeat, result } = nights.look('02T02:00:00').status;
+  assert.deepEqual([repeat?.served, result], ['digits-251231-010000', undefined]);
+});

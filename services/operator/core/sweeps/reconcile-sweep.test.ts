@@ -10,7 +10,7 @@ import { parse } from 'yaml';
 import { repositoryRoot } from '../../../setup/locations.mjs';
 import { trialJob } from '../../objects/trial-job.ts';
 import { sweepReader } from '../../runtime/read-sweep.ts';
-import { aJob, startedAt } from '../../testing/some-facts.ts';
+import { aJob, conditionText, startedAt } from '../../testing/some-facts.ts';
 import { reconcileSweep, type SweepDecision } from './reconcile-sweep.ts';
 import type { SweepFacts } from './sweep-facts.ts';
 
@@ -19,6 +19,7 @@ const example = parse(await readFile(path.join(repositoryRoot, 'examples', 'digi
   readonly spec: Spec;
 };
 const seeds = { 'train.seed': { values: [1, 2, 3, 4] } };
+const two = { parameters: { 'train.seed': { values: [1, 2] } }, atOnce: 2 };
 
 function aSweep(changes: Spec = {}, status?: FineTuneSweepStatus): FineTuneSweep {
   const metadata = { ...aJob().metadata, name: 'rates', uid: 'sweep-1' };
@@ -280,8 +281,6 @@ describe('a sweep on a cluster', () => {
 });
 
 describe('a sweep that rests', () => {
-  const two = { parameters: { 'train.seed': { values: [1, 2] } }, atOnce: 2 };
-
   it('keeps its status once it is complete, also when its jobs are gone', async () => {
     const cluster = new Cluster(aSweep({ ...two, testAll: true }));
     const status = await cluster.play();
@@ -312,5 +311,72 @@ describe('a sweep that rests', () => {
       states.push((await cluster.look()).status.state);
     }
     assert.deepEqual(states, ['Suspending', 'Suspended']);
+  });
+});
+
+describe('a sweep of two trials', () => {
+  it('tells how many train, since when, and which one is tested', async () => {
+    const cluster = new Cluster(aSweep(two));
+    const told: string[] = [];
+    let status: FineTuneSweepStatus;
+    do {
+      ({ status } = await cluster.look());
+      told.push(`${status.state} ${status.training}`);
+      cluster.train();
+    } while (status.completionTime === undefined);
+    assert.deepEqual(told, ['Pending 0', 'Training 2', 'Pending 0', 'Testing 1', 'Complete 0']);
+    const at = (seconds: number): string => new Date(startedAt + 1000 * seconds).toISOString();
+    assert.deepEqual([status.startTime, status.completionTime, status.activeSeconds], [at(2), at(5), 2]);
+    assert.equal(conditionText(status, 'Complete'), 'True Chosen: rates-2 is the best trial, and tested');
+    const loser = cluster.jobs.get('rates-1')?.metadata.annotations;
+    assert.equal(loser?.[annotations.cancelled], 'another trial of its sweep is better');
+  });
+
+  it('makes jobs that wait in its queue, and gives the reason for which the first one does not run', async () => {
+    const sweep = aSweep(two);
+    const queue = { 'kueue.x-k8s.io/queue-name': 'night' };
+    const cluster = new Cluster({ ...sweep, metadata: { ...sweep.metadata, labels: { ...queue, other: 'label' } } });
+    await cluster.look();
+    const job = cluster.jobs.get('rates-1') as FineTuneJob;
+    const { namespace, labels, annotations: marks } = job.metadata;
+    assert.deepEqual(
+      [namespace, labels, marks?.[annotations.settings]],
+      ['team', { ...queue, 'thaw.dev/sweep': 'rates' }, 'seed 1'],
+    );
+    cluster.jobs.set('rates-1', withStatus(job, [{ ...condition('Running', 'Unschedulable'), status: 'False' }]));
+    assert.equal(
+      conditionText((await cluster.look()).status, 'Running'),
+      'False Unschedulable: rates-1: Unschedulable',
+    );
+  });
+
+  it('makes its best trial again, to train to its end, when the job of that is gone', async () => {
+    const cluster = new Cluster(aSweep(two));
+    while ((await cluster.look()).status.winner === undefined) cluster.train();
+    cluster.jobs.clear();
+    const { status, changes } = await cluster.look();
+    const made = changes.map((change) => change.kind === 'create' && [change.trial.number, change.pause]);
+    assert.deepEqual([status.state, made], ['Pending', [[2, null]]]);
+  });
+
+  it('stands still while its file is wrong, and goes on with other limits', async () => {
+    const cluster = new Cluster(aSweep(two));
+    await cluster.look();
+    const { status, changes } = await cluster.look({ read: { reason: 'JobInvalid', message: 'wrong' } });
+    assert.deepEqual(
+      [conditionText(status, 'Running'), status.trials.length, changes],
+      ['False JobInvalid: wrong', 2, []],
+    );
+    cluster.sweep = aSweep({ ...two, failuresMax: 7, minutes: 90 }, status);
+    assert.equal((await cluster.look()).status.reason, 'Starting');
+  });
+
+  it('tells its trials that it is over when it is cancelled without a reason', async () => {
+    const cluster = new Cluster(aSweep(two));
+    await cluster.look();
+    const { metadata } = cluster.sweep;
+    cluster.sweep = { ...cluster.sweep, metadata: { ...metadata, annotations: { [annotations.cancelled]: '' } } };
+    assert.equal(conditionText((await cluster.look()).status, 'Failed'), 'True Cancelled: cancelled by its user');
+    assert.equal(cluster.jobs.get('rates-2')?.metadata.annotations?.[annotations.cancelled], 'its sweep is over');
   });
 });

@@ -35,6 +35,7 @@ test('a trial comes back from its record with the same values', () => {
 test('texts of a record have a limit, whose last character says that something is missing', () => {
   assert.deepEqual([shortened('x'.repeat(160)).length, shortened('x'.repeat(161)).length], [160, 160]);
   assert.ok(shortened('x'.repeat(161)).endsWith('x…'));
+  assert.equal(shortened('x'.repeat(160)), 'x'.repeat(160));
   const { failure } = recordOf({ ...trial, state: 'failed', failure: 'x'.repeat(400) });
   assert.equal(failure?.length, 300);
 });
@@ -63,4 +64,19 @@ test('a trial counts once its job has come to rest where it was to pause', () =>
   assert.equal(after(jobWith([{ type: 'Complete', status: 'True' }]))[0], 'failed');
   assert.deepEqual(after(jobWith([failed]), { ...trial, state: 'paused' }), ['paused', 0, undefined]);
   assert.deepEqual(after(undefined), ['running', 0, undefined]);
+});
+
+test('a trial that is tested is compared by its last validation, and fails without one', () => {
+  const testing = { ...plan, rules: { ...plan.rules, testAll: true } };
+  const after = (metrics: object) => {
+    const status = { conditions: [{ type: 'Complete', status: 'True' }], progress: { metrics } };
+    return heard(testing, trial, aJob({}, status as never));
+  };
+  const standings = [{ epochs: 9, value: 0.75, loss: 0.5 }];
+  assert.deepEqual(after({ validationLoss: '0.5', validationAccuracy: '0.75' }), {
+    ...trial,
+    state: 'trained',
+    standings,
+  });
+  assert.equal(after({}).failure, 'it has no validation figures');
 });

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { annotations, type PodRole } from '@thaw/common/cluster/names.ts';
+import { keyOf } from '../adapters/mirror.ts';
+import { reconcile } from '../core/reconcile.ts';
+import type { Deployment } from '../objects/kubernetes.ts';
+import { settingsOf } from '../objects/settings.ts';
+import { ApiServer } from '../testing/api-server.ts';
+import { someKey } from '../testing/scripted-coordinator.ts';
+import { aJob, annotated, someFacts } from '../testing/some-facts.ts';
+import { carryOut } from './carry-out.ts';
+import { makeObjects } from './job-objects.ts';
+
+const pause = '{"stage":0,"epochs":2,"comparedBy":"loss"}';
+
+/** The pods of the coordinator and of the trainers, after a look at a trial that Kueue sends to the pool spot. */
+async function podsAfterLook(replicas: Partial<Record<PodRole, number>>) {
+  const api = new ApiServer();
+  await makeObjects(api, aJob(), { settings: settingsOf({ image: 'a', trainerImage: 'b' }, 'n'), key: someKey });
+  const objects = new Map(api.all<Deployment>('Deployment').map((one) => [keyOf(one), one]));
+  const workloads = { template: async () => ({ spec: { nodeSelector: { pool: 'spot' } } }) };
+  const trainerNeeds = { processors: 3, memoryBytes: 1, scratchBytes: 1, featureBytes: 0 };
+  const facts = someFacts({ job: annotated({ [annotations.pause]: pause }), replicas, says: { trainerNeeds } });
+  await carryOut(facts, reconcile(facts), { api, deployments: { objects, put: () => undefined }, workloads } as never);
+  const [, coordinator, trainer] = api.all<Deployment>('Deployment').map(({ spec }) => spec.template?.spec);
+  return {
+    pools: [coordinator?.nodeSelector?.pool, trainer?.nodeSelector?.pool],
+    overrides: coordinator?.containers[0]?.env?.find(({ name }) => name === 'THAW_JOB_OVERRIDES')?.value,
+    processors: trainer?.containers[0]?.resources?.requests?.cpu,
+  };
+}
+
+it('the first pods of a role get their place together with their size or their pause', async () => {
+  const expected = { pools: ['spot', 'spot'], overrides: `{"pause":${pause}}`, processors: 3 };
+  assert.deepEqual(await podsAfterLook({ coordinator: 0, trainer: 0 }), expected);
+});
+
+it('the template of a role that has pods stays, because a change would replace them', async () => {
+  const expected = { pools: [undefined, undefined], overrides: '', processors: aJob().spec.trainers.threads };
+  assert.deepEqual(await podsAfterLook({ trainer: 1 }), expected);
+});
