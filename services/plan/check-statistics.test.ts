@@ -37,6 +37,18 @@ test('few samples at a time are warned of', () => {
   assert.equal(others.length, 0);
 });
 
+test('the smallest shard decides on a warning, from two samples up to seven', () => {
+  const fewest = (trainSamples: number) =>
+    checkStatistics(aStage('train', { trainSamples })).map(
+      (warning) => /as (\d) samples.*; 8 and more/.exec(warning)?.[1],
+    );
+  assert.deepEqual([8, 31, 32].map(fewest), [['2'], ['7'], []]);
+});
+
+test('statistics that are adapted take all views of a shard together, whatever the micro-batch', () => {
+  assert.deepEqual(checkStatistics(aStage('adapt', { microBatch: 1, trainSamples: 4, views: 2 })), []);
+});
+
 for (const [what, stage, message] of [
   [
     'single samples',
@@ -48,6 +60,7 @@ for (const [what, stage, message] of [
     aStage('adapt', { trainSamples: 5 }),
     /^batchNorm: found adapt where a shard gives single samples.*fewer shards$/,
   ],
+  ['single samples beside an empty shard', aStage('adapt', { trainSamples: 3 }), /at a time: fewer shards$/],
   [
     'too many channels',
     aStage('train', { statistics: { moved: { entries: [], length: 66_000 }, adapted: noStatistics } }),

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
+import { usualPace } from '@thaw/networks/products.ts';
 import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
 import { clipCosts } from './clip-costs.ts';
 
@@ -37,4 +38,15 @@ test('more frames and pixels cost a layer at each place as much more, and attent
   ]);
   assert.deepEqual(sizes, [[8, 112, 96], [16, 112, 96], [8, 224, 192]]); // biome-ignore format: a table
   assert.deepEqual(clipCosts({ job, graph: graphOf(dense), weights }), [], 'pictures are no clips');
+});
+
+test('a clip takes its products at the usual pace, or at a measured one, which a GPU needs', () => {
+  const job = resolvedTinyJob();
+  const model = { ...job.model, preprocessing: { ...job.model.preprocessing, frames: 8 } };
+  const graph = graphOf({ ...dense, outputShape: [10, 8] });
+  const seconds = (gpus: number, pace?: number) =>
+    clipCosts({ job: { ...job, model, trainers: { ...job.trainers, gpus } }, graph, weights: new Map() }, pace)[0]
+      ?.seconds;
+  const usual = (10 * 8 * 8) / usualPace;
+  assert.deepEqual([seconds(0), seconds(1), seconds(1, 4)], [usual, undefined, usual / 4]);
 });

@@ -27,3 +27,15 @@ test('a job about videos is told which features a later one needs, and others ar
   const { trainers } = resolvedTinyJob();
   assert.equal(next(['head/**'], { trainers: { ...trainers, cache: { alsoFor: [['head/**', 'last(2)']] } } }), null);
 });
+
+test('no block is named for long videos, beside adapters, or beyond the first one', () => {
+  const graph = tinyGraph();
+  const resolved = resolvedTinyJob();
+  const job = { ...resolved, task: 'videoClassification' } as const;
+  const planned = { job, graph, stages: [{ partition: partitionFor(graph, ['head/output/kernel']) }] };
+  assert.deepEqual(nextBlocks(planned), ['head/**', 'last(2)']);
+  assert.equal(nextBlocks({ ...planned, job: { ...job, task: 'actionDetection' } }), null);
+  assert.equal(nextBlocks({ ...planned, graph: { ...graph, adapters: [] } }), null);
+  const stages = job.stages.map((stage) => ({ ...stage, select: ['last(3)'] }));
+  assert.equal(nextBlocks({ ...planned, job: { ...job, stages } }), null);
+});

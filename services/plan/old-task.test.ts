@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { ModelSource } from '@thaw/networks/sources/model-source.ts';
 import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
@@ -35,3 +36,13 @@ for (const [what, given, changes, code, message] of [
   test(`the previous task is refused with ${what}`, (context) =>
     assert.rejects(opened(context, given, changes), { code, message }));
 }
+
+test('of labels that the classifier does not know the first five are named', async (context) => {
+  const labels = [...'gfedcba'];
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, Object.fromEntries(labels.map((_, i) => [`${i}.png`, 'a'])));
+  const rows = labels.map((label, i) => `${path.join(folder, `${i}.png`)},${label}`);
+  await assert.rejects(opened(context, ['path,label', ...rows].join('\n')), {
+    message: /found the labels a, b, c, d, e and 2 more; expected classes of the source's classifier: cat, dog, emu$/,
+  });
+});

@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
+import { createServer } from 'node:http';
 import path from 'node:path';
 import { test } from 'node:test';
+import { digestOf } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { tinyGraph, tinyWeights } from '../../test/support/fixtures/tiny-graph.ts';
+import { listeningPort } from '../../test/support/loopback-proxy.ts';
 import { adaptersPlace, dataPlace, headPlace, modelPlace, placed, stagePlace } from './job-places.ts';
 import { jobWarnings } from './job-warnings.ts';
-import { mixesInput, mixWarnings } from './mixing.ts';
+import { mixesInput, mixWarnings, requireCuts } from './mixing.ts';
 import { modelSummary } from './model-summary.ts';
 import { withOldTask } from './old-task.ts';
 import { sharedPlace } from './shared-place.ts';
@@ -31,6 +34,7 @@ test('an error that is found late has the place of the field that it is about', 
   assert.equal(await thrown(fault('found x'), modelPlace), 'job.yaml:1:1: model.source: found x');
   assert.equal(await thrown(fault('found x'), dataPlace), 'job.yaml:1:1: data.source: found x');
   assert.equal(await thrown(fault('job.yaml:3:4: found x'), modelPlace), 'job.yaml:3:4: found x');
+  assert.equal(await thrown(fault('found job.yaml: x'), modelPlace), 'job.yaml:1:1: model.source: found job.yaml: x');
   assert.equal(await thrown(new Error('found x'), modelPlace), 'found x');
   assert.equal(await placed(parsed, () => 5), 5);
 });
@@ -41,9 +45,15 @@ test("a head's layer, a pattern and a stage are named by their numbers in the jo
   assert.deepEqual(place('head/dense_1 (Dense): x'), ['head', 2]);
   assert.deepEqual(place('head/dropout (Dropout): x'), ['head', 1]);
   assert.deepEqual([place('head/output (Dense): x'), place('x')], [['head'], ['input']]);
+  assert.deepEqual([place('head/dense (Dense): x'), place('x before head/dense (Dense)')], [['head', 0], ['input']]);
+  assert.deepEqual(headPlace(new ThawError('JobInvalid', 'spec.model.cut: x'), aJob({})), ['spec', 'model', 'cut']);
   const adapters = (given: object, data: object) =>
     adaptersPlace(fault('x', data), aJob({ model: { adapters: given } }))?.slice(3);
   assert.deepEqual(adapters({ layers: ['a', 'b'] }, { pattern: 'b' }), ['layers', 1]);
+  assert.deepEqual(
+    ['a', 'z'].map((pattern) => adapters({ layers: ['a'] }, { pattern })),
+    [['layers', 0], []],
+  );
   assert.deepEqual([adapters({ rank: 4 }, { field: 'rank' }), adapters({}, { field: 'rank' })], [['rank'], []]);
   assert.deepEqual(adapters({ source: 'file:a', layers: ['a'] }, { pattern: 'a' }), ['source']);
   const stages = [{}, { trainable: ['x', 'y'] }];
@@ -78,6 +88,23 @@ test('a model is described by what a job can say of it', () => {
   const earlier = modelSummary('file:a', model as never, summary.blocks[0]?.cut);
   assert.equal(earlier.blocks.length, 1);
   assert.ok(earlier.parametersToCut < summary.parametersToCut);
+  // A kernel of 3 x 3 x 3 x 8, and four vectors of the normalisation.
+  const layers = ['backbone/block1_conv', 'backbone/block1_bn'];
+  const block = { name: 'block1', last: 3, cut: 'block1_relu', outputShape: [12, 12, 8], layers, parameters: 216 + 32 };
+  assert.deepEqual(summary.blocks[0], block);
+  const layer = {
+    path: layers[0],
+    kind: 'Conv2D',
+    outputShape: [12, 12, 8],
+    parameters: 216,
+    cutPoint: true,
+    kept: true,
+  };
+  assert.deepEqual(summary.layers[1], layer);
+  assert.deepEqual(
+    [summary.preprocessing, summary.preparation.endsWith(`. ${summary.likelyPreprocessing}`)],
+    [null, true],
+  );
 });
 
 test('the usual times are products by the pace of all threads', () => {
@@ -117,7 +144,7 @@ test('a job is warned of what its user hardly means', () => {
     jobWarnings(aJob({ trainers }), resolved(given) as never, { graph: tinyGraph(), trainSamples });
   assert.deepEqual(warnings(24), []);
   assert.match(warnings(23).join(), /asks for 24 samples a step and there are 23, so an epoch of "b" is one step/);
-  assert.match(warnings(15).join(), /epoch of "a", "b" is/);
+  assert.match(warnings(15).join(), /asks for 24 samples .* epoch of "a", "b" is/);
   const wasm = { trainers: { engine: 'wasm' } };
   assert.match(
     warnings(24, wasm, { engine: 'auto' }).join(),
@@ -140,6 +167,7 @@ test('mixing pixels costs the cache, mixing features does not', () => {
     cases.map((job) => mixWarnings(job)[0]?.split(' at ')[0]),
     [undefined, undefined, 'mixup', 'mixup and cutmix'],
   );
+  assert.match(mixWarnings(train('boundary', 'pixels')).join(), /^cutmix at pixels/);
 });
 
 test('features are shared in a folder that begins at the job', async () => {
@@ -148,6 +176,44 @@ test('features are shared in a folder that begins at the job', async () => {
     [await place(), await place('file:team'), await place('file:/mnt')],
     [{}, { sharedFolder: path.resolve('/jobs/team') }, { sharedFolder: path.resolve('/mnt') }],
   );
+});
+
+test('a bucket for features is asked for one flat list, to see that it is there', async (context) => {
+  const asked: string[] = [];
+  const server = createServer(({ url = '' }, response) => {
+    asked.push(url);
+    response.end(url.startsWith('/videos') ? '<ListBucketResult></ListBucketResult>' : 'a web page');
+  });
+  const endpoint = `http://127.0.0.1:${await listeningPort(context, server)}`;
+  const s3 = { endpoint, region: 'any', accessKeyId: 'made', secretAccessKey: 'up' };
+  const place = (shared: string) => sharedPlace({ trainers: { cache: { shared } } } as never, { baseDir: '/jobs', s3 });
+  const { sharedFolder, sharedBucket } = await place('s3://videos/team/');
+  assert.deepEqual([sharedFolder, sharedBucket?.prefix], ['s3://videos/team', 'team/']);
+  assert.match(asked.join(), /^[^,]*prefix=team%2F&delimiter=%2F$/);
+  await assert.rejects(place('s3://other'), { code: 'SourceNotFound' });
+});
+
+test('nothing is cut at a boundary that is measured while the job runs', () => {
+  const job = resolved({ train: { cutmix: { at: 'boundary' } } }) as never;
+  const stages = [{ stage: { name: 'ranked-1' }, plan: { ranked: 1 } }] as never;
+  assert.throws(
+    () => requireCuts(job, tinyGraph(), stages),
+    /where stage "ranked-1" trains is measured while the job runs/,
+  );
+});
+
+test('a job for points is warned where it flips pictures and swaps no points', () => {
+  const skeleton = { names: ['a', 'b'], mirrored: [0, 1], sigmas: [1, 1], links: [] };
+  const plain = tinyGraph();
+  const graph = {
+    ...plain,
+    layers: plain.layers.map((layer) => ({ ...layer, config: { ...layer.config, skeleton } })),
+  };
+  const warnings = (...kinds: string[]) => {
+    const job = resolved({ data: { shards: 1, augment: kinds.map((kind) => ({ kind })) } });
+    return jobWarnings(aJob({}), job as never, { graph, trainSamples: 24 }).length;
+  };
+  assert.deepEqual([warnings(), warnings('crop'), warnings('crop', 'flip')], [0, 0, 1]);
 });
 
 test("the previous task's samples change the digest of the data, and nothing of the other sets", () => {
@@ -168,6 +234,7 @@ test("the previous task's samples change the digest of the data, and nothing of 
   );
   assert.equal(new Set([...digests, 'sha256:a']).size, 6);
   assert.equal(joined({ paths: ['/elsewhere'] }).manifest.digest, one.manifest.digest);
+  assert.equal(one.manifest.digest, digestOf('["sha256:a","retention",["a"],[1],["c"]]'), 'stopped runs have it');
 });
 
 test('a model for texts is described with the most tokens that it has places for, and one for no task is refused', () => {
@@ -177,6 +244,9 @@ test('a model for texts is described with the most tokens that it has places for
   const places = ['places', 'Positions', { input_dim: 20 }] as const;
   assert.equal(described(layerChain([8], tokens, places)), '8 tokens, or up to 20 with model.input.tokens');
   assert.equal(described(layerChain([8], tokens)), '8 tokens');
+  const model = { graph: layerChain([8], tokens), preprocessing: { tokens: 8 }, defaultCut: 'input' };
+  const { input, preprocessing, likelyPreprocessing } = modelSummary('file:a', model as never);
+  assert.deepEqual([input, preprocessing, likelyPreprocessing], [undefined, { tokens: 8 }, undefined]);
   assert.throws(() => described(layerChain([8, 2])), /an input of shape \[8,2\], which no task has samples for/);
 });
 

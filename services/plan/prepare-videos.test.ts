@@ -59,3 +59,6 @@ test('what sees single windows is not trained', async () => {
     message: /stage "head" trains backbone\/block3_conv, which sees one window at a time; expected the head alone/,
   });
 });
+
+test('nor does it get new statistics', () =>
+  assert.rejects(prepare({ batchNorm: 'adapt' }), /stage "head" trains batchNorm: adapt; expected the head alone/));

@@ -13,7 +13,7 @@ import { aTinyJob, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts'
 import { chatChanges, textChanges, writeTinyChat, writeTinyTexts } from '../../test/support/fixtures/tiny-texts.ts';
 import { prepareJob } from './prepare-job.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
-import { largestLive, outputsOf, placesIn, stageBytes, trainerNeeds } from './trainer-needs.ts';
+import { cachedSamples, largestLive, outputsOf, placesIn, stageBytes, trainerNeeds } from './trainer-needs.ts';
 
 test('a machine has room for as many trainers as its processors and its memory allow, and for one at least', () => {
   const needs = { memoryBytes: 3e9 };
@@ -135,4 +135,22 @@ test('a trainer keeps no more features and files than the job allows', async (co
     all.scratchBytes - none.scratchBytes,
     [...levels, ...files].reduce((sum, bytes) => sum + bytes),
   );
+  const withFile = (bytes: number): number => {
+    const sets = { ...prepared.manifest.sets, test: { ...prepared.manifest.sets.test, byteLengths: [bytes] } };
+    return trainerNeeds({ ...prepared, manifest: { ...prepared.manifest, sets } }).scratchBytes;
+  };
+  assert.equal(withFile(0), withFile(2 ** 20), 'a file of unknown size counts as a mebibyte');
+});
+
+test('a level has a row for each view of a training sample that is not mixed, and one for each of validation', () => {
+  const rows = (train: object, windows?: object) =>
+    cachedSamples({ job: { train }, plan: { samples: { train: 100, validation: 10 }, windows } } as never, 3);
+  assert.deepEqual([rows({}), rows({ mixup: { at: 'pixels' } })], [310, 10]);
+  assert.equal(rows({}, { train: 40, validation: 8, ofSample: 4 }), (3 * 40 + 8) / 4);
+});
+
+test('an output is held until its last reader has run', () => {
+  const dense = (name: string, units: number) => [name, 'Dense', { units }] as const;
+  const graph = layerChain([1], dense('a', 20), dense('b', 3), dense('c', 10));
+  assert.equal(largestLive(graph, ['backbone/a', 'backbone/b', 'backbone/c']), 20 + 3);
 });

@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { prepareJob } from './prepare-job.ts';
-import { paceOf, usualForwardSeconds, usualShardSeconds } from './usual-times.ts';
+import { paceOf, usualForwardSeconds, usualShardSeconds, usualTimes } from './usual-times.ts';
 import { betterDeal, waysToTrain } from './ways-to-train.ts';
 
 test('the last blocks, adapters and all layers are compared where a job trains more than the head', async (context) => {
@@ -24,6 +26,8 @@ test('the last blocks, adapters and all layers are compared where a job trains m
   assert.ok((blocks?.trainableParameters ?? 0) < (all?.trainableParameters ?? 0));
   assert.ok((blocks?.brokerBytesPerStep ?? 0) < (all?.brokerBytesPerStep ?? 0));
   assert.ok((blocks?.epochSeconds ?? 0) < (all?.epochSeconds ?? 0));
+  // Between two trainers four gradients' worth of floats go through the broker.
+  assert.equal(all?.brokerBytesPerStep, 4 * 4 * (all?.trainableParameters ?? 0));
   const [slower] = await waysOf({ trainers: { replicas: 1 } }, 0.5);
   const [usual] = await waysOf({ trainers: { replicas: 1 } });
   assert.equal(slower?.brokerBytesPerStep, 0);
@@ -66,6 +70,7 @@ test('a machine is not slow because a step of a new head takes longer than its f
     });
   assert.equal(pace(4), 0.25);
   assert.ok((pace(1, frozenSeconds) ?? 0) > 0.5);
+  assert.equal(paceOf(prepared, { stages: [] }), undefined);
 });
 
 test('of ways that are over equally soon the one that takes less memory is the better deal', () => {
@@ -81,4 +86,50 @@ test('of the ways that are at most a tenth slower than the soonest, the one with
     return { name: '', trainableParameters: 0, brokerBytesPerStep: 0, epochSeconds, memoryBytes };
   };
   assert.deepEqual(betterDeal([way(100, 9), way(109, 5), way(105, 7), way(111, 1)]), way(109, 5));
+  assert.deepEqual(betterDeal([way(100, 5), way(105, 5)]), way(100, 5));
+});
+
+test('a network is offered the ways that it has, with the adapters of its job', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyJob(folder, { images: { perClass: 10 } });
+  const stages = [{ name: 'a', trainable: ['head/**', 'adapters'], epochs: 1 }];
+  const jobText = aTinyJob({ spec: { model: { adapters: { rank: 2 } }, train: { schedule: { stages } } } });
+  const prepared = await prepareJob({ jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory: folder });
+  const trained = prepared.stages[0]?.trainable.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
+  assert.equal(waysToTrain(prepared).find(({ name }) => name === 'adapters')?.trainableParameters, trained);
+  const narrow = layerChain([24, 24, 3], ['conv', 'Conv2D', { filters: 2, kernel_size: [1, 1] }]);
+  assert.deepEqual(
+    waysToTrain({ ...prepared, graph: narrow }).map(({ name }) => name),
+    ['the last block', 'all layers'],
+  );
+});
+
+test('the usual times count test views, and the frozen layers in each step where pixels are mixed', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyJob(folder, { images: { perClass: 10 } });
+  const prepared = await prepareJob({
+    jobText: aTinyJob(),
+    fileName: 'job.yaml',
+    baseDir: folder,
+    cacheDirectory: folder,
+  });
+  const {
+    job,
+    graph,
+    stages: [head = assert.fail('no stage')],
+  } = prepared;
+  const samples = { train: 100, validation: 10, test: 7 };
+  const times = (changes: object) => usualTimes({ ...prepared, samples, job: { ...job, ...changes } }).usualTimes;
+  const frozen = usualForwardSeconds(prepared, head.partition.prefix);
+  const whole = usualForwardSeconds(
+    prepared,
+    graph.layers.map((layer) => layer.path),
+  );
+  const shard = usualShardSeconds(prepared, head);
+  const { testSeconds, probeSeconds, stages } = times({}) ?? assert.fail('no times');
+  assert.deepEqual([testSeconds, probeSeconds], [7 * whole, 3 * 32 * frozen]);
+  assert.deepEqual(stages[0], { passSeconds: 110 * frozen, shardSeconds: shard });
+  assert.equal(times({ data: { ...job.data, testViews: { clips: 1, crops: 3 } } })?.testSeconds, 21 * whole);
+  const mixed = times({ train: { ...job.train, mixup: { at: 'pixels' } } });
+  assert.deepEqual(mixed?.stages[0], { passSeconds: 10 * frozen, shardSeconds: shard + 4 * frozen });
 });

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { test } from 'node:test';
+import { pictureSettingsOf } from '../../test/support/fixtures/picture-settings.ts';
+import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
+import { tinyClasses, writeImages } from '../../test/support/fixtures/tiny-images.ts';
+import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
+import { writeTinyModel } from '../../test/support/fixtures/tiny-model.ts';
+import { shapeChanges, writeShapes } from '../../test/support/fixtures/tiny-shapes.ts';
+import { prepareJob } from './prepare-job.ts';
+
+function prepare(baseDir: string, spec: Fields) {
+  return prepareJob({
+    jobText: aTinyJob({ spec }),
+    fileName: 'job.yaml',
+    baseDir,
+    cacheDirectory: path.join(baseDir, 'cache'),
+  });
+}
+
+test('the plan has what the job says of trainers, snapshots and the result, and counts missing samples', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyJob(folder, { images: { perClass: 3 } });
+  const rows = ['train', 'validation', 'test'].flatMap((set, i) =>
+    tinyClasses.map((label) => `images/${label}/00${i}.png,${label},${set}`),
+  );
+  await writeFiles(folder, { 'gaps.csv': ['path,label,split', ...rows, 'gone.png,circle,train'].join('\n') });
+  const { plan, missing } = await prepare(folder, {
+    data: { source: 'file:gaps.csv', split: undefined, maxBadSamples: 0.5 },
+    trainers: { replicas: 3, min: 2 },
+    snapshot: { everySeconds: 90 },
+    output: { weights: 'last', calibrate: 'temperature' },
+  });
+  assert.deepEqual([plan.trainersMin, plan.replicas, plan.trainersMax, plan.snapshotSeconds], [2, 3, 4, 90]);
+  assert.deepEqual([plan.weights, plan.calibrate], ['last', 'temperature']);
+  assert.deepEqual([plan.maxBadSamples, plan.missingSamples, missing], [0.5, 1, ['gone.png']]);
+});
+
+test('the old task is seen through the adapters that a job trains', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyJob(folder, { images: { perClass: 10 } });
+  await writeImages(path.join(folder, 'old'), { classes: ['0', '4'], perClass: 1 });
+  const { graph, oldGraph } = await prepare(folder, {
+    retention: { source: 'file:old' },
+    model: { adapters: { rank: 2 } },
+    train: { schedule: { stages: [{ name: 'adapters', trainable: ['head/**', 'adapters'], epochs: 1 }] } },
+  });
+  assert.ok(graph.adapters);
+  assert.deepEqual(oldGraph?.adapters, graph.adapters);
+});
+
+test('a detector that names no size gets the shape of its training pictures', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyModel(path.join(folder, 'model'));
+  await writeShapes(folder, 10);
+  const { job } = await prepare(folder, { ...shapeChanges('objectDetection'), model: { head: undefined } });
+  const { width, height } = pictureSettingsOf(job);
+  assert.deepEqual([width, height], [448, 336]);
+});
