@@ -18,9 +18,22 @@ it('carries the thumbnails of a query and its nearest samples, each with its cos
   );
   assert.ok(page.includes('<img src="data:image/jpeg;base64,YWJj" width="3" height="2" alt="picture b">'));
   assert.doesNotMatch(page, /queries are shown/);
+  assert.match(page, /<ol class="mistakes">/);
+  assert.doesNotMatch(page, /<script/);
 });
 
 it('says so where the query is the only sample', () => {
   const page = nearestPage({ ...about, count: 1, queries: [{ query: sample('a'), nearest: [] }] });
   assert.match(page, /Of the 1 picture in .*The set has no other picture\./s);
+});
+
+it('gives texts more room, and says how many queries it has left out', () => {
+  const text = { id: null, thumbnail: { kind: 'quoted', text: 'a' } } as const;
+  const page = nearestPage({
+    ...about,
+    count: 2,
+    asked: 7,
+    queries: [{ query: text, nearest: [{ ...text, similarity: 1 }] }],
+  });
+  assert.match(page, /The first 1 of 7 queries are shown\..*<section class="texts".*<ol class="mistakes large">/s);
 });

@@ -54,3 +54,20 @@ it('takes an epoch that was run again as it was run last, and one of an older lo
     [0.125, null, null, null],
   );
 });
+
+it('puts kept and logged epochs in order, with what is left of the old task and no accuracy where none is', () => {
+  const retention = { accuracy: 0.75, loss: 1, drop: 0.125 };
+  const events = [
+    { kind: 'epochTrained', epoch: 1, stage: 0 },
+    { kind: 'epochEvaluated', epoch: 1, retention },
+  ];
+  const logged = loggedEpochs(events.map((event) => `${JSON.stringify(event)}\n`).join(''));
+  const { epochs: known } = runHistory([{ epochs: 2, history: [{ epoch: 0, retention } as never] }], logged);
+  assert.deepEqual(
+    known.map((one) => [one.epoch, one.retention, 'accuracy' in one]),
+    [
+      [0, retention, false],
+      [1, retention, false],
+    ],
+  );
+});

@@ -39,6 +39,9 @@ it('counts epochs in whole ticks, from the first one', () => {
   assert.deepEqual(wholeTicks(1, 20, 8), [1, 5, 10, 15, 20]);
   assert.deepEqual(wholeTicks(1, 5, 8), [1, 2, 3, 4, 5]);
   assert.deepEqual(wholeTicks(3, 3, 8), [3]);
+  assert.deepEqual(wholeTicks(0, 100, 8), [0, 20, 40, 60, 80, 100]);
+  assert.deepEqual(wholeTicks(4, 20, 8), [4, 10, 15, 20], 'none is nearer to the first than half a step');
+  assert.deepEqual(wholeTicks(5, 45, 8), [5, 10, 20, 30, 40]);
   fc.assert(
     fc.property(fc.nat(1000), fc.nat(10_000), (first, length) => {
       const ticks = wholeTicks(first, first + length, 8);

@@ -17,6 +17,11 @@ function shapes({ text }: Markup, element: string, ...names: readonly string[]):
 
 const titlesOf = ({ text }: Markup): string[] =>
   [...text.matchAll(/<title>([^<]*)<\/title>/g)].map(([, title]) => title as string);
+/** What the texts of a class show, without their titles. */
+const textsOf = ({ text }: Markup, kind: string): string[] =>
+  [...text.matchAll(new RegExp(`<text class="${kind}".*?([^<>]*)</text>`, 'g'))].map(([, shown]) => shown as string);
+const aboutOf = ({ text }: Markup): string =>
+  `${/<figcaption>([^<]*)/.exec(text)?.[1]}: ${/<desc[^>]*>([^<]*)/.exec(text)?.[1]}`;
 const frame = { id: 'a', title: 'a', description: 'b' };
 
 test('a line goes up where values rise, and its best points stand out', () => {
@@ -50,6 +55,28 @@ test('a line goes up where values rise, and its best points stand out', () => {
   assert.deepEqual(shapes(chart, 'line class="mark"', 'x1')[0], [best[0]]);
 });
 
+test('a narrow stage shows the beginning of its name, its number, or nothing', () => {
+  // An epoch is a pixel wide, a letter 6.4, and the margins are 4.
+  const lastEpochs = Object.entries({ head: 30, block: 60, third: 89, fourth: 106, fifth: 122, all: 338 });
+  const bands = lastEpochs.map(([name, to], i) => ({ name, from: (lastEpochs[i - 1]?.[1] ?? 0) + 1, to }));
+  const chart = lineChart({ ...frame, series: [], bands, mark: null, yText: String });
+  assert.deepEqual(textsOf(chart, 'band-name'), ['head', 'blo…', '3', '4', '', 'all']);
+});
+
+test('a line goes through its points, which have dots up to sixty of them', () => {
+  const chart = (length: number, isFaint = false) => {
+    const points = Array.from({ length }, (_, x) => ({ x, y: x }));
+    const series = [{ name: 'loss', style: 1, points, highlights: [1], isFaint }] as const;
+    return lineChart({ ...frame, series, bands: [], mark: null, yText: String });
+  };
+  // From 50 to 388 across, and from 214 up to 30.
+  assert.match(chart(2).text, / d="M134\.5 214L303\.5 30"/);
+  assert.deepEqual(
+    [chart(60), chart(61), chart(2, true)].map((one) => shapes(one, 'circle').length),
+    [60, 1, 0],
+  );
+});
+
 test('bars share one scale, and parts follow each other', () => {
   const rows = [
     { name: 'a', values: [1, 3], total: '4 s' },
@@ -62,13 +89,24 @@ test('bars share one scale, and parts follow each other', () => {
     [0, 200],
   ]);
   assert.deepEqual(titlesOf(chart), ['a, read: 1 s', 'a, compute: 3 s', 'b, compute: 2 s']);
+  // A row is 44 high, with its name and its total above its bar.
+  assert.match(chart.text, /viewBox="0 0 400 88"/);
+  assert.deepEqual(
+    [shapes(chart, 'text', 'y').flat(), shapes(chart, 'rect', 'y').flat()],
+    [
+      [15, 15, 59, 59],
+      [21, 21, 65],
+    ],
+  );
+  assert.deepEqual(chart.text.match(/fill-\S+(?=")/g), ['fill-1', 'fill-2', 'fill-2']);
   const long = stackedBars({
     ...frame,
-    rows: [{ name: 'x'.repeat(45), values: [], total: '' }],
+    rows: [45, 44].map((length) => ({ name: 'x'.repeat(length), values: [0], total: '' })),
     parts: [],
     text: String,
   });
   assert.ok(long.text.includes(`>${'x'.repeat(43)}…<`));
+  assert.deepEqual([textsOf(long, 'row-name')[1], shapes(long, 'rect')], ['x'.repeat(44), []]);
 });
 
 test('a model that is as often right as it is sure lies on the diagonal', () => {
@@ -83,6 +121,45 @@ test('a model that is as often right as it is sure lies on the diagonal', () => 
   assert.deepEqual(titlesOf(chart), ['4 samples, 75.0 % sure on average, 75.0 % right']);
 });
 
+test('each range of confidence has a bar as high as its share is right, and one for its samples below', () => {
+  const cells = [
+    [0, 0],
+    [1, 0],
+    [100, 50],
+    [50, 50],
+  ].map(([count = 0, correct = 0]) => ({ count, correct, confidence: 0.5 }));
+  const chart = reliabilityChart({ ...frame, cells });
+  const bars = (kind: string) => shapes(chart, `rect class="${kind}"`, 'x', 'width', 'y', 'height');
+  // A range is 83.5 wide, with a pixel left free on each side.
+  assert.deepEqual(bars('soft-1'), [
+    [130.5, 81.5, 236, 0],
+    [214, 81.5, 123, 113],
+    [297.5, 81.5, 10, 226],
+  ]);
+  // The fullest range reaches from 326 up to 280, and a single sample can still be seen.
+  assert.deepEqual(bars('fill-6'), [
+    [47, 81.5, 326, 0],
+    [130.5, 81.5, 325, 1],
+    [214, 81.5, 280, 46],
+    [297.5, 81.5, 303, 23],
+  ]);
+  const places = shapes(chart, 'text', 'x', 'y');
+  assert.deepEqual(textsOf(chart, 'tick').slice(-6), ['100 %', '100 %', '0', '1', '100', '50']);
+  assert.deepEqual(
+    [places.slice(0, 2), places.slice(-2)],
+    [
+      [
+        [40, 240],
+        [46, 252],
+      ],
+      [
+        [338.3, 299],
+        [213, 344],
+      ],
+    ],
+  );
+});
+
 test('runs stand in columns, or along an axis where each order of magnitude has as much room', () => {
   const dot = (x: number, y: number, isBest = false) => ({ x, y, title: `${x}`, isBest });
   const xs = (given: object, ...dots: ReturnType<typeof dot>[]) =>
@@ -93,6 +170,18 @@ test('runs stand in columns, or along an axis where each order of magnitude has 
   assert.deepEqual(xs({ columns: ['a', 'b'] }, dot(1, 1), dot(0, 2)), [305, 139]);
   const titles = titlesOf(dotChart({ ...frame, dots: [dot(2, 1, true), dot(1, 1)], columns: null, yText: String }));
   assert.deepEqual(titles, ['1', '2']);
+});
+
+test('columns have as much of their names as there is room for, and an axis has its outermost values', () => {
+  const dots = [
+    { x: 0.12345, y: 0, title: '', isBest: false },
+    { x: 2, y: 1, title: '', isBest: false },
+  ];
+  const chart = (columns: readonly string[] | null) => dotChart({ ...frame, dots, columns, yText: () => 'y' });
+  const named = (columns: readonly string[] | null) => textsOf(chart(columns), 'tick').filter((text) => text !== 'y');
+  assert.deepEqual(named([...'abcd', '0123456789', '0123456789a']), [...'abcd', '0123456789', '012345678…']);
+  assert.deepEqual(named(null), ['0.123', '2']);
+  assert.deepEqual(shapes(chart(null), 'circle', 'cy').flat(), [190, 12]);
 });
 
 function anEpoch(epoch: number, stage: number, given: object = {}): EpochFigures {
@@ -127,10 +216,12 @@ test('epochs are counted from one, on the background of their stages', () => {
     mark: { x: 2, label: 'epoch 2: its weights were tested and exported' },
   });
   const { figures, legend } = epochCharts(run);
-  const about = figures.map(
-    ({ text }) => `${/<figcaption>([^<]*)/.exec(text)?.[1]}: ${/<desc[^>]*>([^<]*)/.exec(text)?.[1]}`,
-  );
-  assert.deepEqual(about, [
+  const bests = figures
+    .slice(0, 1)
+    .flatMap(titlesOf)
+    .filter((title) => title.includes('best'));
+  assert.deepEqual(bests, ['epoch 2, validation: 2 (best of its stage)']);
+  assert.deepEqual(figures.map(aboutOf), [
     'Loss: training: from 1 in epoch 1 to 1 in epoch 3. validation: from 2 in epoch 1 to 2 in epoch 3.',
     'Accuracy: training: from 25 % in epoch 1 to 25 % in epoch 3. validation: from 50 % in epoch 1 to 50 % in epoch 3.',
     'Learning rate at each epoch&#39;s end: learning rate: from 0.1 in epoch 1 to 0.1 in epoch 3.',
@@ -138,4 +229,19 @@ test('epochs are counted from one, on the background of their stages', () => {
   assert.match(legend.text, /tested and exported \(epoch 2\)/);
   const kept = oldTaskFigure(run, { accuracy: 0.875 } as never).text;
   assert.match(kept, /old task: from 87\.5 % in epoch 0 to 75 % in epoch 3\./);
+});
+
+test('the second chart shows the main metric of the newest validation, and training where that has it', () => {
+  const between = (...given: object[]) =>
+    epochCharts({ epochs: given.map((one, epoch) => anEpoch(epoch, 0, one)), stages: [], chosenEpoch: null })
+      .figures.slice(1, -1)
+      .map(aboutOf);
+  const bare = { validation: { loss: 2 } };
+  assert.deepEqual(between(bare), []);
+  assert.deepEqual(between(bare, { validation: { loss: 2, perplexity: 7 } }), [
+    'Perplexity: validation: from 7 in epoch 2 to 7 in epoch 2.',
+  ]);
+  assert.deepEqual(between({ validation: null, accuracy: undefined }, { validation: null }), [
+    'Accuracy: training: from 25 % in epoch 2 to 25 % in epoch 2. validation: nothing.',
+  ]);
 });

@@ -23,3 +23,11 @@ it('keeps the ends, the lowest and the highest, the order, and the limit', () =>
     }),
   );
 });
+
+it('keeps the first lowest and the first highest point of each run', () => {
+  const points = [0, ...[5, 9, 1], ...[2, 8, 2, 8], 0].map((y, x) => ({ x, y }));
+  assert.deepEqual(
+    thinPoints(points, 6).map(({ x }) => x),
+    [0, 2, 3, 4, 5, 8],
+  );
+});

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { momentsPage } from './moments-page.ts';
+import { momentsStyle } from './moments-style.ts';
 
 const video = (name: string, path: string | null = name) => ({ name, path, seconds: 5 });
 const jump = (start: number, end: number) => ({ class: 'jump', score: 0.5, start, end });
@@ -12,7 +13,7 @@ it('has a section and a link for each video with found or true moments, and list
     { video: video('b.mp4'), moments: [jump(1, 2), jump(3, 9)] },
     { video: video('c.mp4'), moments: [], truths: [jump(1, 2)] },
   ]);
-  assert.match(page, /2 moments in 3 videos/);
+  assert.match(page, />2 moments in 3 videos</);
   assert.deepEqual(all(page, /<li><a href="(#video-.*?)<\/li>/g), ['#video-1">b.mp4</a> 2', '#video-2">c.mp4</a> 0']);
   assert.deepEqual(all(page, /<section id="video-\d" (class=".*?" data-seconds="\d+")/g), [
     'class="watched" data-seconds="9"',
@@ -32,4 +33,21 @@ it('asks for the file of a video that came by a pipe', () => {
   const page = (path: string | null) => momentsPage('sports', [{ video: video('-', path), moments: [jump(1, 2)] }]);
   assert.match(page(null), /preload="none" aria-label="-".*class="unplayed"><p>The video came by a pipe/s);
   assert.match(page('a.mp4'), / src="a\.mp4".*class="unplayed" hidden>/s);
+});
+
+it('gives its script a track for each class and a table that can be sorted, and lets videos be played', () => {
+  const moments = [
+    { ...jump(1, 2), class: 'lap 10' },
+    { ...jump(3, 5.6), class: 'lap 9' },
+  ];
+  const page = momentsPage('sports', [{ video: video('a b.mp4', 'in/#1.mp4'), moments }]);
+  assert.deepEqual(all(page, /<b title="(.*?)"/g), ['lap 9', 'lap 10']);
+  assert.deepEqual(all(page, /class="word" data-value="(\d)"/g), ['1', '0']);
+  assert.deepEqual(all(page, /scope="col" class="number">(\w+)/g), ['Start', 'End', 'Score']);
+  assert.match(
+    page,
+    / src="in\/%231\.mp4".*cannot play <code>in\/#1\.mp4.*aria-valuemax="6".*<table class="sortable">/s,
+  );
+  assert.ok(page.includes('ffmpeg -i &#39;a b.mp4&#39; -pix_fmt yuv420p &#39;a b.h264.mp4&#39;'));
+  assert.ok(page.includes(momentsStyle) && page.includes('; media-src &#39;self&#39; file: blob:"'));
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { EpochRecord } from '@thaw/common/results/figures.ts';
 import type { Report, StageReport } from '@thaw/common/results/report.ts';
 import { resolvedTinyJob } from '../../../test/support/fixtures/resolved-tiny-job.ts';
@@ -106,4 +106,75 @@ test('of several stages the last one is named that goes on for longer, unless it
     job('**', { train: { schedule: { stages: [...stages('head/**'), { name: 'all', trainable: ['**'], epochs }] } } });
   assert.deepEqual(adviceFor(twoStages(3), figures)?.set, ['train.schedule.stages[1].epochs=6']);
   assert.equal(adviceFor(twoStages(4), figures), null);
+});
+
+const [ofAll, ofHead] = [job('**'), job('head/**')];
+
+/** Two epochs with the same figures, after which nothing speaks for a third. */
+function level(accuracy: number, validation: object = { accuracy }) {
+  const figures = trained([[accuracy, 1, 0], [accuracy, 1, 0]]); // biome-ignore format: a table
+  const history = figures.stages[0]?.history.map((one) => ({
+    ...one,
+    validation: { loss: 1, count: 100, ...validation },
+  }));
+  return { ...figures, stages: [{ ...figures.stages[0], history } as StageReport] };
+}
+
+function withStages(...changes: readonly Partial<ResolvedStage>[]): ResolvedJob {
+  return { ...ofHead, stages: changes.map((one) => ({ ...(ofHead.stages[0] as ResolvedStage), ...one })) };
+}
+
+const falling = (from: number, to: number) => trained([[0.5, 99, 0.5], [0.5, from, 0.5], [0.5, to, 0.5]]); // biome-ignore format: a table
+const [overfit] = level(0.95, { accuracy: 0.8 }).stages as [StageReport];
+const undone = { ...overfit, rolledBack: { drop: 0.3, maxDrop: 0.1, toEpoch: null } };
+const unjudged = { ...overfit, history: overfit.history.map((one) => ({ ...one, validation: null })) };
+const stagesOf = (...all: StageReport[]) => ({ ...level(0.8), stages: all });
+const ofTexts = { ...ofHead, task: 'textClassification' } as const;
+const inSteps = withStages({ select: ['**'], length: { kind: 'steps', steps: 9 } });
+
+for (const [what, given, figures, reason] of [
+  ['a gap beyond chance', ofAll, stagesOf(overfit), /^15 points more/],
+  ['a gap when nine of ten are learned', ofAll, level(0.9, { accuracy: 0.6 }), /^30 points more/],
+  ['a gap when fewer are', ofAll, level(0.89, { accuracy: 0.6 }), null],
+  ['a gap of less than ten points', ofAll, level(1, { accuracy: 0.91 }), null],
+  ['a gap with texts, which cannot be flipped', ofTexts, stagesOf(overfit), /more of them would help most$/],
+  ['a stage without validation', ofHead, stagesOf(unjudged), null],
+  ['a stage that was undone', ofHead, stagesOf(undone), null],
+  ['the stage before one that was undone', withStages({}, {}), stagesOf(overfit, undone), /^15 points more/],
+  ['a small loss that falls by a tenth', ofAll, falling(0.1, 0.09), /^the last epoch was still better/],
+  ['a large loss that falls by a hundredth', ofAll, falling(10, 9.9), null],
+  ['a stage whose length is in steps', inSteps, falling(2, 1), null],
+  ['a head with an error, of which less is better', ofHead, level(0, { perplexity: 20 }), /^only the new head/],
+  ['a head that is wrong once in two hundred', ofHead, level(0.995), /^only the new head/],
+  ['a head on long videos', { ...ofHead, task: 'actionDetection' }, level(0.8), null],
+  ['a head in the second of two stages', withStages({}, {}), stagesOf(overfit, ...level(0.8).stages), null],
+  ['a head with a part of the backbone', withStages({ select: ['head/**', 'backbone/head/**'] }), level(0.8), null],
+  ['a head on a thousand texts', ofTexts, { ...level(0.8), samples: { train: 1000 } }, /all layers can too$/],
+  ['29 samples for validation', ofAll, level(0.8, { accuracy: 0.995, count: 29 }), /^only 29 samples/],
+  ['30 samples for validation', ofAll, level(0.8, { accuracy: 0.8, count: 30 }), null],
+  ['few samples for validation that are all right', ofAll, level(1, { accuracy: 1, count: 9 }), null],
+] as const) {
+  test(`there is ${reason ? '' : 'no '}advice for ${what}`, () => {
+    assert.match(adviceFor(given, figures)?.reason ?? '', reason ?? /^$/);
+  });
+}
+
+test('the fewer classes there are, the more of the mistakes two of them need to be suspected of wrong labels', () => {
+  const isNamed = (figures: ReturnType<typeof level>, classes: number, count: number, total: number) => {
+    const others = Array.from({ length: total - count }, (_, i) => ({
+      truth: `${i}`,
+      prediction: 'x',
+      count: 1,
+      share: 0,
+    }));
+    const confusedPairs = [...others, { truth: 'a', prediction: 'b', count, share: 0 }];
+    const advice = adviceFor(ofAll, { ...figures, test: { classes: Array(classes).fill(''), confusedPairs } });
+    return advice?.reason.includes('between "a" and "b"') ?? false;
+  };
+  const byHeart = stagesOf(overfit);
+  // Eight times the share of one of the 15 pairs of six classes, and three tenths at least.
+  assert.deepEqual([isNamed(byHeart, 6, 9, 16), isNamed(byHeart, 6, 8, 16)], [true, false]);
+  assert.deepEqual([isNamed(byHeart, 10, 4, 13), isNamed(byHeart, 10, 4, 14)], [true, false]);
+  // A quarter is enough where there is no other advice.
+  assert.deepEqual([isNamed(level(0.8), 6, 4, 16), isNamed(level(0.8), 6, 4, 17)], [true, false]);
 });

@@ -1,8 +1,21 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { Format } from '@thaw/common/results/formats.ts';
+import type { Report } from '@thaw/common/results/report.ts';
 import { someData, someTest } from '@thaw/coordinator/testing/some-page-data.ts';
 import { modelCard } from './model-card.ts';
+
+const usual = someData();
+
+function cardOf(job: Partial<ResolvedJob> = {}, report: Partial<Report> = {}): string {
+  return modelCard({ ...usual.job, ...job }, { ...usual.report, ...report }, { origin: '', possible: ['timm'] });
+}
+
+/** The lines of a card from the one that begins so up to the next empty one. */
+function paragraph(card: string, beginning: string): string[] {
+  return (card.split('\n\n').find((text) => text.startsWith(beginning)) ?? '').trimEnd().split('\n');
+}
 
 it('counts the stages that are in the result, and marks the one that was undone', () => {
   const { job, report } = someData();
@@ -53,12 +66,16 @@ it('has code for the formats that can hold the network, and no empty section for
 
 for (const [format, words] of [
   ['onnx', '`model/model.onnx`'],
+  ['tfjs', '`tf.loadLayersModel` of'],
+  ['safetensors', '`model/model.safetensors`'],
+  ['keras', 'keras.saving.load_model'],
+  ['gguf', 'llama-server -m'],
   ['savedModel', 'tf.saved_model.load'],
   ['timm', 'timm.create_model'],
   ['transformers', 'AutoModelForImageClassification'],
 ] as const) {
   it(`says how to open ${format} where it was written`, () => {
-    const { job, report } = someData();
+    const { job, report } = usual;
     const card = (formats: Format[]) =>
       modelCard({ ...job, output: { ...job.output, formats } }, report, { origin: '', possible: [] });
     assert.deepEqual([card([format]).includes(words), card(['h5']).includes(words)], [true, false]);
@@ -76,4 +93,83 @@ it('tells of views, adapters and the temperature, and which exports divide by it
     /Temperature 1\.5 .* on 20 validation samples.* predict` does; .* 0\.2500 without, 0\.1250 with it/,
   );
   assert.match(card(['onnx', 'h5', 'savedModel']), /predict` does, and so does onnx and savedModel; /);
+});
+
+it('names no way to open the model but those that it has', () => {
+  assert.deepEqual(paragraph(cardOf({ output: { ...usual.job.output, formats: ['h5'] } }), '- Keras'), [
+    '- Keras 2 and 3: `keras.models.load_model("model/model.h5")`.',
+    '- `thaw predict THIS-FOLDER FILE…`',
+  ]);
+  assert.doesNotMatch(cardOf(), /model\.h5|before training/);
+  const preprocessing = { ...usual.job.model.preprocessing, frames: 16, framesPerSecond: 12.5 };
+  assert.doesNotMatch(
+    cardOf({ task: 'videoClassification', model: { ...usual.job.model, preprocessing } }),
+    /TensorFlow\.js/,
+  );
+});
+
+it('has the figures of the test, with those before training, and of each class', () => {
+  const perClass = [
+    { class: 'a', precision: 0.5, recall: 0.25, f1: 1 / 3, support: 8 },
+    { class: 'b', precision: 1, recall: 0.75, f1: 6 / 7, support: 32 },
+  ];
+  const test = { loss: 0.125, accuracy: 0.75, count: 40, epoch: 0, badSamples: 0, worstMistakes: [], perClass };
+  const card = cardOf({}, { test, baseline: { loss: 2, accuracy: 0.5, count: 40 } });
+  assert.deepEqual(paragraph(card, '| on the test set').slice(2), [
+    '| accuracy | 75.0 % (50.0 % before training) |',
+    '| loss | 0.1250 |',
+    '| samples | 40 |',
+  ]);
+  assert.deepEqual(paragraph(card, '| class').slice(2), [
+    '| a | 50.0 % | 25.0 % | 0.333 | 8 | – |',
+    '| b | 100.0 % | 75.0 % | 0.857 | 32 | – |',
+  ]);
+});
+
+it('says how each stage was trained, on what, and by which engine', () => {
+  const [head = assert.fail('no stage')] = usual.report.stages;
+  const stages = [head, { ...head, validation: { loss: 1, count: 1 } }, { ...head, validation: null }];
+  assert.deepEqual(paragraph(cardOf({}, { stages }), '| stage').slice(2), [
+    '| head | `head/**` | sgd | 0.1 | 2 | 8 | accuracy 80.0 % |',
+    '| head | `head/**` | sgd | 0.1 | 2 | 8 |  |',
+    '| head |  |  |  | 2 | 8 |  |',
+  ]);
+  const card = cardOf(
+    { data: { ...usual.job.data, augment: [{ kind: 'crop' }, { kind: 'flip' }] as never } },
+    {
+      ...{ dataDigest: 'sha256:d', jobDigest: 'sha256:j', weightsDigest: 'sha256:w', warnings: ['few samples'] },
+      badSamples: { counts: { train: 2, validation: 0, test: 1 }, listed: [] },
+      engineClass: { ...usual.report.engineClass, engine: 'tensorflow', version: '2.9', gpu: 'T4' },
+    },
+  );
+  assert.deepEqual(paragraph(card, '- data'), [
+    '- data: file:data (100 train, 20 validation, 20 test), digest `sha256:d`',
+    '- unreadable samples left out: 3',
+    '- augmentation: crop, flip',
+    '- seed 7, 8 shards, 16 steps',
+    '- engine: tensorflow 2.9 on T4',
+    '- warning: few samples',
+    '- job `sha256:j`',
+    '- weights `sha256:w`',
+  ]);
+  assert.match(cardOf(), /^- augmentation: none$.*^- engine: cpu 1 on cpu$/ms);
+});
+
+it('has code that ends as the loss does for classes, and code that reads the output for a detector', () => {
+  assert.match(cardOf(), /model\(pixels\)\.softmax/);
+  assert.match(
+    cardOf({ train: { ...usual.job.train, loss: { kind: 'binaryCrossEntropy' } as never } }),
+    /model\(pixels\)\.sigmoid/,
+  );
+  const detector = cardOf({ task: 'objectDetection' });
+  assert.match(detector, /^The output is .*\n\n```python\n[^`]*\S\n```$/m);
+  assert.doesNotMatch(detector, /In other programs/);
+});
+
+it('shows what a model writes before and after training, and further tables', () => {
+  const completions = [{ prompt: 'Who?', before: 'the', after: 'Ada' }];
+  const tables = [{ title: 'By size', columns: ['size', 'AP'], rows: [['small', 5]] }];
+  const card = cardOf({}, { task: 'chat', completions, test: { ...usual.report.test, tables } });
+  assert.deepEqual(paragraph(card, '| a question').slice(2), ['| Who? | the | Ada |']);
+  assert.deepEqual(paragraph(card, '| size'), ['| size | AP |', '| --- | --- |', '| small | 5 |']);
 });

@@ -34,4 +34,12 @@ it('shows mistakes and near-duplicates from the files and pieces that their sets
   );
   assert.match(page, /no picture: its file is no longer there/);
   await assert.rejects(makeReportPage({ ...sources, eventsFile: dataRoot }), { code: 'StorageFailed' });
+  const gone = { set: 'train', id: 'x' } as const;
+  const many = {
+    ...nearDuplicates,
+    found: { validation: 0, test: 9 },
+    listed: Array(9).fill({ ...listed[0], id: 'x', other: gone }),
+  };
+  const crowded = { ...sources, report: { ...report, nearDuplicates: many }, eventsFile: path.join(dataRoot, 'none') };
+  assert.match(await makeReportPage(crowded), /The 8 most alike are shown/);
 });

@@ -28,6 +28,16 @@ test('what a model found is marked in the picture itself, below what is true', (
   assert.deepEqual(markedMistakes(samples, tested('objectDetection', undefined)), []);
   const bare = [{ sample: 0, rank: 1, about: {} }] as never;
   assert.equal(markedMistakes(bare, tested('objectDetection', regions))[0]?.length, 1);
+  assert.deepEqual(markedMistakes(samples, tested('imageTagging', regions)), []);
+  const skeleton = { names: ['nose'] };
+  const ofPoints = {
+    job: { task: 'keypointDetection', model: { preprocessing } },
+    manifest: { skeleton, sets: { test: { regions } } },
+  };
+  assert.deepEqual(
+    markedMistakes(samples, ofPoints as never)[0]?.map((mark) => mark.skeleton),
+    [skeleton, skeleton],
+  );
 });
 
 test('a coarse mask that a model found is stretched over the picture', () => {

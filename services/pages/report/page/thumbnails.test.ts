@@ -96,6 +96,8 @@ it('marks an answer where it is labelled, not where the same letters stand befor
   assert.deepEqual(await marked('9', text.lastIndexOf('9')), [text.slice(0, 34), '9', ' came.']);
   assert.deepEqual(await marked('98', 5), ['In 19', '98', text.slice(7)]);
   assert.deepEqual(await marked('', 0), ['', '', text]);
+  assert.deepEqual(await marked('I', 0), ['', 'I', text.slice(1)]);
+  assert.deepEqual(await marked('came', 8), ['In 1998 ', 'there', text.slice(13)], 'the label goes before the letters');
 });
 
 it('reads a picture from afar by its piece, and opens no file that is too large', async () => {
@@ -125,4 +127,31 @@ it('draws marks on a picture before it makes it small', async () => {
   const [plain, drawn] = await makeThumbnails(files, { root: folder, modality: pictures, names: ['cat'] });
   assert.ok(plain?.kind === 'made' && drawn?.kind === 'made');
   assert.notDeepEqual(drawn.jpeg, plain.jpeg);
+});
+
+it('hands a modality what it needs: the place of a file that it opens itself, or bytes and the names of classes', async () => {
+  await writeFile(path.join(folder, 'any'), 'abc');
+  const given: unknown[] = [];
+  const thumbnail = async (sample: unknown) => {
+    given.push(Buffer.isBuffer(sample) ? sample.toString() : sample);
+    return { jpeg: new Uint8Array(), width: 1, height: 1 };
+  };
+  const drawn = async (bytes: Uint8Array, _marks: unknown, names: readonly string[]) =>
+    Buffer.from(`${Buffer.from(bytes)} ${names}`);
+  const quote = () => assert.fail('a whole file is no row');
+  for (const modality of [
+    { thumbnail, drawn, quote },
+    { thumbnail, opensFiles: true },
+  ]) {
+    await makeThumbnails([{ path: 'any', marked: [] }], { root: folder, modality: modality as never, names: ['cat'] });
+  }
+  assert.deepEqual(given, ['abc cat', path.join(folder, 'any')]);
+});
+
+it('quotes six hundred characters whole, however many code units they have', async () => {
+  await writeFile(path.join(folder, 'row'), 'a');
+  const text = '😀'.repeat(600);
+  const modality = { ...texts, quote: async () => text };
+  const found = await makeThumbnails([{ path: 'row', piece: { offset: 0, bytes: 1 } }], { root: folder, modality });
+  assert.deepEqual(found, [{ kind: 'quoted', text }]);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Report } from '@thaw/common/results/report.ts';
+import type { Report, StageReport } from '@thaw/common/results/report.ts';
 import { noFeatureGain } from '@thaw/coordinator/core/stages/feature-gain.ts';
 import { someData, someTest } from '@thaw/coordinator/testing/some-page-data.ts';
 import type { Section } from '../../../parts.ts';
@@ -15,6 +15,7 @@ import { forgettingSection } from './forgetting.ts';
 import { mistakesSection } from './mistakes.ts';
 import { nearDuplicatesSection } from './near-duplicates.ts';
 import { rankingSection } from './ranking.ts';
+import { reproduceSection } from './reproduce.ts';
 import { stagesSection } from './stages.ts';
 import { summaryHeader } from './summary.ts';
 import { testResultsSection } from './test-results.ts';
@@ -31,7 +32,11 @@ function wordsOf({ body }: Section): string {
     .trim();
 }
 
-const data = (report: Partial<Report> = {}, test: Partial<Report['test']> = {}): PageData => someData({ report, test });
+const usual = someData();
+
+function data(report: Partial<Report> = {}, test: Partial<Report['test']> = {}): PageData {
+  return { ...usual, report: { ...usual.report, ...report, test: { ...usual.report.test, ...test } } };
+}
 
 test('samples that were left out are counted by set, and the first of them listed', () => {
   const listed = [{ split: 'train', id: 'a.png', reason: 'torn' }] as const;
@@ -250,4 +255,106 @@ test('the top of the page says whether the model is served, and what may help as
   const said =
     "This model is not served: no better. What may help next: it still learns. --set epochs=6 --set 'data.augment=[{flip: {}}]'";
   assert.equal(wordsOf({ id: '', title: '', body }).slice(-said.length), said);
+});
+
+test('the table of epochs has no column for an optional metric, and a dash where an epoch lacks a figure', () => {
+  const [first] = usual.history.epochs;
+  const epochs = [
+    { ...first, validation: null },
+    { ...first, epoch: 1, seconds: 3, validation: { loss: 0.25, accuracy: 0.75, top5: 1, count: 4 } },
+  ];
+  const words = wordsOf(curvesSection({ ...usual, history: { epochs, epochsMissing: 0 } } as PageData));
+  assert.match(
+    words,
+    / validation accuracy learning rate time 1 head 0\.5000 – 60\.0 % – 0\.01 2\.0 s 2 ★ head 0\.5000 0\.2500 60\.0 % 75\.0 % 0\.01 3\.0 s$/,
+  );
+});
+
+test('the cache tells of rows that were damaged or have other bits, and of nothing in an old report', () => {
+  const choices = [
+    { level: 'conv', chosen: 'compute', otherBits: true, times: 2, readSeconds: Number.NaN, computeSeconds: 0.001 },
+  ] as const;
+  const featureCache = { ...noFeatureGain, fromDisk: 1, corrupt: 5, memoryBytes: 7, writtenBytes: 9, choices };
+  const words = wordsOf(featureCacheSection(data({ featureCache })));
+  assert.match(words, /held in memory 7 \w+ at most kept on disk 9 \w+ more, for later runs damaged 5 rows on disk/);
+  assert.match(words, /conv computed: its bits are not those of this engine – 1\.00 ms 2$/);
+  assert.equal(
+    wordsOf(featureCacheSection(data({ featureCache: undefined } as never))),
+    'No frozen layer ran in this run.',
+  );
+});
+
+test('a search for near-duplicates that has compared nothing is none', () => {
+  const nearDuplicates = {
+    compared: { train: 0, validation: 0, test: 0 },
+    found: { validation: 0, test: 0 },
+    listed: [],
+  };
+  assert.equal(wordsOf(nearDuplicatesSection(data({ nearDuplicates }))), 'Nobody looked.');
+});
+
+test('what reproduces a run is named: each digest, the engine, the seed and the shards', () => {
+  const digests = {
+    weightsDigest: 'sha256:w',
+    jobDigest: 'sha256:j',
+    dataDigest: 'sha256:d',
+    modelDigest: 'sha256:m',
+  } as const;
+  const said = [
+    'weights sha256:w job sha256:j data sha256:d file:data: 100 train, 20 validation, 20 test',
+    'pretrained model sha256:m file:model: made up engine class cpu, 1, on cpu (avx2), 1 thread',
+    'probe abc seed, shards 7, 8 trainers trainer-0, trainer-1 run 01TEST',
+  ];
+  assert.ok(wordsOf(reproduceSection(data(digests))).includes(said.join(' ')));
+  const engineClass = { ...usual.report.engineClass, gpu: 'T4', cpuFeatures: '', threads: 4 };
+  assert.match(wordsOf(reproduceSection(data({ engineClass }))), / on T4 \(no features named\), 4 threads /);
+});
+
+test('a stage has a card with what it trained and cost, and its time is split by what it was for', () => {
+  const words = wordsOf(stagesSection(data()));
+  const facts =
+    'trains head/** optimizer sgd, learning rate 0.1, constant epochs 2, the best is number 2 steps 8 time 12.0 s';
+  assert.equal(words.split(facts).length - 1, 2);
+  // Each of two epochs has 1 s for features, 2 s to compute, 0.5 s to exchange and 0.1 s to apply.
+  assert.match(words, / block 0\.0 s 2\.0 s 4\.0 s 1\.0 s 0\.2 s 4\.8 s 12\.0 s$/);
+});
+
+test('a stage says when it has lost, where it went back to, and no best epoch that is not its own', () => {
+  const [head, block] = usual.report.stages as [StageReport, StageReport];
+  const card = (epoch: number, toEpoch: number | null) => {
+    const undone = {
+      ...block,
+      best: { ...block.best, epoch, value: 0.7 },
+      rolledBack: { drop: 0.3, maxDrop: 0.1, toEpoch },
+    };
+    return JSON.stringify(stagesSection(data({ stages: [head, undone] })).body).split('<article>')[2] ?? '';
+  };
+  assert.match(card(1, null), /"worse\\">−10\.0 points.*<dd>2<\/dd>.*to the pretrained weights and an untrained head:/);
+  assert.match(card(4, 1), /<dd>2<\/dd>.*to the state of epoch 2:/);
+});
+
+test('the top of the page counts the right answers, and tells time, steps and trainers', () => {
+  const words = wordsOf({ id: '', title: '', body: summaryHeader(data({}, { accuracy: 0.57, count: 100 })) });
+  assert.match(
+    words,
+    / test accuracy 57\.0 % 57 of 100 right .* time 30\.0 s 24\.0 s of it training steps 16 in 4 epochs trainers 2 cpu /,
+  );
+  assert.match(words, / is between 47\.2 % and 66\.3 % /);
+});
+
+test('more than ten classes get the whole width, and of more than twenty the thirty most confused pairs are listed', () => {
+  const section = (classes: number, changes = {}) =>
+    testResultsSection(data({}, { ...someTest(Array.from({ length: classes }, (_, i) => `c${i}`)), ...changes }));
+  const layouts = [10, 11, 21].map((classes) => /stack|halves/.exec(JSON.stringify(section(classes).body))?.[0]);
+  assert.deepEqual(layouts, ['halves', 'stack', 'halves']);
+  assert.match(wordsOf(section(31)), /A matrix of 31 classes cannot be read: .* 30 of 31\./);
+  assert.match(wordsOf(section(21, { confusedPairs: [] })), /No class was taken for another\./);
+});
+
+test('a class without test samples is sorted as zero, and a class is mostly taken for its most frequent mistake', () => {
+  const perClass = [{ class: 'no', precision: 0, recall: 0, f1: 0, support: 0 }];
+  const confusedPairs = [5, 2].map((count) => ({ truth: 'no', prediction: `c${count}`, count, share: 0.1 }));
+  const section = testResultsSection(data({}, { perClass, confusedPairs }));
+  assert.doesNotMatch(JSON.stringify(section.body), /NaN/);
+  assert.match(wordsOf(section), / no – – – 0 c5 \(5\)$/);
 });
