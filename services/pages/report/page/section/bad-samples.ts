@@ -22,7 +22,7 @@ export function badSamplesSection({ report, job }: PageData): Section {
   const sentences = [
     ...(unreadable > 0 ? [`${countText(unreadable, 'sample')} left out: ${bySet.join(', ')}.`] : []),
     ...(missing > 0 ? [`${countText(missing, 'listed sample')} not there, or with a row that lacks a value.`] : []),
-    `The job allows ${job.data.maxBadSamples * 100} % of a set.`,
+    `The job allows ${Number((100 * job.data.maxBadSamples).toPrecision(3))} % of a set.`,
     ...(rows.length < unreadable + missing ? [`The first ${rows.length} are listed.`] : []),
   ];
   return {

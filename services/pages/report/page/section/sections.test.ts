@@ -51,6 +51,8 @@ test('samples that were left out are counted by set, and the first of them liste
     /The job allows 1 % of a set\. The first 2 are listed\. .* a\.png train torn b\.png is not there, or its row lacks a value$/,
   );
   assert.equal(wordsOf(badSamplesSection(data())), 'None: all 140 samples could be read.');
+  const job = { ...usual.job, data: { ...usual.job.data, maxBadSamples: 0.07 } };
+  assert.match(wordsOf(badSamplesSection({ ...data({ badSamples }), job })), /The job allows 7 % of a set/);
 });
 
 test('a model is judged by how sure it is and how often it is right', () => {
