@@ -51,6 +51,8 @@ describe('the holder of a lease', () => {
     assert.equal(await secondsHeld(() => Promise.resolve()), null);
     const failing = (second: number) => (second % 15 === 0 ? Promise.reject(new Error('busy')) : Promise.resolve());
     assert.equal(await secondsHeld(failing), null);
+    const refused = () => Promise.reject(new ApiRefusal(500, 'InternalError', 'etcd is away'));
+    assert.equal(await secondsHeld(refused), 20, 'no refusal but a conflict ends it early');
   });
 
   it('gives up before another one may begin, also when no answer comes at all', async () => {
@@ -94,6 +96,31 @@ describe('a lease that is taken', () => {
       await lease.release();
       assert.deepEqual([held()?.holderIdentity, held()?.leaseTransitions], ['', transitions]);
     }
+  });
+
+  it('for the first time goes to one of two operators that start together', async () => {
+    const api = new ApiServer();
+    const ending = new AbortController();
+    const takings = ['one', 'other'].map((identity) =>
+      takeLease({ api, ...metadata, identity, log, signal: ending.signal }),
+    );
+    await settled();
+    ending.abort();
+    const outcomes = await Promise.allSettled(takings);
+    assert.deepEqual(
+      outcomes.map(({ status }) => status),
+      ['fulfilled', 'rejected'],
+    );
+  });
+
+  it('is not written while it cannot be read', async () => {
+    const { api, take, ending } = aLeaseOf('another');
+    api.refuses = (request) => (request.startsWith('/') ? new ApiRefusal(403, 'Forbidden', 'forbidden') : null);
+    const taking = take();
+    await settled();
+    ending.abort();
+    await assert.rejects(taking, { name: 'AbortError' });
+    assert.deepEqual(api.writes, []);
   });
 
   it('from another one has not changed for 30 s by the clock of this machine', async (context) => {

@@ -123,6 +123,6 @@ async function write(options: LeaseOptions, before: Lease | null, holder = optio
     },
   };
   if (before) return api.replace<Lease>(pathOf('Lease', namespace, name), lease);
-  await api.create(lease);
+  if (!(await api.create(lease))) throw new ApiRefusal(409, 'AlreadyExists', 'another operator has made the lease');
   return (await read(options)) ?? lease;
 }
