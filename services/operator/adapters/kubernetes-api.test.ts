@@ -85,6 +85,8 @@ describe('requests to an API server', () => {
       status: 502,
       message: 'the API server answered 502: <html>bad gateway</html>',
     });
+    answer = { status: 300, body: 'x'.repeat(201) };
+    await assert.rejects(api.get('/any'), { status: 300, message: `the API server answered 300: ${'x'.repeat(200)}` });
   });
 
   it('have the method, the type and the body that the API server expects of each', async () => {
@@ -123,4 +125,9 @@ describe('requests to an API server', () => {
     answer = { status: 410, body: '{"reason": "Expired", "message": "too old"}' };
     await assert.rejects(api.stream('/any?watch=true', signal), { status: 410, message: 'too old' });
   });
+});
+
+it('a configuration without a cluster is refused before any request', () => {
+  const budget = requestBudget(() => 0);
+  assert.throws(() => kubernetesApi(new KubeConfig(), budget), /found no cluster to speak to/);
 });

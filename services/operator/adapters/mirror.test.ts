@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { syncBuiltinESMExports } from 'node:module';
 import { afterEach, beforeEach, it } from 'node:test';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
+import { settled } from '../testing/api-server.ts';
 import { ApiRefusal, type KubernetesApi } from './kubernetes-api.ts';
 import { mirror } from './mirror.ts';
 
@@ -32,9 +35,9 @@ it('a copy follows the watch, and is read again when the server has forgotten it
   ];
   const asked: string[] = [];
   const changed: string[] = [];
-  let isSettled = (): void => undefined;
-  const settled = new Promise<void>((resolve) => {
-    isSettled = resolve;
+  let isWatching = (): void => undefined;
+  const watching = new Promise<void>((resolve) => {
+    isWatching = resolve;
   });
   const api = {
     async get(path: string) {
@@ -45,7 +48,7 @@ it('a copy follows the watch, and is read again when the server has forgotten it
       asked.push(`watch from ${new URL(path, 'http://any').searchParams.get('resourceVersion')}`);
       const lines = watches.shift();
       if (lines) return lines;
-      isSettled();
+      isWatching();
       return new Promise((_resolve, reject) => {
         signal.addEventListener('abort', () => reject(new ApiRefusal(0, '', 'ended')));
       });
@@ -60,7 +63,7 @@ it('a copy follows the watch, and is read again when the server has forgotten it
   });
   await filled;
   assert.deepEqual([...objects.keys()], ['team/a', 'team/b']);
-  await settled;
+  await watching;
   assert.deepEqual(asked, ['list anew', 'list more', 'watch from 5', 'watch from 9', 'list anew', 'watch from 20']);
   // b went unseen while the watch was broken, and c is told once for each version.
   assert.deepEqual(changed, ['a', 'b', 'c', 'a', 'c', 'd', 'b']);
@@ -104,4 +107,85 @@ it('an answer to a write is in the copy at once, and never puts back what the wa
   await tell('DELETED', pod('b', '14'));
   put(pod('b', '11'));
   assert.deepEqual(versions(), ['a 13'], 'what is gone stays gone');
+});
+
+const quietly = (api: object, labelSelector?: string) =>
+  mirror({
+    api: api as KubernetesApi,
+    path: '/api/v1/pods',
+    ...(labelSelector && { labelSelector }),
+    changed: () => undefined,
+    log: createLogger({ name: 'test', level: 'silent' }),
+    signal: controller.signal,
+  });
+
+it('lists come in pages and watches end by themselves, both for the same labels', async () => {
+  const asked: string[] = [];
+  const api = {
+    async get(path: string) {
+      asked.push(path);
+      return { metadata: { resourceVersion: '5' }, items: [] };
+    },
+    async stream(path: string) {
+      asked.push(path);
+      controller.abort();
+      return [];
+    },
+  };
+  quietly(api, 'app=thaw');
+  await once(controller.signal, 'abort');
+  assert.deepEqual(asked, [
+    '/api/v1/pods?limit=500&labelSelector=app%3Dthaw',
+    '/api/v1/pods?watch=true&allowWatchBookmarks=true&resourceVersion=5&timeoutSeconds=120&labelSelector=app%3Dthaw',
+  ]);
+});
+
+it('the list that is read every ten minutes leaves later answers alone, unless the server has gone back', async (context) => {
+  let now = 0;
+  context.mock.method(performance, 'now', () => now);
+  const lists = [
+    { metadata: { resourceVersion: '5' }, items: [pod('a', '1'), pod('b', '2')] },
+    { metadata: { resourceVersion: '10' }, items: [pod('a', '8')] },
+    { metadata: { resourceVersion: '3' }, items: [pod('a', '2')] },
+  ];
+  const watchMilliseconds = [599_999, 1, 600_000];
+  const held: string[] = [];
+  const { objects, put } = quietly({
+    get: async () => lists.shift(),
+    async stream() {
+      held.push([...objects.values()].map(({ metadata }) => `${metadata.name} ${metadata.resourceVersion}`).join(', '));
+      if (held.length === 2) for (const answer of [pod('a', '12'), pod('c', '13')]) put(answer);
+      if (watchMilliseconds.length === 0) controller.abort();
+      now += watchMilliseconds.shift() ?? 0;
+      return [];
+    },
+  });
+  await once(controller.signal, 'abort');
+  assert.deepEqual(held, ['a 1, b 2', 'a 1, b 2', 'a 12, c 13', 'a 2']);
+});
+
+it('pauses between failures double up to 30 s, and begin anew once a list has been read', async (context) => {
+  context.mock.method(Math, 'random', () => 1);
+  context.mock.timers.enable({ apis: ['setTimeout'] });
+  // A function that was imported by its name is replaced, and put back, only by this call.
+  syncBuiltinESMExports();
+  context.after(() => {
+    context.mock.timers.reset();
+    syncBuiltinESMExports();
+  });
+  const tries: number[] = [];
+  let second = 0;
+  quietly({
+    async get() {
+      if (tries.push(second) < 6) throw new Error('refused');
+      return { metadata: { resourceVersion: '5' }, items: [] };
+    },
+    stream: () => Promise.reject(new Error('broken')),
+  });
+  while (second < 63) {
+    await settled();
+    second += 1;
+    context.mock.timers.tick(1000);
+  }
+  assert.deepEqual(tries, [0, 2, 6, 14, 30, 60, 62]);
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Secret } from '../objects/credentials.ts';
+import { ApiServer } from '../testing/api-server.ts';
 import { ApiRefusal, type KubernetesApi } from './kubernetes-api.ts';
 import { readKey } from './read-key.ts';
 
@@ -28,4 +29,29 @@ it('a short key and a missing right are refused with the remedy', async () => {
     get: () => Promise.reject(new ApiRefusal(403, 'Forbidden', 'forbidden')),
   } as unknown as KubernetesApi;
   await assert.rejects(readKey(closed, 'a'), /thaw-operator-key in a: forbidden; expected the Role thaw-operator/);
+});
+
+it('the key is made as a Secret of 32 bytes, under the only name that the operator may read', async () => {
+  const api = new ApiServer();
+  await readKey(api, 'a');
+  const [{ metadata, data }] = api.all<Secret>('Secret') as [Secret];
+  assert.deepEqual(
+    [metadata.namespace, metadata.name, Buffer.from(data?.key ?? '', 'base64').length],
+    ['a', 'thaw-operator-key', 32],
+  );
+  assert.equal(api.reads.length, 1);
+});
+
+it('a full quota and a failing server are not blamed on the Role, and a lost connection on nothing', async () => {
+  const lost = new Error('socket hang up');
+  for (const [thrown, expected] of [
+    [new ApiRefusal(403, 'Forbidden', 'exceeded quota'), { code: 'SetupMissing', message: /in a: exceeded quota$/ }],
+    [new ApiRefusal(500, 'InternalError', 'etcd is away'), { code: 'SetupMissing', message: /in a: etcd is away$/ }],
+    [lost, lost],
+  ] as const) {
+    const api = new ApiServer();
+    api.refuses = () => thrown;
+    await assert.rejects(readKey(api, 'a'), expected);
+    assert.deepEqual(api.writes, []);
+  }
 });

@@ -65,3 +65,22 @@ test('a value that cannot be used is refused by its name', async () => {
     },
   );
 });
+
+test('an empty variable hides nothing of the ConfigMap', async () => {
+  const api = apiWith(() => ({ image: 'thaw:1', trainerImage: 'thaw-trainer:1', storageClass: 'fast' }));
+  const settings = await readSettings(api, {
+    ...place,
+    given: { image: 'ours:1', trainerImage: undefined, storageClass: '' },
+  });
+  assert.deepEqual(
+    [settings.image, settings.trainerImage, settings.storageClass],
+    ['ours:1', 'thaw-trainer:1', 'fast'],
+  );
+});
+
+test('a ConfigMap that cannot be read is not taken for an empty one', async () => {
+  const api = apiWith(() => {
+    throw new ApiRefusal(403, 'Forbidden', 'forbidden');
+  });
+  await assert.rejects(readSettings(api, { ...place, given: { image: 'a', trainerImage: 'b' } }), { status: 403 });
+});

@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
+import { it, type TestContext } from 'node:test';
+import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { coordinatorAddress } from '../objects/coordinator.ts';
+import { operatorAccess } from '../objects/credentials.ts';
+import { scriptedCoordinator, servedIn, someKey } from '../testing/scripted-coordinator.ts';
+import { aJob } from '../testing/some-facts.ts';
+import { linkCoordinator } from './coordinator-link.ts';
+
+let access: ReturnType<typeof operatorAccess> | undefined;
+
+/** A link whose coordinator has just hung up, after it said this. */
+async function hungUpAfter(context: TestContext, status: JobStatus) {
+  const job = servedIn(await temporaryFolder(context), aJob());
+  const coordinator = await scriptedCoordinator(context, job);
+  const news = new EventEmitter();
+  access ??= operatorAccess(aJob(), someKey, new Date());
+  const link = linkCoordinator({
+    address: coordinatorAddress(job),
+    ...(await access),
+    changed: () => news.emit('changed'),
+  });
+  context.after(() => link.close());
+  coordinator.say(status);
+  await once(news, 'changed');
+  coordinator.hangUp();
+  return { link, news };
+}
+
+it('the last words of a job that is over stand when its coordinator hangs up', async (context) => {
+  for (const state of ['Succeeded', 'Failed', 'Cancelled']) {
+    const { link } = await hungUpAfter(context, { state });
+    // The answer comes over the same connection, behind the end of the watch.
+    await link.ask({ kind: 'resume' });
+    assert.deepEqual([link.facts().said?.state, link.facts().isReachable], [state, true]);
+  }
+});
+
+it('what a coordinator waited for is forgotten when it hangs up', async (context) => {
+  const { link, news } = await hungUpAfter(context, { state: 'Waiting', reason: 'NotUploaded', message: 'photos' });
+  await once(news, 'changed');
+  assert.deepEqual(link.facts(), { said: null, isReachable: false });
+});
