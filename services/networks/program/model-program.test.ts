@@ -3,6 +3,7 @@ import { before, test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
 import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
+import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { runSavedModel } from '../../../test/support/exported/run-saved-model.ts';
 import { chain, type Step } from '../../../test/support/layer-cases.ts';
 import type { FinishedNetwork } from '../finished-network.ts';
@@ -37,14 +38,14 @@ function answers(
   weights: readonly Tensor[],
   bytes = [10, 20, 30],
 ) {
-  const { graph } = chain('x', steps, [1, bytes.length / 3, 3]);
+  const graph = given.graph ?? chain('x', steps, [1, bytes.length / 3, 3]).graph;
   const names = graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name));
   const network = {
     ...{ graph, task: 'imageClassification', preprocessing: settings, temperature: 1 },
     weights: new Map(names.map((name, i) => [name, weights[i] as Tensor])),
     ...given,
   } as FinishedNetwork;
-  return valuesOf(modelProgram(network, 'bytes'), { pixels: tf.tensor(bytes, [1, 1, bytes.length / 3, 3]) });
+  return valuesOf(modelProgram(network, 'bytes'), { pixels: tf.tensor(bytes, [1, ...inputShapeOf(graph)]) });
 }
 
 const same: Tensor = { shape: [3, 3], data: Float32Array.of(1, 0, 0, 0, 1, 0, 0, 0, 1) };
@@ -93,6 +94,10 @@ test('boxes lie around their places, in shares of the picture', () => {
     return [x - 4 / 16 / 2, 0.5 - 4 / 32, x + 3 / 16, 0.5 + 4 / 64].map(within);
   };
   near(found.boxes, [...around(0.25), ...around(0.75)]);
+  const { graph } = chain('x', steps, [2, 1, 3]);
+  const upright = answers({ task: 'objectDetection', graph }, steps, [kernel, bias], [1, 2, 3, 4, 5, 6]);
+  const atHeight = (y: number): number[] => [0.5 - 4 / 16, y - 4 / 32 / 2, 0.5 + 3 / 8, y + 4 / 64 / 2];
+  near(upright.boxes, [...atHeight(0.25), ...atHeight(0.75)]);
 });
 
 test('a network for outlines has the boxes of its first numbers, and all of them as they are', () => {
@@ -148,4 +153,16 @@ test('a text may have any length where its network does the same at each place',
   assert.equal(open?.tokens, 4093);
   assert.equal(openTexts(chain('x', [embedding, ['Flatten'], ['Dense', { units: 2 }]], [6]).graph), null);
   assert.equal(openTexts(chain('x', [['Dense', { units: 2 }]], [6]).graph), null);
+  assert.equal(openTexts(chain('x', [['ReLU']], [6]).graph), null);
+});
+
+test('the length of texts is left open by an odd prime within the places that divides no size of a weight', () => {
+  const primeFor = (places: number) => {
+    const steps: Step[] = [
+      ['Embedding', { input_dim: 8, output_dim: 4 }],
+      ['Positions', { input_dim: places }],
+    ];
+    return openTexts(chain('x', steps, [2]).graph)?.tokens;
+  };
+  assert.deepEqual([10, 7, 4, 3].map(primeFor), [7, 5, 3, undefined]);
 });

@@ -7,6 +7,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
 import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
+import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { runOnnx } from '../../../test/support/exported/run-onnx.ts';
 import { layerOutput } from '../../../test/support/layer-gradients.ts';
 import { relativeDistance } from '../../../test/support/tensor-distance.ts';
@@ -16,7 +17,7 @@ import { transformerFacts } from '../transformers/families.ts';
 import type { TextFacts } from '../transformers/family.ts';
 import { textGraph } from '../transformers/text-graph.ts';
 import type { Program } from './program.ts';
-import { writerProgram } from './writer-program.ts';
+import { isWriter, writerProgram } from './writer-program.ts';
 
 before(() => tf.setBackend('cpu'));
 
@@ -110,4 +111,26 @@ test('a language model of any size is written as ONNX, and one with rotary place
     code: 'NotSupported',
     message: /found savedModel, which has no form for the layer backbone\/block_0_query_turned \(Rotary\)/,
   });
+});
+
+test('only a network that answers in texts of any length, and whose tokens see no later ones, reads piece by piece', () => {
+  const gpt2 = { ...configs[0] };
+  const short = textGraph(transformerFacts({ ...gpt2, n_positions: 3 }, 'a test') as TextFacts, {
+    places: 3,
+    isPooled: false,
+  });
+  for (const [what, graph, task, expected] of [
+    ['GPT-2', graphOf(gpt2), 'languageModeling', true],
+    ['a classifier', graphOf(gpt2), 'textClassification', false],
+    ['BERT', graphOf({ model_type: 'bert', ...sizes }), 'languageModeling', false],
+    [
+      'no attention',
+      layerChain([4], ['tokens', 'Embedding', { input_dim: 8, output_dim: 4 }]),
+      'languageModeling',
+      false,
+    ],
+    ['one length', short, 'languageModeling', false],
+  ] as const) {
+    assert.equal(isWriter({ graph, task }), expected, what);
+  }
 });

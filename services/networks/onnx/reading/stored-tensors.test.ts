@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { StoredTensor } from './onnx-model.ts';
-import { readTensor } from './stored-tensors.ts';
+import type { OnnxModel, StoredTensor } from './onnx-model.ts';
+import { dataFileNames, readTensor } from './stored-tensors.ts';
 import { aTensor } from './testing/an-onnx-file.ts';
 
 /** Bytes that begin at an odd place, as those of a file may. */
@@ -36,6 +36,7 @@ test('numbers are read from lists, those of 16 bits by their bits, and from thei
   assert.deepEqual(read({ dataType: 7, longs: [1, -2] }), asWhole);
   assert.deepEqual(read({ dataType: 10, ints: [0x3c00, 0xc000] }), asFractions);
   assert.deepEqual(read(beside(2)), asFractions);
+  assert.deepEqual(read({ dims: [0] }), new Float32Array());
 });
 
 test('a tensor of an unknown type, or with other numbers than its shape has, is refused by its name', () => {
@@ -49,4 +50,11 @@ test('a tensor of an unknown type, or with other numbers than its shape has, is 
   ] as const) {
     assert.throws(() => read(fields), { code, message });
   }
+});
+
+test('the files beside a model are those of its weights and of the constants in its nodes, each once', () => {
+  const within = (value: string) => aTensor({ external: [{ key: 'location', value }] });
+  const nodes = [{ attribute: [{ tensor: null }, { tensor: within('constants') }] }];
+  const tensors = [within('weights'), aTensor({}), within('weights')];
+  assert.deepEqual(dataFileNames({ tensors, nodes } as unknown as OnnxModel, 'net.onnx'), ['weights', 'constants']);
 });

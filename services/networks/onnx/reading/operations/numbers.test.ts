@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Case, flowingInput, testCases, testRefusals, translated, whole } from '../testing/an-operation.ts';
+import { startNetwork } from '../values/network.ts';
 
 const x = [-4, -1, 0, 0.5, 2, 5];
 const each = (compute: (value: number) => number): number[] => x.map(compute);
@@ -108,7 +109,18 @@ testCases('a mask may hold infinities, which no weight may', [
   ['Min', [[1, 2], [0, Number.POSITIVE_INFINITY]], [0, 2]],
 ]);
 
+test('one number becomes a setting of its layer, unless that would be infinite, which graph.json cannot hold', () => {
+  const kindOf = (operation: string, number: number): string => {
+    const net = startNetwork();
+    translated(operation, [flowingInput([2], net), number], { net });
+    return net.latest().kind;
+  };
+  assert.deepEqual([kindOf('Add', -3), kindOf('Div', 4)], ['Rescaling', 'Rescaling']);
+  assert.deepEqual([kindOf('Add', Number.NEGATIVE_INFINITY), kindOf('Div', 0)], ['Arithmetic', 'Arithmetic']);
+});
+
 testRefusals('neither whole numbers nor conditions may depend on the sample', 'NotSupported', [
   ['Cast', [flowingInput([2])], /found a cast to int64 of what depends on the picture/, { to: 7 }],
   ['Where', [flowingInput([2]), 1, 2], /its input "input0" depends on the picture/],
+  ['Clip', [x, flowingInput([1])], /its input "input1" depends on the picture/],
 ]);

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { flowingInput, testCases, testRefusals, translated } from '../testing/an-operation.ts';
+import { reshaped } from '../values/move.ts';
+import { startNetwork } from '../values/network.ts';
 
 // biome-ignore format: matrices
 const [a, aTurned, b, bTurned, ab] = [
@@ -50,4 +52,13 @@ test('matrices that do not fit are refused with both shapes', () => {
   const refusal = { code: 'ModelInvalid', message: /found the shapes \[2,3\] and \[2,2\]/ };
   assert.throws(() => translated('MatMul', [a, ab]), refusal);
   assert.throws(() => translated('MatMul', [flowingInput([2, 3]), ab]), refusal);
+});
+
+test('what depends on the sample is neither the kernel nor the bias of a Gemm', () => {
+  const net = startNetwork();
+  const row = flowingInput([1, 2], net);
+  translated('Gemm', [row, ab, reshaped(net, row, [2])], { net });
+  assert.equal(net.latest().kind, 'Add');
+  translated('Gemm', [row, row], { net, attributes: { transB: 1 } });
+  assert.equal(net.latest().kind, 'MatrixProduct');
 });

@@ -8,6 +8,7 @@ const line = [1, 2, 3, 4, 5];
 // biome-ignore format: a table
 testCases('tensors tell their shapes, and get others', [
   ['Dropout', [x], x],
+  ['Identity', [x], x],
   ['Shape', [[x]], [1, 2, 3]],
   ['Shape', [[x]], [2], { start: 1, end: -1 }],
   ['Size', [x], 6],

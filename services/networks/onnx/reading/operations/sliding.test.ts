@@ -1,4 +1,7 @@
-import { type Nested, testCases, testRefusals } from '../testing/an-operation.ts';
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { flowingInput, type Nested, testCases, testRefusals, translated } from '../testing/an-operation.ts';
+import { startNetwork } from '../values/network.ts';
 
 /** One sample, or one filter, with these channels. */
 const of = (...channels: readonly Nested[]): Nested => [channels];
@@ -14,6 +17,7 @@ testCases('a convolution pads, steps and spreads as its attributes say', [
   ['Conv', [line, digits], of([12, 23, 34, 45, 50]), { auto_pad: 'SAME_UPPER' }],
   ['Conv', [line, digits], of([1, 12, 23, 34, 45]), { auto_pad: 'SAME_LOWER' }],
   ['Conv', [line, digits], of([13, 35]), { dilations: [2], strides: [2] }],
+  ['Conv', [line, digits], of([2, 13, 24, 35, 40]), { dilations: [2], auto_pad: 'SAME_UPPER' }],
   ['Conv', [square, of([[1000, 100], [10, 1]])], of([[12, 23, 30], [4578, 5689, 6090]]), { pads: [1, 0, 0, 1], strides: [2, 1] }],
 ]);
 
@@ -24,6 +28,13 @@ testCases('each group of filters sees its own channels', [
   ['Conv', [of([1, 2, 3, 4], [5, 6, 7, 8]), [[[10, 1]], [[1, 10]]]], of([12, 34], [65, 87]), { group: 2, strides: [2] }],
 ]);
 
+test('a convolution of a single channel is a plain one, without groups', () => {
+  const net = startNetwork();
+  translated('Conv', [flowingInput([1, 1, 5], net), digits], { net });
+  const { kind, config } = net.latest();
+  assert.deepEqual([kind, config.groups], ['Conv2D', undefined]);
+});
+
 const negative = of([-1, -2, -3, -4, -5]);
 
 // biome-ignore format: a table
@@ -33,6 +44,7 @@ testCases('a padding is never the largest number of a window', [
   ['MaxPool', [negative], of([-1, -3]), { kernel_shape: [2], strides: [2] }],
   ['MaxPool', [negative], of([-1, -3, -5]), { kernel_shape: [2], strides: [2], ceil_mode: 1 }],
   ['MaxPool', [line], of([1, 3, 5]), { kernel_shape: [2], strides: [2], pads: [1, 1], ceil_mode: 1 }],
+  ['MaxPool', [line], of([3, 5, 5]), { kernel_shape: [3], strides: [2], pads: [0, 1], ceil_mode: 1 }],
 ]);
 
 // biome-ignore format: a table
@@ -43,6 +55,7 @@ testCases('a mean counts the padding only if it is told to, and never what a las
   ['AveragePool', [line], of([1.5, 2, 3, 4, 4.5]), { kernel_shape: [3], pads: [1, 1] }],
   ['AveragePool', [line], of([1, 2, 3, 4, 3]), { kernel_shape: [3], pads: [1, 1], count_include_pad: 1 }],
   ['AveragePool', [line], of([1.5, 3.5, 5]), { kernel_shape: [2], strides: [2], ceil_mode: 1, count_include_pad: 1 }],
+  ['AveragePool', [line], of([2, 4, 2.5]), { kernel_shape: [3], strides: [2], pads: [0, 1], ceil_mode: 1, count_include_pad: 1 }],
 ]);
 
 // biome-ignore format: a table

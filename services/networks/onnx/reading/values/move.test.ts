@@ -12,8 +12,9 @@ import { arranged } from './arrange.ts';
 import { joined, padded, reshaped, taken, transposed } from './move.ts';
 import { type Network, startNetwork } from './network.ts';
 import { maxAlong, meanAlong } from './reduce.ts';
+import type { Flowing } from './value.ts';
 import { type Constant, range, sizeOf, type Value } from './value.ts';
-import { viewOf } from './views.ts';
+import { storedOrder, viewOf } from './views.ts';
 
 const shape = [4, 6, 3];
 
@@ -84,4 +85,22 @@ test('turns that cancel add no layer', () => {
   const tokens = transposed(reshaped(net, transposed(x, [2, 0, 1]), [3, 24]), [1, 0]);
   assert.equal(arranged(net, reshaped(net, tokens, shape), [0, 1, 2]).path, 'backbone/input');
   assert.equal(net.layers.size, 1);
+});
+
+test('a shape has whole sizes, which may be 0 and no less', () => {
+  const { net, x } = started();
+  assert.throws(() => reshaped(net, x, [-4, -6, 3]), { code: 'ModelInvalid' });
+  assert.throws(() => reshaped(net, x, [48, 1.5]), { code: 'ModelInvalid' });
+  assert.deepEqual(reshaped(net, someNumbers([0]), [2, 0]).shape, [2, 0]);
+});
+
+test('a value that is joined with empty ones stays as it is', () => {
+  const { net, x } = started();
+  assert.equal(joined(net, [someNumbers([0, 6, 3]), x], 0), x);
+});
+
+test('a merged axis lies where its innermost part does', () => {
+  const { net, x } = started();
+  const merged = reshaped(net, transposed(x, [0, 2, 1]), [12, 6]) as Flowing;
+  assert.deepEqual(storedOrder(merged), [1, 0]);
 });

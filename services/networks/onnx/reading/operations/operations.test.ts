@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { decodeModel, type OnnxModel } from '../onnx-model.ts';
+import { anOnnxFile } from '../testing/an-onnx-file.ts';
+import { requireOperations } from './operations.ts';
+
+/** A chain of these operations, whose nodes are called by their numbers. */
+function modelOf(...operations: readonly string[]): OnnxModel {
+  const nodes = operations.map((operation, i) => [`${i}`, operation, i === 0 ? 'x' : `${i - 1}`] as const);
+  return decodeModel(anOnnxFile({ nodes, version: 7 }), 'net.onnx');
+}
+
+const refuses = (model: OnnxModel, message: RegExp): void =>
+  assert.throws(() => requireOperations(model, 'net.onnx'), { code: 'NotSupported', message });
+
+test('standard operations are read from opset 7 on, with or without the name of their domain', () => {
+  assert.doesNotThrow(() => requireOperations(modelOf('Relu', 'ai.onnx:Relu'), 'net.onnx'));
+  refuses(modelOf('ai.onnx.ml:Relu'), /does not read \(ai\.onnx\.ml\.Relu, /);
+});
+
+test('quantising is told before fusing, and fusing before any other operation', () => {
+  for (const name of ['QLinearConv', 'DynamicQuantizeLinear', 'ConvInteger', 'MatMulNBits', 'MatMulBnb4']) {
+    refuses(modelOf('Loop', 'Attention', name), new RegExp(`quantised .* \\(${name}, first at the node "2"\\)`));
+  }
+  for (const name of ['Attention', 'RotaryEmbedding']) {
+    refuses(modelOf('Loop', name), new RegExp(`fused .* \\(${name}, first at the node "1"\\)`));
+  }
+});
+
+test('five unknown operations are named, each once, and the first node if it has a name', () => {
+  refuses(modelOf('Relu', ...'ABACDE'), /\(A, B, C, D, E, first at the node "1"\)/);
+  const six = modelOf(...'ABCDEF');
+  refuses({ ...six, nodes: six.nodes.map((node) => ({ ...node, name: '' })) }, /\(A, B, C, D, E and others\);/);
+});

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { OnnxInput, OnnxModel } from './onnx-model.ts';
+import { pictureInput } from './picture-input.ts';
+
+const pixels = (...shape: (number | null)[]): OnnxInput => ({ name: 'x', dataType: 1, shape });
+const found = (...inputs: readonly OnnxInput[]) => pictureInput({ inputs } as OnnxModel, 'net.onnx');
+
+test('channels are last only where they cannot be first, and a size needs both height and width', () => {
+  for (const [input, areChannelsLast, size] of [
+    [pixels(1, 3, 4, 6), false, [4, 6]],
+    [pixels(null, 4, 6, 3), true, [4, 6]],
+    [pixels(1, 3, 4, 3), false, [4, 3]],
+    [pixels(1, null, 4, null), false, null],
+    [pixels(1, 3, null, 6), false, null],
+  ] as const) {
+    assert.deepEqual(found(input), { name: 'x', areChannelsLast, size });
+  }
+});
+
+test('whole numbers, a second input and none at all are refused with what was found', () => {
+  const picture = pixels(1, 3, 4, 6);
+  const mask = { name: 'mask', dataType: 7, shape: [null] };
+  for (const [inputs, message] of [
+    [[{ ...picture, dataType: 2 }], /found the input x \(uint8 \[1, 3, 4, 6\]\); expected a network for pictures/],
+    [[picture, mask], /found the inputs x \(float32 \[1, 3, 4, 6\]\), mask \(int64 \[\?\]\); expected/],
+    [[], /^net\.onnx: found no input; expected/],
+  ] as const) {
+    assert.throws(() => found(...inputs), { code: 'NotSupported', message });
+  }
+});

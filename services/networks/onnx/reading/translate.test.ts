@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { decodeModel, type OnnxModel } from './onnx-model.ts';
+import { pictureInput } from './picture-input.ts';
+import { anOnnxFile, type NodeRow } from './testing/an-onnx-file.ts';
+import { translate } from './translate.ts';
+
+// The convolution has as many filters as the picture has rows and columns.
+const weights = { kernel: [8, 3, 1, 1], vector: [8], channels: [1, 8, 1, 1], deeper: [1, 1, 8, 1, 1], high: [] };
+const modelOf = (...nodes: readonly NodeRow[]): OnnxModel => decodeModel(anOnnxFile({ nodes, weights }), 'net.onnx');
+const networkOf = (model: OnnxModel) =>
+  translate(model, { input: pictureInput(model, 'net.onnx'), size: [8, 8], files: new Map() });
+
+function kindsOf(...nodes: readonly NodeRow[]): string[] {
+  const [_input, ...layers] = networkOf(modelOf(...nodes)).graph.layers;
+  return layers.map(({ kind }) => kind);
+}
+
+test('a sum is a bias only along the channels, within the axes of the product, and where that has none', () => {
+  for (const [inputs, added, kinds] of [
+    ['x kernel', 'channels', ['Conv2D']],
+    ['x kernel', 'vector', ['Conv2D', 'Arithmetic']],
+    ['x kernel', 'deeper', ['Conv2D', 'Arithmetic']],
+    ['x kernel vector', 'channels', ['Conv2D', 'Arithmetic']],
+  ] as const) {
+    assert.deepEqual(kindsOf(['y', 'Conv', inputs], ['sum', 'Add', `y ${added}`]), kinds, `${inputs} + ${added}`);
+  }
+});
+
+test('a pooling behind a ReLU is padded with zeros, as that of a ResNet is', () => {
+  const window = { kernel_shape: [3, 3], strides: [2, 2], pads: [1, 1, 1, 1] };
+  const kinds = kindsOf(['y', 'Relu', 'x'], ['pooled', 'MaxPool', 'y', window]);
+  assert.deepEqual(kinds, ['ReLU', 'ZeroPadding2D', 'MaxPooling2D']);
+});
+
+test('an input with an empty name is left out', () => {
+  assert.deepEqual(kindsOf(['y', 'Clip', ['x', '', 'high'].join(' ')]), ['Clip']);
+});
+
+test('a layer of which only the shape is read is left out, with its weights', () => {
+  const { graph, weights: kept } = networkOf(
+    modelOf(['y', 'Conv', 'x kernel'], ['size', 'Size', 'y'], ['scaled', 'Mul', 'x size']),
+  );
+  assert.deepEqual([graph.layers.map(({ kind }) => kind), kept.size], [['InputLayer', 'Rescaling'], 0]);
+});
+
+test('a refusal keeps its code, and names a node without a name by its output', () => {
+  const nameless = (model: OnnxModel) => ({ ...model, nodes: model.nodes.map((node) => ({ ...node, name: '' })) });
+  const endless = modelOf(['times', 'Constant', '', { value_ints: [2 ** 32] }], ['y', 'Tile', 'x times']);
+  for (const [model, code, message] of [
+    [modelOf(['y', 'Floor', 'x']), 'NotSupported', /^the node "y" \(Floor\): /],
+    [modelOf(['y', 'Add', 'x channels']), 'ModelInvalid', /^the node "y" \(Add\): /],
+    [endless, 'ModelInvalid', /^the node "y" \(Tile\): /],
+    [{ ...modelOf(['y', 'Relu', 'x']), output: 'z' }, 'ModelInvalid', /^found that z does not depend on the picture/],
+  ] as const) {
+    assert.throws(() => networkOf(nameless(model)), { code, message });
+  }
+});
