@@ -23,3 +23,14 @@ for (const [type, block] of [
     assert.equal(loadedName(facts, loaded), loaded);
   });
 }
+
+test('the matrices that end the branches of a block are modules of ViT, but not of DINOv2, whose factors they have', () => {
+  const modulesOf = (type: string) => {
+    const { moduleOf } = transformersOrigin(
+      transformerFacts({ model_type: type, ...sizes }, type) ?? assert.fail(type),
+    );
+    return ['output', 'mlp2'].map((layer) => moduleOf(`backbone/block_1_${layer}`));
+  };
+  assert.deepEqual(modulesOf('vit'), [{ name: 'vit.layers.1.attention.o_proj' }, { name: 'vit.layers.1.mlp.fc2' }]);
+  assert.deepEqual(modulesOf('dinov2'), [null, null]);
+});

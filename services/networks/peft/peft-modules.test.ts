@@ -57,6 +57,28 @@ test('a pair that has learned nothing yet becomes one for each part', () => {
   assert.deepEqual(weights.get('key_adapter_down/kernel')?.shape, [4, 3]);
 });
 
+test('a rank reaches a part also where some of its numbers are 0', () => {
+  const up = { shape: [6, 1], data: Float32Array.of(0, 0, 0, 7, 0, 0) };
+  const module = { name: 'attention', rank: 1, scale: 1, down: drawn('a', 1, 4), up };
+  const { adapters } = fromPeftModules(new Map([['attention', module]]), layers, moduleOf);
+  assert.deepEqual(adapters, [{ layer: 'key', rank: 1, scale: 1 }]);
+});
+
+test('the adapter of a convolution has its channels first in PEFT, and comes back past layers without a module', () => {
+  const adapter = { layer: 'conv', rank: 2, scale: 1 };
+  const [down, up] = adapterKernels(adapter);
+  const weights = new Map([
+    [down, drawn(down, 1, 3, 4, 2)],
+    [up, drawn(up, 1, 1, 2, 5)],
+  ]);
+  const ofConv: OriginModuleOf = (path) => (path === 'conv' ? { name: path } : null);
+  const module = toPeftModules([adapter], weights, ofConv)?.[0] ?? assert.fail('no module');
+  assert.deepEqual(module.down.shape, [2, 4, 1, 3]);
+  assert.deepEqual(module.up.shape, [5, 2, 1, 1]);
+  const read = fromPeftModules(new Map([['conv', module]]), ['other', 'conv'], ofConv);
+  assert.deepEqual(read, { adapters: [adapter], weights });
+});
+
 test('no module, no file', () => {
   const adapters = [{ layer: 'output', rank: 2, scale: 1 }];
   assert.equal(

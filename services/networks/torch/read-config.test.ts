@@ -36,11 +36,24 @@ test('pictures are squashed or padded where timm does so with the whole of them'
     return readTorchConfig(config, 'm').processor?.preprocessing.resize;
   };
   assert.deepEqual([resizing('squash', 1), resizing('border', 1), resizing('squash', 0.9)], ['squash', 'pad', 'crop']);
+  assert.deepEqual([resizing('center', 1), resizing('border', 0.9)], ['crop', 'pad']);
 });
 
 test("transformers' says its network; two classes without names of their own are left out of it", () => {
   const { id2label: _labels, ...config } = ofTransformers;
   assert.deepEqual(read(config), { kind: 'resnet', classes: 2, prefix: 'resnet.' });
+});
+
+test("what timm's configuration leaves out is as in timm, and its size may be said twice", () => {
+  const short = { ...ofTimm, model_args: { img_size: 224 }, pretrained_cfg: { input_size: [3, 224, 224], mean, std } };
+  const preprocessing = { ...pixels, resize: 'crop', cropFraction: 0.875 };
+  assert.deepEqual(readTorchConfig(short, 'm').processor, { size: 224, preprocessing, interpolation: 'bicubic' });
+});
+
+test("a bottleneck of transformers has a quarter of its block's channels, rounded down", () => {
+  const { build } = readTorchConfig({ ...ofTransformers, depths: [1, 1, 1, 1], hidden_sizes: [11, 16, 24, 32] }, 'm');
+  const narrow = build({ height: 32, width: 32 }).graph.layers.find(({ path }) => path.endsWith('conv2_block1_1_conv'));
+  assert.equal(narrow?.config.filters, 2);
 });
 
 for (const [what, config, message] of [
@@ -56,6 +69,13 @@ for (const [what, config, message] of [
     /^m: found BeitForImageClassification; expected one of transformers' ResNet, .* Llama, .* and VideoMAE\. Another/,
   ],
   ['the stride elsewhere', { ...ofTransformers, downsample_in_bottleneck: true }, /^m: downsample_in_bottleneck: /],
+  ['one that only timm has', { model_type: 'densenet' }, /expected one of transformers' ResNet, (?!.*DenseNet)/],
+  [
+    'no square',
+    { ...ofTimm, pretrained_cfg: { ...pretrained, input_size: [3, 224, 256] } },
+    /input_size: expected a square/,
+  ],
+  ['grey pictures', { ...ofTimm, pretrained_cfg: { ...pretrained, input_size: [1, 224, 224] } }, /input_size\.0: /],
   ['no object', [], /^m: found a network without a name; expected/],
 ] as const) {
   test(`refused: ${what}`, () => {

@@ -8,13 +8,14 @@ import type { Tensor } from '@thaw/common/model/graph.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { drawnWeights } from '@thaw/trainer/testing/small-network.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { madeTensors, timmGraph, timmNetwork } from '../../../test/support/made-timm.ts';
 import { requireFormats } from '../require-formats.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
 import { writeModel } from '../write-model.ts';
 import { readTorchConfig } from './read-config.ts';
-import { writeForTimm } from './torch-files.ts';
+import { transformersProblem, writeForTimm, writeTransformersFolder } from './torch-files.ts';
 import { readTorchWeights } from './torch-weights.ts';
 
 const graph = timmGraph('mobilenetv2_050')({ height: 96, width: 96, classes: 2 });
@@ -43,6 +44,20 @@ test('timm gets its own names, and pixels as fractions of 255', async () => {
   const { tensors } = readSafetensors(await readFile(timmWeights), 'it');
   assert.ok(tensors.has('classifier.weight') && tensors.has('blocks.0.0.conv_dw.weight'));
   await rm(out, { recursive: true });
+});
+
+test('timm gets no names for a regression, and the part of a picture that is kept', async (context) => {
+  const out = await temporaryFolder(context);
+  const pixels = { channelOrder: 'rgb', scale: 1, mean: [51, 102, 153], std: [255, 204, 51] };
+  const preprocessing = { ...pixels, height: 96, width: 64, resize: 'crop', cropFraction: 0.9 };
+  await writeForTimm(out, { ...network, task: 'regression', classes: [], preprocessing });
+  assert.deepEqual(JSON.parse(await readFile(resultFiles(out).timmConfig, 'utf8')), {
+    ...{ architecture: 'mobilenetv2_050', num_classes: 2 },
+    pretrained_cfg: {
+      ...{ input_size: [3, 96, 64], interpolation: 'bicubic', crop_pct: 0.9, crop_mode: 'center' },
+      ...{ mean: [0.2, 0.4, 0.6], std: [1, 0.8, 0.2], num_classes: 2 },
+    },
+  });
 });
 
 test('refused: pixels in another order, and a network that timm does not have', () => {
@@ -105,5 +120,39 @@ test("transformers' folder is refused for a Swin whose last windows are smaller,
   assert.throws(
     () => requireFormats({ ...network, transformersConfig: {} }, ['transformers']),
     /of transformers already/,
+  );
+});
+
+test('transformers is told the loss of the task, and the classes by their names or else their numbers', async (context) => {
+  const out = await temporaryFolder(context);
+  const small = ofTransformers({ model_type: 'siglip', vision_config: { ...sizes, patch_size: 4 } })({
+    height: 8,
+    width: 8,
+    classes: 2,
+  }).graph;
+  const preprocessing = { ...network.preprocessing, resize: 'squash' };
+  for (const [task, classes, problem, [first, second]] of [
+    ['imageClassification', ['cat', 'dog'], 'single_label_classification', ['cat', 'dog']],
+    ['imageTagging', ['cat', 'dog'], 'multi_label_classification', ['cat', 'dog']],
+    ['regression', [], 'regression', ['LABEL_0', 'LABEL_1']],
+  ] as const) {
+    await writeTransformersFolder(out, {
+      ...network,
+      graph: small,
+      weights: drawnWeights(small),
+      preprocessing,
+      task,
+      classes,
+    });
+    const { problem_type, id2label, label2id } = JSON.parse(await readFile(resultFiles(out).classifierConfig, 'utf8'));
+    assert.deepEqual(
+      [problem_type, id2label, label2id],
+      [problem, { 0: first, 1: second }, { [first]: 0, [second]: 1 }],
+    );
+  }
+  assert.match(transformersProblem({ ...network, graph: small }) ?? '', /no processor of transformers/);
+  assert.match(
+    transformersProblem({ graph: small, preprocessing: { ...preprocessing, channelOrder: 'bgr' } }) ?? '',
+    /takes blue/,
   );
 });

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { type HeadOptions, replaceHead } from '@thaw/common/model/head.ts';
 import { madeTensors, timmGraph, timmNetwork } from '../../../test/support/made-timm.ts';
 import { mobilenetV2 } from '../builtin/mobilenet-v2.ts';
+import { readTorchConfig } from './read-config.ts';
 import { timmForm, transformersClassForm } from './torch-form.ts';
 import { readTorchWeights } from './torch-weights.ts';
 
@@ -33,4 +35,17 @@ it('knows no network that the library computes otherwise, and none without a cla
   assert.equal(timmForm(timmGraph('resnet18')({ ...size, classes: undefined })), null);
   assert.equal(transformersClassForm(timmGraph('resnet18d')(size)), null);
   assert.equal(Object(transformersClassForm(timmGraph('resnet18')(size))?.config).layer_type, 'basic');
+});
+
+it('passes over dropout, but over no missing or further layer, and transformers has places for squares only', () => {
+  const sizes = { hidden_size: 8, intermediate_size: 12, num_hidden_layers: 1, num_attention_heads: 2 };
+  const { build } = readTorchConfig({ model_type: 'siglip', vision_config: sizes }, 'it');
+  const { graph } = build({ height: 32, width: 32 });
+  const output = { kind: 'dense', units: 2, activation: 'softmax', useBias: true } as const;
+  const formWith = (head: HeadOptions['head']) =>
+    transformersClassForm(replaceHead(graph, { cut: 'features', head, inputShape: [32, 32, 3] }));
+  assert.equal(Object(formWith([{ kind: 'dropout', rate: 0.1 }, output])?.config).image_size, 32);
+  assert.deepEqual([formWith([]), formWith([output, output])], [null, null]);
+  const wide = build({ height: 32, width: 48, classes: 2 });
+  assert.equal(transformersClassForm(wide.graph), null);
 });

@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
+import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { classes, madeTensors, recordedNetworks, timmNetwork } from '../../../test/support/made-timm.ts';
 import { readTorchConfig } from './read-config.ts';
+import type { StoredWeight, TorchGraph } from './torch-network.ts';
 import { readTorchWeights, torchModules } from './torch-weights.ts';
 
 const swin = readTorchConfig(
@@ -23,6 +25,12 @@ test('what is missing, misshapen and surplus is listed at once, by the names in 
       'it: weights do not fit the layers:\n  swin.embeddings.norm.weight: found shape [5] for backbone/stem_norm/gamma; ' +
       'expected [4]\n  swin.layernorm.bias is missing\n  swin.more belongs to no layer',
   });
+});
+
+test('a tensor that the network is known to leave unused is no surplus', () => {
+  const built = swin({ height: 12, width: 12 });
+  const tensors = new Map([...madeTensors(built), ['pooler.weight', { shape: [1], data: new Float32Array(1) }]]);
+  assert.equal(readTorchWeights({ ...built, unused: /^pooler\./ }, tensors, 'it').size, built.stored.size);
 });
 
 test('a window that a small picture makes smaller keeps the biases of its distances', () => {
@@ -46,6 +54,40 @@ test('networks of transformers have the names and shapes of tensors that Python 
   for (const [name, { config, shapes, height, width }] of small) {
     const tensors = madeTensors(readTorchConfig(config, name).build({ height, width, classes }));
     const listed = [...tensors].map(([key, { shape }]) => `${key} ${shape.join()}`).sort();
+    assert.ok(digestOf(listed.join('\n')).startsWith(`sha256:${shapes}`), name);
+  }
+});
+
+/** The names and shapes of a network's tensors in a file. Kernels are too large to be made, so their shapes are reckoned. */
+function listedTensors({ graph, stored }: TorchGraph): string[] {
+  const lines = graph.layers
+    .flatMap(({ weights }) => weights)
+    .flatMap(({ name, shape }) => {
+      const { tensors, write } = stored.get(name) as StoredWeight;
+      const channels = name.endsWith('/kernel') ? shape.slice(-2).reverse() : shape.slice(-2);
+      const shapes = name.endsWith('kernel')
+        ? [[...channels, ...shape.slice(0, -2)]]
+        : write({ shape, data: new Float32Array(elementsOf(shape)) }).map((tensor) => tensor.shape);
+      return tensors.map(({ name: key, part, rank = 0 }, i) => {
+        const own = shapes[i] ?? [];
+        const [first, ...others] = [...Array(Math.max(0, rank - own.length)).fill(1), ...own];
+        return `${key} ${[first * (part?.count ?? 1), ...others]}`;
+      });
+    });
+  return [...new Set(lines)].sort();
+}
+
+test('a network of each design of timm has the names and shapes of tensors that Python recorded', async () => {
+  const recorded = await recordedNetworks();
+  // biome-ignore format: a table
+  for (const name of [
+    'resnet18', 'seresnext26d_32x4d', 'mobilenetv2_050', 'mobilenetv3_small_050', 'mobilenetv4_conv_small', 'mnasnet_100',
+    'efficientnet_b0', 'tf_efficientnetv2_b0', 'convnext_atto', 'convnextv2_atto', 'convnext_tiny', 'regnety_002',
+    'densenet121', 'vgg11_bn', 'vit_small_patch14_reg4_dinov2', 'vit_base_patch32_clip_224', 'vit_base_patch16_siglip_224',
+    'swin_tiny_patch4_window7_224',
+  ]) {
+    const { shapes, height, width } = recorded.get(name) ?? assert.fail(name);
+    const listed = listedTensors(timmNetwork(name)({ height, width, classes }));
     assert.ok(digestOf(listed.join('\n')).startsWith(`sha256:${shapes}`), name);
   }
 });

@@ -6,6 +6,7 @@ import { placesFor } from './resize-places.ts';
 import { originName, usualName } from './tensor-names.ts';
 
 const bert = { model_type: 'bert', vocab_size: 100 };
+const gpt2 = { model_type: 'gpt2', n_layer: 2, n_head: 2, n_embd: 8, n_positions: 16, vocab_size: 9 };
 const llama = {
   ...{ model_type: 'llama', vocab_size: 100, hidden_size: 64, intermediate_size: 128, max_position_embeddings: 10_000 },
   ...{ num_hidden_layers: 2, num_attention_heads: 4 },
@@ -29,7 +30,6 @@ test('what a config leaves out is as in transformers', () => {
   assert.deepEqual([labels, dropout], [[], { embedded: 0.1, attention: 0.1, attended: 0.1, mixed: 0.1 }]);
   assert.deepEqual(some({ ...bert, model_type: 'roberta' }, 'firstPlace'), [2]);
   assert.deepEqual(some({ ...bert, model_type: 'roberta', pad_token_id: 0 }, 'firstPlace'), [1]);
-  const gpt2 = { model_type: 'gpt2', n_layer: 2, n_head: 2, n_embd: 8, n_positions: 16, vocab_size: 9 };
   assert.deepEqual(some(gpt2, 'inner', 'epsilon'), [32, 1e-5]);
   assert.deepEqual(some({ ...gpt2, n_inner: 5 }, 'inner'), [5]);
   assert.deepEqual(some({ model_type: 'vit', patch_size: 16 }, 'patch', 'inner', 'dropout'), [
@@ -37,6 +37,50 @@ test('what a config leaves out is as in transformers', () => {
     { embedded: 0, attention: 0, attended: 0, mixed: 0 },
   ]);
   assert.deepEqual(some({ model_type: 'dinov2', patch_size: 14 }, 'inner', 'epsilon'), [3072, 1e-6]);
+});
+
+test('a BERT tells two texts apart only if it has two types', () => {
+  const types = (count: number) => some({ ...bert, type_vocab_size: count }, 'types', 'hasSecondType');
+  assert.deepEqual(types(1), [1, false]);
+  assert.deepEqual(types(3), [3, true]);
+});
+
+test('each family drops what transformers drops, at the rates of its own fields', () => {
+  const rates = { hidden_dropout_prob: 0.2, attention_probs_dropout_prob: 0.3, drop_path_rate: 0.4, patch_size: 8 };
+  const distilbert = {
+    model_type: 'distilbert',
+    n_layers: 1,
+    n_heads: 1,
+    dim: 8,
+    hidden_dim: 8,
+    max_position_embeddings: 16,
+    vocab_size: 9,
+  };
+  for (const [config, dropout] of [
+    [
+      { ...bert, ...rates },
+      { embedded: 0.2, attention: 0.3, attended: 0.2, mixed: 0.2 },
+    ],
+    [
+      { ...distilbert, dropout: 0.2, attention_dropout: 0.3 },
+      { embedded: 0.2, attention: 0.3, mixed: 0.2 },
+    ],
+    [
+      { ...gpt2, embd_pdrop: 0.2, attn_pdrop: 0.3, resid_pdrop: 0.4 },
+      { embedded: 0.2, attention: 0.3, attended: 0.4, mixed: 0.4 },
+    ],
+    [{ ...llama, attention_dropout: 0.3 }, { attention: 0.3 }],
+    [
+      { model_type: 'dinov2', ...rates },
+      { embedded: 0.2, attention: 0.3, branches: 0.4 },
+    ],
+    [
+      { model_type: 'vjepa2', ...rates },
+      { attention: 0.3, branches: 0.4 },
+    ],
+  ] as const) {
+    assert.deepEqual(factsOf(config).dropout, dropout, config.model_type);
+  }
 });
 
 test('a classifier has the names of its classes by their numbers', () => {
@@ -105,6 +149,11 @@ test('rotary places are read from old and new configs', () => {
     base: 10_000,
     scaling: { kind: 'llama3', factor: 8, low: 1, high: 4, places: 8192 },
   });
+  const own = { factor: 8, low_freq_factor: 2, high_freq_factor: 3, original_max_position_embeddings: 64 };
+  assert.deepEqual(rotary({ rope_scaling: { rope_type: 'llama3', ...own } }), {
+    base: 10_000,
+    scaling: { kind: 'llama3', factor: 8, low: 2, high: 3, places: 64 },
+  });
 });
 
 test('Gemma 3 has its windows and both rotary bases from the fields of its first published configs too', () => {
@@ -149,6 +198,17 @@ test('a setting that would make another network is refused by its name', () => {
     [{ ...llama, model_type: 'gemma3_text', attn_logit_softcapping: 50 }, 'attn_logit_softcapping'],
     [{ ...llama, model_type: 'gemma2', tie_word_embeddings: false }, 'tie_word_embeddings'],
     [{ model_type: 'bert' }, 'vocab_size'],
+    [{ ...bert, add_cross_attention: true }, 'add_cross_attention'],
+    [{ ...llama, hidden_act: 'gelu' }, 'hidden_act'],
+    [{ ...llama, partial_rotary_factor: 0.5 }, 'partial_rotary_factor'],
+    [{ ...llama, rope_parameters: { partial_rotary_factor: 0.5 } }, 'rope_parameters.partial_rotary_factor'],
+    [{ ...gpt2, activation_function: 'relu' }, 'activation_function'],
+    [{ ...gpt2, scale_attn_weights: false }, 'scale_attn_weights'],
+    [{ ...gpt2, scale_attn_by_inverse_layer_idx: true }, 'scale_attn_by_inverse_layer_idx'],
+    [{ ...gpt2, tie_word_embeddings: false }, 'tie_word_embeddings'],
+    [{ model_type: 'vit', patch_size: 16, qkv_bias: false }, 'qkv_bias'],
+    [{ model_type: 'vit', patch_size: 16, num_channels: 1 }, 'num_channels'],
+    [{ model_type: 'dinov2', patch_size: 14, use_swiglu_ffn: true }, 'use_swiglu_ffn'],
   ] as const) {
     const message = new RegExp(`^x: config\\.json: ${field}: `);
     assert.throws(() => transformerFacts(config, 'x'), { code: 'NotSupported', message });

@@ -35,6 +35,19 @@ test('Llama 3 slows its long waves by the whole factor, its short ones not at al
   assert.equal(settings['rope.scaling.type'], undefined);
 });
 
+test('llama.cpp is told the sizes that it cannot see from the tensors', () => {
+  const sizes = { num_attention_heads: 4, num_key_value_heads: 2, head_dim: 6, rms_norm_eps: 0.001, rope_theta: 500 };
+  assert.deepEqual(layoutOf('llama', sizes).settings, {
+    vocab_size: { whole: 9 },
+    'attention.head_count_kv': { whole: 2 },
+    'attention.key_length': { whole: 6 },
+    'attention.value_length': { whole: 6 },
+    'attention.layer_norm_rms_epsilon': { float: 0.001 },
+    'rope.dimension_count': { whole: 6 },
+    'rope.freq_base': { float: 500 },
+  });
+});
+
 test('linear scaling is a setting, and no tensor', () => {
   const { settings, constants } = layoutOf('llama', { rope_scaling: { rope_type: 'linear', factor: 2 } });
   assert.deepEqual([settings['rope.scaling.type'], settings['rope.scaling.factor']], ['linear', { float: 2 }]);

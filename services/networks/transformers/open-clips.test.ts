@@ -6,9 +6,10 @@ import { after, before, test } from 'node:test';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { modelSummary } from '@thaw/plan/model-summary.ts';
 import { writeClipNetwork } from '../../../test/support/fixtures/clip-networks.ts';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { OpenOptions } from '../sources/model-source.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
+import { openTransformer } from './open-transformer.ts';
 
 const endings: (() => Promise<void>)[] = [];
 let folder = '';
@@ -55,5 +56,32 @@ test('clips of which a part would not be seen are refused, with the nearest size
   await assert.rejects(
     open('vjepa', { inputShape: [8, 50, 50, 3] }),
     /model\.input: found a height or width of 50; expected a multiple of 8, such as 48$/,
+  );
+  await assert.rejects(open('vjepa', { inputShape: [8, 48, 54, 3] }), /width of 54; .* such as 56$/);
+  await assert.rejects(open('vjepa', { inputShape: [8, 3, 48, 3] }), /width of 3; .* such as 8$/);
+});
+
+test('an older network has its processor under the name of one for pictures, and none may be without', async () => {
+  await writeFiles(folder, { 'older.json': '{"size": 24, "resample": 2}', 'odd.json': '{}' });
+  const openWith = (processors: Readonly<Record<string, string>>) => {
+    const files = {
+      'config.json': 'videomae/config.json',
+      'model.safetensors': 'videomae/model.safetensors',
+      ...processors,
+    };
+    const fetch = async (name: string) =>
+      name in files ? { name, file: path.join(folder, Object(files)[name]) } : null;
+    return openTransformer(fetch, { what: 'spec.model.source: hf:a/b' });
+  };
+  const older = await openWith({ 'preprocessor_config.json': 'older.json' });
+  assert.deepEqual(
+    older?.files.map(({ name }) => name),
+    ['config.json', 'preprocessor_config.json', 'model.safetensors'],
+  );
+  assert.match(older?.warnings?.join() ?? '', /^hf:a\/b was trained on pictures that were scaled bilinear/);
+  await assert.rejects(openWith({}), /: preprocessor_config\.json: found no such file/);
+  await assert.rejects(
+    openWith({ 'video_preprocessor_config.json': 'odd.json' }),
+    /: video_preprocessor_config\.json: size: /,
   );
 });

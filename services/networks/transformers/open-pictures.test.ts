@@ -6,6 +6,7 @@ import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { writePictureNetwork } from '../../../test/support/fixtures/clip-networks.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
+import { openTransformer } from './open-transformer.ts';
 
 test('a ViT without a processor has the size of its configuration, and leaves the pixels to the job', async (context) => {
   const folder = await temporaryFolder(context);
@@ -16,4 +17,16 @@ test('a ViT without a processor has the size of its configuration, and leaves th
   await writeFile(path.join(folder, 'vit', 'preprocessor_config.json'), JSON.stringify({ size: 48 }));
   const { graph, preprocessing } = await open();
   assert.deepEqual([inputShapeOf(graph), preprocessing === undefined], [[48, 48, 3], false]);
+});
+
+test('a ViT sees the height and width of the frames of a job, and warns of another way of scaling', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writePictureNetwork(folder);
+  await writeFile(path.join(folder, 'preprocessor_config.json'), JSON.stringify({ size: 32, resample: 2 }));
+  const options = { what: 'spec.model.source: hf:a/b', inputShape: [4, 16, 24, 3] };
+  const { graph, warnings } =
+    (await openTransformer(async (name) => ({ file: path.join(folder, name) }), options)) ??
+    assert.fail('an unknown family');
+  assert.deepEqual(inputShapeOf(graph), [16, 24, 3]);
+  assert.match(warnings?.join() ?? '', /^hf:a\/b was trained on pictures that were scaled bilinear/);
 });

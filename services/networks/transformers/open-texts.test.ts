@@ -54,6 +54,8 @@ test('a layer that answers for each token is kept for a job that learns the same
   const kernel = tensor([2, 3], 1, 3, 5, 2, 4, 6);
   assert.deepEqual(ownHead, { kind: 'entities', labels: Object.values(id2label), kernel, bias });
   assert.equal((await opened(context, { config })).ownHead, undefined);
+  const withoutBias = { 'classifier.weight': tensors['classifier.weight'] };
+  assert.equal((await opened(context, { config, tensors: withoutBias })).ownHead, undefined);
 });
 
 test('the types of texts are a layer for pairs, and else the first one is a part of the places', async (context) => {

@@ -54,3 +54,12 @@ test('a missing part is named, and a list that leads elsewhere is refused', asyn
   await assert.rejects(readFrom(context, {}), { code: 'NotSupported', message: /found no model\.safetensors/ });
   await assert.rejects(readFrom(context, { 'model.safetensors': fileOf({ a: Number.NaN }) }), /the model: a/);
 });
+
+test('a list may name a thousand files', async (context) => {
+  const listed = (length: number) => {
+    const weight_map = Object.fromEntries(Array.from({ length }, (_, i) => [i, `${i}.safetensors`]));
+    return readFrom(context, { [list]: JSON.stringify({ weight_map }) });
+  };
+  await assert.rejects(listed(1000), /found no 0\.safetensors/);
+  await assert.rejects(listed(1001), { code: 'ModelInvalid', message: /the names of 1 to 1000 files$/ });
+});

@@ -29,4 +29,6 @@ test('the token of the whole picture is added to the first row alone', () => {
   const places = { shape: [2, 2], data: Float32Array.of(1, 2, 3, 4) };
   const { data } = withTokenAdded(places, { shape: [1, 1, 2], data: Float32Array.of(10, 20) });
   assert.deepEqual([...data], [11, 22, 3, 4]);
+  const wider = { shape: [3], data: Float32Array.of(10, 20, 30) };
+  assert.equal(withTokenAdded(places, wider), wider, 'which the reader refuses by its shape');
 });

@@ -39,6 +39,21 @@ it('reads the steps of earlier and later versions of the library, and takes the 
   assert.deepEqual(await stepsOf(context, {}), { pooling: 'mean', isNormalised: false, texts: 'trimmed' });
 });
 
+it('knows each pooling by both of its names, and takes a default prompt that is empty', async (context) => {
+  const prompts = {
+    'config_sentence_transformers.json': { default_prompt_name: 'q', prompts: { q: '', other: null } },
+  };
+  for (const [config, pooling] of [
+    [{ pooling_mode: 'mean' }, 'mean'],
+    [{ pooling_mode_mean_tokens: true }, 'mean'],
+    [{ pooling_mode: ['max'] }, 'max'],
+    [{ pooling_mode_max_tokens: true }, 'max'],
+    [{ pooling_mode: 'cls' }, 'first'],
+  ] as const) {
+    assert.equal((await stepsOf(context, { ...usual, ...prompts, '1_Pooling/config.json': config })).pooling, pooling);
+  }
+});
+
 it('fetches the pooling from its folder on a hub', async (context) => {
   const hub = await smallHub(asFiles(usual));
   context.after(hub.close);

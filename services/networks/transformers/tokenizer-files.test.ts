@@ -3,11 +3,15 @@ import { access, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { tokenizerFiles } from './tokenizer-files.ts';
+import { endIdIn, tokenizerFiles } from './tokenizer-files.ts';
 
 const words = '[PAD]\n[UNK]\n[CLS]\n[SEP]\nthaw\n';
 
-async function found(context: TestContext, files: Readonly<Record<string, string>>, hasCache = true) {
+async function found(
+  context: TestContext,
+  files: Readonly<Record<string, string>>,
+  { hasCache = true, isChat = false } = {},
+) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, files);
   const fetch = async (name: string) => {
@@ -17,7 +21,7 @@ async function found(context: TestContext, files: Readonly<Record<string, string
       () => null,
     );
   };
-  const options = { what: 'the model', cacheDirectory: hasCache ? path.join(folder, 'cache') : undefined };
+  const options = { what: 'the model', isChat, cacheDirectory: hasCache ? path.join(folder, 'cache') : undefined };
   const { tokenizer, files: read } = await tokenizerFiles(fetch, options);
   const own = (file: string): string => path.relative(folder, file);
   return {
@@ -38,7 +42,10 @@ test('a tokenizer is taken as it is, or made of a list of words', async (context
   assert.equal(JSON.parse(await readFile(made.tokenizer.tokenizer, 'utf8')).model.vocab.thaw, 4);
   const missing = (name: string) => ({ code: 'NotSupported', message: new RegExp(`^the model: found no ${name}`) });
   await assert.rejects(found(context, config), missing('tokenizer\\.json'));
-  await assert.rejects(found(context, { ...config, 'vocab.txt': words }, false), missing('tokenizer\\.json'));
+  await assert.rejects(
+    found(context, { ...config, 'vocab.txt': words }, { hasCache: false }),
+    missing('tokenizer\\.json'),
+  );
   await assert.rejects(found(context, { 'tokenizer.json': '{}' }), missing('tokenizer_config\\.json'));
 });
 
@@ -50,4 +57,25 @@ test('a chat template of its own is put into the config, which one that is there
   };
   assert.deepEqual(await templateOf({ a: 1 }), { a: 1, chat_template: 'new' });
   assert.deepEqual(await templateOf({ chat_template: 'old' }), { chat_template: 'old' });
+});
+
+test('the token that ends a text is the first number of a token that the config lists', () => {
+  const ids = [0, [-1, 7, 8], null, 1.5].map((eos_token_id) => endIdIn({ eos_token_id }));
+  assert.deepEqual(ids, [{ endId: 0 }, { endId: 7 }, {}, {}]);
+});
+
+test('answers end as generation_config.json says, or else config.json', async (context) => {
+  const files = { 'tokenizer.json': '{}', 'tokenizer_config.json': '{}' };
+  const [config, generation] = [
+    { 'config.json': '{"eos_token_id": 1}' },
+    { 'generation_config.json': '{"eos_token_id": [2, 3]}' },
+  ];
+  for (const [more, ends, last] of [
+    [{ ...config, ...generation }, [2, 3], 'generation_config.json'],
+    [config, [1], 'tokenizer_config.json'],
+    [{}, [], 'tokenizer_config.json'],
+  ] as const) {
+    const { tokenizer, read } = await found(context, { ...files, ...more }, { isChat: true });
+    assert.deepEqual([tokenizer.answerEnds, read.at(-1)], [ends, last]);
+  }
 });

@@ -1,9 +1,16 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
-import { writeConfig } from './transformers-files.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
+import { drawnWeights, smallPreprocessing } from '@thaw/trainer/testing/small-network.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { transformerFacts } from './families.ts';
+import type { PictureFacts } from './family.ts';
+import { pictureGraph } from './picture-graph.ts';
+import { writeConfig, writeForTransformers } from './transformers-files.ts';
 
 test('fields that are floats in transformers stay floats, and no others become some', async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-config-'));
@@ -20,4 +27,43 @@ test('fields that are floats in transformers stay floats, and no others become s
   assert.match(text, /\n {2}"initializer_range": 1\.0\n}\n$/);
   assert.deepEqual(JSON.parse(text), config);
   await rm(folder, { recursive: true });
+});
+
+test('a ViT is written with its processor, and not at all where none prepares its pictures', async (context) => {
+  const out = await temporaryFolder(context);
+  const files = resultFiles(out);
+  await mkdir(files.modelFolder);
+  const vit = {
+    model_type: 'vit',
+    patch_size: 5,
+    hidden_size: 2,
+    intermediate_size: 4,
+    num_hidden_layers: 1,
+    num_attention_heads: 1,
+  };
+  const classes = ['no', 'yes'];
+  const graph = pictureGraph(
+    { ...(transformerFacts(vit, 'a test') as PictureFacts), labels: classes },
+    smallPreprocessing,
+  );
+  const network = {
+    task: 'imageClassification',
+    graph,
+    weights: drawnWeights(graph),
+    weightsDigest: '',
+    classes,
+    temperature: 1,
+  } as const;
+  const write = (changes: object, transformersConfig: object = vit) =>
+    writeForTransformers(out, { ...network, transformersConfig, preprocessing: { ...smallPreprocessing, ...changes } });
+  const others = [
+    await write({ channelOrder: 'bgr' }),
+    await write({ resize: 'pad' }),
+    await write({}, { ...vit, num_hidden_layers: 2 }),
+  ];
+  assert.deepEqual([others, await readdir(files.modelFolder)], [[false, false, false], []]);
+  assert.equal(await write({}), true);
+  assert.deepEqual(JSON.parse(await readFile(files.pictureProcessor, 'utf8')).size, { height: 10, width: 10 });
+  const tensors = readFloatTensors(await readFile(files.safetensors), 'it');
+  assert.deepEqual(tensors.get('vit.embeddings.patch_embeddings.projection.weight')?.shape, [2, 3, 5, 5]);
 });

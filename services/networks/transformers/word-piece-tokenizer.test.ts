@@ -18,6 +18,14 @@ test("a list of words is BERT's tokenizer, and a Greek word ends in the same let
   await rm(folder, { recursive: true });
 });
 
+test('a list treats capitals and accents as its config says, and may have the line ends of Windows', () => {
+  const { normalizer, model } = Object(
+    wordPieceTokenizer(words.replaceAll('\n', '\r\n'), { do_lower_case: false, strip_accents: true }, 'm'),
+  );
+  assert.deepEqual([normalizer.lowercase, normalizer.strip_accents], [false, true]);
+  assert.deepEqual(Object.keys(model.vocab), words.trimEnd().split('\n'));
+});
+
 test('refused: a list without the signs of a BERT', () => {
   assert.throws(() => wordPieceTokenizer('a\nb\n', {}, 'm'), { code: 'ModelInvalid', message: /^m: found no \[UNK\]/ });
 });

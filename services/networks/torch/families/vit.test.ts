@@ -30,5 +30,7 @@ for (const [name, file, expected] of [
     );
     assert.deepEqual(read(...Object.values(file)), expected);
     assert.deepEqual(read(...write(expected)), expected);
+    const lengthOf = ({ data }: Tensor): number => data.length;
+    assert.deepEqual(write(expected).map(lengthOf), Object.values(file).map(lengthOf));
   });
 }

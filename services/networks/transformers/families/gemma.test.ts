@@ -21,6 +21,7 @@ test('a setting that llama.cpp would pass over keeps a Gemma from GGUF, by its n
   for (const [changes, named] of [
     [{ query_pre_attn_scalar: 7 }, 'another query_pre_attn_scalar than 16'],
     [{ sliding_window_pattern: 3 }, 'layer_types of its own'],
+    [{ layer_types: Array(6).fill('sliding_attention') }, 'layer_types of its own'],
     [{ attention_bias: true }, 'attention_bias'],
     [{ tie_word_embeddings: false }, 'an output table of its own'],
     [{ rope_scaling: { rope_type: 'llama3' } }, 'scaled rotary places'],

@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import { withAdapters } from '@thaw/common/model/adapters/adapters.ts';
+import type { Graph, Weights } from '@thaw/common/model/graph.ts';
+import { replaceHead } from '@thaw/common/model/head.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { layerChain } from '@thaw/common/testing/layer-chain.ts';
+import { drawnWeights } from '@thaw/trainer/testing/small-network.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { readPeftAdapters } from './peft-adapters.ts';
+import { writeForPeft } from './peft-files.ts';
+
+const backbone = layerChain(
+  [4],
+  ['a', 'Dense', { units: 3 }],
+  ['norm', 'BatchNormalization'],
+  ['b', 'Dense', { units: 5 }],
+);
+const withClasses = (units: number): Graph =>
+  replaceHead(backbone, {
+    cut: 'b',
+    head: [{ kind: 'dense', units, activation: 'softmax', useBias: true }],
+    inputShape: [4],
+  });
+
+const plain = withClasses(2);
+const graph = withAdapters(plain, [{ layer: 'backbone/a', rank: 2, scale: 1.5 }]);
+const modules = { a: 'first', norm: 'bn', b: 'second', predictions: 'fc' };
+const torchModules = new Map(Object.entries(modules).map(([layer, name]) => [layer, { name }]));
+const job = { task: 'imageClassification', model: { source: 'file:net' } } as ResolvedJob;
+const bare = { job, graph, weights: drawnWeights(graph), manifest: { classes: ['no', 'yes'] } };
+const network = { ...bare, torchModules };
+
+/** Copies of the network's weights, of which those of one layer have other values. */
+const trainedAt = (layer: string): Weights =>
+  new Map([...drawnWeights(graph), ...[...drawnWeights(graph, 1)].filter(([name]) => name.startsWith(`${layer}/`))]);
+
+test('PEFT is told of the adapters, and saves the head and the layers whose values have changed', async (context) => {
+  const out = await temporaryFolder(context);
+  const configAfter = async (layer: string) => {
+    assert.equal(await writeForPeft(out, network, plain, trainedAt(layer)), true);
+    return JSON.parse(await readFile(resultFiles(out).adapterConfig, 'utf8'));
+  };
+  assert.deepEqual(await configAfter('head'), {
+    ...{ base_model_name_or_path: 'net', revision: null, peft_type: 'LORA', task_type: null, inference_mode: true },
+    ...{ r: 2, lora_alpha: 3, lora_dropout: 0, bias: 'none', fan_in_fan_out: false },
+    ...{ target_modules: ['first'], rank_pattern: {}, alpha_pattern: {}, modules_to_save: ['fc'] },
+  });
+  assert.deepEqual((await configAfter('backbone/b')).modules_to_save, ['second', 'fc']);
+});
+
+test('nothing is written where PEFT has no place for something that was trained', async (context) => {
+  const out = await temporaryFolder(context);
+  for (const [what, given, layer] of [
+    ['no adapters', { ...network, graph: plain }, 'head'],
+    ['an adapter without a module', { ...bare, torchModules: new Map([['predictions', { name: 'fc' }]]) }, 'head'],
+    ['no class of transformers', { ...bare, transformersConfig: { model_type: 't5' } }, 'head'],
+    ['a layer with statistics', network, 'backbone/norm'],
+    ['a layer under its own adapter', network, 'backbone/a'],
+  ] as const) {
+    assert.equal(await writeForPeft(out, given, plain, trainedAt(layer)), false, what);
+  }
+  assert.deepEqual(await readdir(out), []);
+});
+
+test('a head of timm for other classes is passed over, and a file without adapters is refused', async (context) => {
+  const out = await temporaryFolder(context);
+  await writeForPeft(out, network, plain, network.weights);
+  const { adapterWeights } = resultFiles(out);
+  const options = { graph: withClasses(3), source: { torchModules }, baseDirectory: path.dirname(adapterWeights) };
+  const { weights } = await readPeftAdapters('file:.', options);
+  assert.deepEqual([...weights.keys()], ['backbone/a_adapter_down/kernel', 'backbone/a_adapter_up/kernel']);
+  await writeFile(adapterWeights, writeSafetensors(new Map()));
+  await assert.rejects(readPeftAdapters('file:.', options), { code: 'ModelInvalid', message: /found no lora_A/ });
+});

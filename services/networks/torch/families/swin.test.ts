@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { timmGraph, timmNetwork } from '../../../../test/support/made-timm.ts';
+import { productsOf } from '../../products.ts';
+import { readTorchConfig } from '../read-config.ts';
+import type { StoredWeight } from '../torch-network.ts';
+import { torchModules } from '../torch-weights.ts';
+
+const tiny = 'swin_tiny_patch4_window7_224';
+const config = { model_type: 'swin', embed_dim: 4, depths: [1], num_heads: [1], window_size: 3 };
+const ofTransformers = readTorchConfig(config, 'it').build({ height: 24, width: 24 });
+
+test('a map that is one window high is rolled and filled up along its width alone', () => {
+  const { layers } = timmGraph(tiny)({ height: 4 * 7, width: 4 * 8 });
+  const configOf = (name: string) => layers.find(({ path }) => path === `backbone/block_1_${name}`)?.config;
+  assert.deepEqual(configOf('roll')?.shift, [0, -3]);
+  assert.deepEqual(configOf('unroll')?.shift, [0, 3]);
+  assert.deepEqual(configOf('pad')?.padding, [[0, 0], [0, 6]]); // biome-ignore format: two pairs
+});
+
+test('a window of two by three places takes the biases of its distances for each head, from a table that has them', () => {
+  const { read } = timmNetwork(tiny)({ height: 8, width: 12 }).stored.get(
+    'backbone/block_0_attention/distances',
+  ) as StoredWeight;
+  const within = (reach: number): number[] => Array.from({ length: 2 * reach + 1 }, (_, i) => i - reach);
+  /** A table whose numbers tell their distances and their head. */
+  const table = (down: number, across: number) => {
+    const rows = within(down).flatMap((y) =>
+      within(across).map((x) => [1, 2, 3].map((head) => 1000 * y + 10 * x + head)),
+    );
+    return { shape: [rows.length, 3], data: Float32Array.from(rows.flat()) };
+  };
+  for (const whole of [table(6, 6), table(2, 2), table(1, 2)]) assert.deepEqual(read(whole), table(1, 2));
+  for (const unfit of [table(1, 1), table(2, 3)]) assert.equal(read(unfit), unfit);
+});
+
+test('adapters are named as transformers 5 names the matrices of a block', () => {
+  const modules = torchModules(ofTransformers);
+  assert.deepEqual(
+    ['query', 'key', 'value', 'output', 'mlp1', 'mlp2'].map((layer) => modules.get(`block_0_${layer}`)?.name),
+    ['attention.q_proj', 'attention.k_proj', 'attention.v_proj', 'attention.o_proj', 'mlp.fc1', 'mlp.fc2'].map(
+      (name) => `swin.encoder.layers.0.blocks.0.${name}`,
+    ),
+  );
+});
+
+test('an attention multiplies only the places of each window with each other, twice', () => {
+  const { graph } = ofTransformers;
+  const products = graph.layers.flatMap((layer) => (layer.kind === 'WindowAttention' ? productsOf(graph, layer) : []));
+  const [windows, places, width] = [4, 9, 4];
+  assert.deepEqual(products, [2 * windows * places * places * width]);
+});
