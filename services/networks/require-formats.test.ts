@@ -16,6 +16,7 @@ it('refuses hard_sigmoid, which Keras 3 computes otherwise, for Keras formats on
   const one = layerCases.find(({ graph }) => graph.layers.some(({ config }) => config.activation === 'hard_sigmoid'));
   assert.ok(one);
   requireFormats(found(one), ['tfjs', 'safetensors', 'onnx', 'savedModel']);
+  assert.deepEqual(possibleFormats(found(one), ['h5', 'tfjs']), ['tfjs']);
   assert.throws(() => requireFormats(found(one), ['tfjs', 'keras']), {
     code: 'NotSupported',
     message:
@@ -50,6 +51,8 @@ it('names what a layer computes that no exported file has', () => {
 it('adds a format that Thaw reads where there is none', () => {
   assert.deepEqual(withReadable(['onnx', 'savedModel']), ['onnx', 'savedModel', 'safetensors']);
   assert.deepEqual(withReadable(['onnx', 'keras']), ['onnx', 'keras']);
+  for (const format of ['timm', 'transformers', 'gguf'] as const)
+    assert.deepEqual(withReadable([format]), [format, 'safetensors']);
 });
 
 it('writes for TensorFlow.js, unless a layer or the head is one that it lacks or computes otherwise', () => {
@@ -60,6 +63,9 @@ it('writes for TensorFlow.js, unless a layer or the head is one that it lacks or
   for (const [config, message] of [
     [{ groups: 3 }, /found h5 for .* has groups of channels/],
     [{ activation: 'mish' }, /found h5 for .* has the activation mish, which only Thaw calls so/],
+    [{ activation: 'hard_sigmoid6' }, /has the activation hard_sigmoid6/],
+    [{ activation: 'hard_swish' }, /has the activation hard_swish/],
+    [{ activation: 'quick_gelu' }, /has the activation quick_gelu/],
   ] as const) {
     assert.deepEqual(usualFormats(graphOf(config)), ['safetensors']);
     assert.throws(() => requireFormats(network(graphOf(config)), ['h5']), { code: 'NotSupported', message });

@@ -109,6 +109,8 @@ test("matrices go to PyTorch's layout and back", () => {
   );
   assert.deepEqual(fromOriginLayout(turned, linear), matrix);
   assert.equal(toOriginLayout(matrix, { hasInputsFirst: true }), matrix);
+  assert.equal(fromOriginLayout(matrix, { hasInputsFirst: true }), matrix);
+  assert.deepEqual(originShape([2, 3], { hasInputsFirst: true }), [2, 3]);
   const shapes = [[5], [2, 3], [3, 4, 5, 6]].map((shape) => originShape(shape, linear));
   assert.deepEqual(shapes, [[5], [3, 2], [6, 5, 3, 4]]);
 });
@@ -121,9 +123,14 @@ test("PEFT's adapters have the rank and the factor of the first pattern that fit
   assert.deepEqual(names.map(rankOf), [4, 8, 2, 8]);
   assert.deepEqual(names.map(scaleOf), [0.5, 2, 8, 2]);
   assert.equal(readPeftConfig({ ...base, r: 4, use_rslora: true }, 'x').scaleOf('a'), 8);
+  assert.equal(readPeftConfig({ ...base, rank_pattern: null, alpha_pattern: null }, 'x').scaleOf('a'), 2);
   for (const odd of [
     { use_dora: true },
     { bias: 'all' },
+    { lora_bias: true },
+    { layer_replication: [[0, 2]] },
+    { r: 0 },
+    { lora_alpha: 0 },
     { init_lora_weights: 'pissa_niter_4' },
     { peft_type: 'IA3' },
     { rank_pattern: { '(': 1 } },
@@ -143,6 +150,11 @@ test('pictures are prepared by transformers where it can do the same', () => {
   );
   const cropped = made({ resize: 'crop', cropFraction: 0.875 });
   assert.deepEqual([cropped?.size, cropped?.crop_size], [{ shortest_edge: 9 }, { height: 8, width: 8 }]);
+  assert.deepEqual(made({ resize: 'crop', cropFraction: 0.9, channelOrder: 'rgb' }), {
+    ...{ image_processor_type: 'BitImageProcessor', do_resize: true, size: { shortest_edge: 9 }, resample: 3 },
+    ...{ do_center_crop: true, crop_size: { height: 8, width: 8 }, do_rescale: true, rescale_factor: 0.5 },
+    ...{ do_normalize: true, image_mean: [1, 2, 3], image_std: [4, 5, 6] },
+  });
   assert.deepEqual([made({ resize: 'pad' }), made({ resize: 'crop', width: 6 })], [null, null]);
 });
 
@@ -150,7 +162,8 @@ test('what Thaw notes in a model is read back, and files of PyTorch are refused 
   assert.deepEqual(thawMetadata(undefined, 'x'), {});
   assert.deepEqual(thawMetadata({ cut: 'a', labels: ['b'], other: 1 }, 'x'), { cut: 'a', labels: ['b'] });
   assert.throws(() => thawMetadata({ labels: [1] }, 'x'), { code: 'ModelInvalid', message: /^x\.labels\.0: / });
-  assert.throws(() => refuseByName('a.PTH'), /runs code when it is opened/);
+  for (const ending of ['PTH', 'pt', 'bin', 'ckpt', 'pkl'])
+    assert.throws(() => refuseByName(`a.${ending}`), /runs code when it is opened/);
   assert.throws(() => refuseByName('a.safetensors'), /expected builtin:NAME as model\.source/);
   refuseByName('a.keras');
 });

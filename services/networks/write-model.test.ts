@@ -52,4 +52,8 @@ test('a chat model tells transformers where answers end, and keeps a tokenizer w
     tokenizer_class: 'PreTrainedTokenizerFast',
     model_input_names: ['input_ids', 'attention_mask'],
   });
+  const ofAnotherClass = '{"tokenizer_class": "LlamaTokenizer"}';
+  await writeFiles(folder, { 'config.json': ofAnotherClass });
+  await writeModel(folder, network, { formats: [], endedAt: 0 });
+  assert.equal(await readFile(tokenizerConfig, 'utf8'), ofAnotherClass);
 });

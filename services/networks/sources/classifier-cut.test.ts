@@ -85,6 +85,22 @@ const cases: readonly (readonly [what: string, topology: unknown, cut: string])[
     'conv',
   ],
   ['no classifier at all', functional([kerasInput(), convolution('conv', ['input'])]), 'conv'],
+  [
+    'Inception: a pooling of the whole map by its window',
+    chain(['Conv2D', 'conv', conv], ['AveragePooling2D', 'pool', { pool_size: [8, 8] }], ['Flatten', 'flat']),
+    'conv',
+  ],
+  [
+    'two poolings that are joined',
+    functional([
+      kerasInput(),
+      kerasLayer('GlobalAveragePooling2D', 'mean', ['input']),
+      kerasLayer('GlobalMaxPooling2D', 'largest', ['input']),
+      kerasLayer('Concatenate', 'both', ['mean', 'largest']),
+      kerasLayer('Dense', 'predictions', ['both'], classifier),
+    ]),
+    'both',
+  ],
   ['the tiny model', (tinyModel().modelJson as { modelTopology: unknown }).modelTopology, tinyModelCut],
 ];
 

@@ -6,6 +6,9 @@ import { replaceHead } from '@thaw/common/model/head.ts';
 import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
 import { partitionFor } from '@thaw/common/model/stages/partition.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { readLayersModelFile } from '../keras/layers-model-file.ts';
+import { writeLayersModel } from './example-model.ts';
 import type { ModelSource } from './model-source.ts';
 import { openModelSource } from './open-model-source.ts';
 
@@ -50,4 +53,17 @@ test('the last two blocks train 22 tensors with the head, behind a boundary of o
   );
   assert.equal(tensors.filter(({ name }) => name.startsWith('backbone/')).length, 12);
   assert.deepEqual(boundary, ['backbone/block_15_add']);
+});
+
+test('the scripts of a package become a layers-model with one file of weights', async (context) => {
+  const folder = await temporaryFolder(context);
+  const [modelTopology, specs] = [{ class_name: 'Model' }, [{ name: 'a' }, { name: 'b' }]];
+  const model = { modelTopology, weightsManifest: specs.map((spec) => ({ paths: ['shard'], weights: [spec] })) };
+  await writeFiles(folder, {
+    'model.min.js': `exports.default = ${JSON.stringify(model)};`,
+    'group1-shard1of1.min.js': 'module.exports = "AQID";',
+  });
+  await writeLayersModel(folder, folder);
+  const { topology, weightSpecs, weightBytes } = await readLayersModelFile('.', folder);
+  assert.deepEqual([topology, weightSpecs, [...weightBytes]], [modelTopology, specs, [1, 2, 3]]);
 });

@@ -50,7 +50,7 @@ async function readNsfwMobileNet(place: ExamplePlace): Promise<RawLayersModel> {
 }
 
 /** Writes a tfjs layers-model from a package that has model.json and the weights (in base64) as scripts. */
-async function writeLayersModel(source: string, target: string): Promise<void> {
+export async function writeLayersModel(source: string, target: string): Promise<void> {
   const model = requireDefault(path.join(source, 'model.min.js')) as {
     modelTopology: unknown;
     weightsManifest: { weights: StoredWeight[] }[];

@@ -86,6 +86,8 @@ test('weight files that are there already count towards the limit of all', async
     modelJson = withPaths(name);
     await fetchIt(cacheDirectory);
   }
+  modelJson = withPaths('a.bin', 'b.bin');
+  await assert.doesNotReject(fetchIt(cacheDirectory, 2 * shard.length));
   modelJson = withPaths('a.bin', 'b.bin', 'c.bin');
   await assert.rejects(fetchIt(cacheDirectory, 1500), {
     code: 'ModelInvalid',

@@ -5,12 +5,16 @@ import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { pixelPresets } from '@thaw/common/modalities/pictures/settings.ts';
+import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { layerChain } from '@thaw/common/testing/layer-chain.ts';
+import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
+import { drawnWeights } from '@thaw/trainer/testing/small-network.ts';
 import { functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { chain } from '../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
 import { writeKerasH5 } from '../keras/write-h5.ts';
-import { folderFiles } from './open-folder.ts';
+import { folderFiles, openFolder } from './open-folder.ts';
 import { openModelSource } from './open-model-source.ts';
 
 test('a source of an unknown kind is refused with the known ones', async () => {
@@ -47,6 +51,38 @@ test('a Keras file that Thaw wrote tells its classes, pixels and cut, from disk 
   }
   assert.deepEqual([local.origin, fetched.origin], ['the Keras model m.h5', `the Keras model m.h5, from ${address}`]);
   assert.deepEqual([local.warnings, fetched.warnings?.length, fetched.digest], [undefined, 1, local.digest]);
+});
+
+test('a layers-model that Thaw wrote tells its classes and cut, and keeps its own warnings when it is fetched', async (context) => {
+  const folder = await temporaryFolder(context);
+  const layers = [kerasInput(), kerasLayer('ReLU', 'first', ['input']), kerasLayer('RandomFlip', 'flip', ['first'])];
+  const modelTopology = functional([...layers, kerasLayer('ReLU', 'second', ['flip'])]);
+  const userDefinedMetadata = { labels: ['cat', 'dog'], cut: 'first' };
+  const model = JSON.stringify({ generatedBy: 'thaw', modelTopology, weightsManifest: [], userDefinedMetadata });
+  const server = await smallHub({ 'model.json': Buffer.from(model) });
+  context.after(server.close);
+  const address = `${server.endpoint}/owner/net/resolve/${server.commit}/model.json`;
+  const { labels, defaultCut, warnings } = await openModelSource(address, {
+    baseDirectory: folder,
+    cacheDirectory: folder,
+  });
+  assert.deepEqual({ labels, cut: defaultCut }, userDefinedMetadata);
+  assert.match(warnings?.join('\n') ?? '', /^the model's layers flip .*\n.* is taken as it is today/);
+});
+
+test('a result is opened from its own files beside the config.json of an export, unless it has a layers-model', async (context) => {
+  const baseDirectory = await temporaryFolder(context);
+  const graph = layerChain([4, 4, 3], ['conv', 'Conv2D', { filters: 2, kernel_size: 1 }], ['last', 'ReLU']);
+  const weights = drawnWeights(graph);
+  const open = (source = 'file:.') => openFolder(source, { baseDirectory });
+  await writeFiles(baseDirectory, { 'model.safetensors': writeSafetensors(weights) });
+  assert.equal(await open(), null);
+  await writeFiles(baseDirectory, { 'graph.json': JSON.stringify(graph), 'config.json': '{}' });
+  const result = await open();
+  assert.deepEqual([result?.weights, result?.defaultCut, result?.origin], [weights, 'last', 'the result file:.']);
+  assert.equal(await open('sftp:.'), null);
+  await writeFiles(baseDirectory, { 'model.json': '{}' });
+  assert.equal(await open(), null);
 });
 
 test('a result for texts without a config.json is refused', async (context) => {

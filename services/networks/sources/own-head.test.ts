@@ -23,3 +23,26 @@ test('a head of another task, of other classes, or behind new layers is left out
   for (const other of [{ labels: 'answers' }, { classes: ['O', 'B-LOC', 'I-LOC'] }, { hasOwnLayers: true }] as const)
     assert.equal(withOwnHead(source, { ...learned, ...other }), source);
 });
+
+test('a job with fewer classes gets their columns, and a digest that tells which', () => {
+  const { weights, digest } = withOwnHead(source, { ...learned, classes: ['I-PER', 'O'] });
+  assert.deepEqual(Object.fromEntries(weights), {
+    'head/output/kernel': { shape: [2, 2], data: Float32Array.of(3, 1, 6, 4) },
+    'head/output/bias': { shape: [2], data: Float32Array.of(9, 7) },
+  });
+  assert.notEqual(digest, withOwnHead(source, { ...learned, classes: ['B-PER', 'O'] }).digest);
+  assert.notEqual(
+    digest,
+    withOwnHead({ ...source, digest: 'sha256:01' }, { ...learned, classes: ['I-PER', 'O'] }).digest,
+  );
+});
+
+test('a head for questions, which have no classes, keeps its start and its end', () => {
+  const ends = {
+    kernel: { shape: [1, 2], data: Float32Array.of(1, 2) },
+    bias: { shape: [2], data: Float32Array.of(3, 4) },
+  };
+  const asked = { ...source, ownHead: { kind: 'answers', labels: [], ...ends } } as const;
+  const { weights } = withOwnHead(asked, { ...learned, labels: 'answers', classes: [] });
+  assert.deepEqual([...weights.values()], [ends.kernel, ends.bias]);
+});

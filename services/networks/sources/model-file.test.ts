@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { parseModelJson, readModelFile } from './model-file.ts';
+
+test('a plain file is read up to its limit, and nothing else is', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { weights: 'four' });
+  const file = path.join(folder, 'weights');
+  assert.equal(String(await readModelFile(file, 'it', 4)), 'four');
+  await assert.rejects(readModelFile(file, 'it', 3), {
+    code: 'ModelInvalid',
+    message: 'it: found 4 bytes; expected at most 3',
+  });
+  await assert.rejects(readModelFile(folder, 'it'), { code: 'SourceNotFound', message: /^it is no file/ });
+});
+
+test('JSON may be nested 200 deep', () => {
+  const nested = (depth: number): string => `${'['.repeat(depth)}null${']'.repeat(depth)}`;
+  assert.equal(JSON.stringify(parseModelJson(nested(200), 'it')), nested(200));
+  assert.throws(() => parseModelJson(nested(201), 'it'), { code: 'ModelInvalid', message: /^it: found JSON nested/ });
+});
