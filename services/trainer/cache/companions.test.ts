@@ -63,3 +63,14 @@ for (const set of ['train', 'validation'] as const) {
     }
   });
 }
+
+test('a block is a run of a shard or of another set, and another dealing has another key', () => {
+  const { of, key } = companionsOf({ manifest, shards }, blockSize);
+  assert.deepEqual(of({ set: 'train', index: 20, view: 0 }), refsTo('train', [0, 10, 20, 2]));
+  assert.deepEqual(of({ set: 'validation', index: 21, view: 0 }), refsTo('validation', [20, 21, 22]));
+  const others = [
+    { manifest, shards: shards.slice(1) },
+    { manifest: { ...manifest, digest: 'another set' }, shards },
+  ];
+  for (const other of others) assert.notEqual(companionsOf(other, blockSize).key, key);
+});

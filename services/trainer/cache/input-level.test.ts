@@ -8,7 +8,7 @@ import { diskRows } from './disk/disk-rows.ts';
 import { noFeatureCounts } from './feature-counts.ts';
 import { featureSource } from './feature-source.ts';
 import { featureStore } from './feature-store.ts';
-import { cachedInput } from './input-level.ts';
+import { cachedInput, type LoadBlock } from './input-level.ts';
 import type { Level, SampleRef } from './level.ts';
 import { memoryRows } from './memory-rows.ts';
 
@@ -66,4 +66,18 @@ test('pictures that another process decoded are read, once a block of them was d
     second.counts.choices.map(({ level: name, reads }) => [name, reads]),
     [['pixels', true]],
   );
+});
+
+test('samples that are held are not named as following, so that nobody fetches them', async () => {
+  const store = featureStore(memoryRows(10));
+  store.allot([{ level, refs: refs(0, 1) }]);
+  const named: (readonly SampleRef[] | undefined)[] = [];
+  const loadBlock: LoadBlock = async (_, following) => {
+    named.push(following);
+    return { input: new Uint8Array(blockSize), present: [true] };
+  };
+  const load = cachedInput({ level, store, counts: noFeatureCounts(), blockSize, loadBlock });
+  await load(refs(0));
+  await load(refs(1), refs(2, 0, 3));
+  assert.deepEqual(named, [[], refs(2, 3)]);
 });

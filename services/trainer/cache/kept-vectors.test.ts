@@ -16,6 +16,7 @@ it('trusts the vectors of another process once one of them was computed with the
   assert.deepEqual([alike.has(other), alike.has(third), alike.has(null)], [false, true, false]);
   await alike.keep(new Map([[one, Float32Array.of(1, 2)]]));
   assert.deepEqual([alike.has(other), await alike.read(other)], [true, Float32Array.of(3, 4)]);
+  assert.equal(await alike.read(plainSampleKey('4')), undefined);
 
   const unlike = keptVectors(folder, level);
   await unlike.keep(new Map([[one, Float32Array.of(1, 2.0001)]]));

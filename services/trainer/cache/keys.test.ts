@@ -4,10 +4,10 @@ import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { blockAhead } from './block-ahead.ts';
 import { addComputed, noFeatureCounts, samplesComputed, takeCounts } from './feature-counts.ts';
 import type { InputBlock } from './input-level.ts';
-import type { SampleRef } from './level.ts';
+import { refKey, type SampleRef } from './level.ts';
 import { diskBudget } from './open-store.ts';
 import { inputKey, prefixKey, weightDigests } from './prefix-key.ts';
-import { sampleKeyBytes, sampleKeys } from './sample-key.ts';
+import { plainSampleKey, sampleKeyBytes, sampleKeys } from './sample-key.ts';
 
 const set = (contents: readonly (string | undefined)[], extra: object = {}) => {
   return { ids: contents.map((_, i) => `${i}.png`), paths: [], labels: [], byteLengths: [], contents, ...extra };
@@ -24,6 +24,7 @@ test('without augmentation a sample has one key, wherever it lies and whatever i
   for (const one of same) assert.equal(keyOf(one), keyOf(ref(0)));
   assert.equal(other(ref(0)), keyOf(ref(0)));
   assert.notEqual(keyOf(ref(1)), keyOf(ref(0)));
+  assert.equal(plainSampleKey('a'), keyOf(ref(0)));
 });
 
 test('with augmentation a training sample has a key for each view, name and seed, others keep theirs', () => {
@@ -62,8 +63,15 @@ test('features are found again only where all that decides their bits is the sam
     prefixKey({ ...facts, preprocessing: { width: 4 } }, partition, digests('y')),
     prefixKey({ ...facts, companions: 'c' }, partition, digests('y')),
     prefixKey(facts, partition, () => 'trained'),
+    prefixKey({ ...facts, engineClass: { ...facts.engineClass, threads: 2 } }, partition, digests('y')),
+    prefixKey(facts, { ...partition, boundary: ['input', 'a'] }, digests('y')),
+    ...[{ kind: 'Conv2D' }, { config: { activation: 'relu' } }, { inputs: ['input'] }].map((change) => {
+      const graph = { layers: [{ ...layer('a'), ...change }] } as unknown as typeof facts.graph;
+      return prefixKey({ ...facts, graph }, partition, digests('y'));
+    }),
   ];
-  assert.equal(new Set([key, ...others]).size, 6);
+  assert.equal(new Set([key, ...others]).size, 11);
+  assert.notEqual(inputKey('r', { cpuFeatures: '' }), inputKey('s', { cpuFeatures: '' }));
   assert.notEqual(inputKey('r', { cpuFeatures: 'avx2' } as never), inputKey('r', { cpuFeatures: 'avx512' } as never));
 });
 
@@ -77,6 +85,7 @@ test('the digest of a weight is that of the value which it had when somebody fir
   const before = digestOf('a');
   data[0] = 5;
   assert.deepEqual([digestOf('a'), digestOf('b'), digestOf('c')], [before, before, '']);
+  assert.notEqual(weightDigests(new Map([['a', { shape: [2], data: Float32Array.of(1, 3) }]]))('a'), before);
 });
 
 test('the disk that the job grants comes before that of the machine', () => {
@@ -120,4 +129,25 @@ test('a test view has a key of its own, which is the same in every set', () => {
   const keys = framings.map((framing) => keyOf(ref(0, { set: 'validation', framing })));
   assert.equal(new Set([...keys, keyOf(ref(0))]).size, 5);
   assert.equal(keyOf(ref(2, { framing: { moment: 0 } })), keys[0]);
+});
+
+test('a window has the key of a sample that is the same stretch of the same content', () => {
+  const train = set(['a', 'a'], { stretches: [0, 8000, 2000, 4000] });
+  const ofStretches = { sets: { train } } as unknown as typeof manifest;
+  const keyOf = sampleKeys({ manifest: ofStretches, data: { augment: [] }, seed: 1 });
+  const window = { number: 1, stretch: { start: 2, end: 4 } };
+  assert.notEqual(keyOf(ref(0)), keyOf(ref(1)));
+  assert.equal(keyOf(ref(0, { window })), keyOf(ref(1)));
+});
+
+test('rows in memory are told apart by set, sample, view, window, moment and crop', () => {
+  const stretch = { start: 0 };
+  const others = [0, 1].flatMap((number) => [
+    ref(number + 1),
+    ref(0, { view: number + 1 }),
+    ref(0, { window: { number, stretch } }),
+    ref(0, { framing: { moment: number } }),
+    ref(0, { framing: { crop: number } }),
+  ]);
+  assert.equal(new Set([ref(0), ref(0, { set: 'test' }), ...others].map(refKey)).size, 12);
 });

@@ -46,3 +46,23 @@ describe('a budget of four rows, of which a level holds three', () => {
     });
   }
 });
+
+it('has room for whole rows, of which a bad sample takes none, and keeps copies until a level is dropped', () => {
+  const rows = memoryRows(2.5 * rowBytes);
+  const [bad, good] = refs(2) as [SampleRef, SampleRef];
+  const row = new Uint8Array(rowBytes).fill(1);
+  rows.allot([wants(first, 3)]);
+  rows.put(first, [
+    [bad, 'bad'],
+    [good, row],
+  ]);
+  row.fill(2);
+  assert.deepEqual([rows.roomFor(first), rows.get(first, bad), rows.get(first, good)?.[0]], [1, 'bad', 1]);
+  rows.retain([first]);
+  assert.equal(rows.bytes, rowBytes);
+  rows.allot([wants(second, 3)]);
+  assert.deepEqual([rows.bytes, rows.roomFor(second)], [0, 2]);
+  fill(rows, second, 3);
+  rows.retain([first]);
+  assert.deepEqual([rows.bytes, heldBy(rows, second)], [0, []]);
+});

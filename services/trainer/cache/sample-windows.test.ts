@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SampleColumns } from '@thaw/common/data/manifest.ts';
+import { type SampleColumns, stretchTimes } from '@thaw/common/data/manifest.ts';
+import { companionsOf } from './companions.ts';
 import type { FeatureSource } from './feature-source.ts';
 import { refKey, type SampleRef } from './level.ts';
 import { windowsIn } from './sample-windows.ts';
@@ -66,4 +67,35 @@ test('the windows of samples are shared and prepared, with those of the samples 
   await source.share([sample(0), sample(1)]);
   await source.prepare([sample(1)], [sample(2)]);
   assert.deepEqual(asked, ['01 then 2345', '012345', '2345 then 01']);
+});
+
+const numbersOf = (refs: readonly SampleRef[]): string => refs.map(({ window }) => window?.number).join('');
+
+function windowsOfParts(...parts: readonly { start: number; end?: number }[]) {
+  const columns = { ...none, paths: parts.map(() => 'a.mp4'), stretches: parts.flatMap(stretchTimes) };
+  const manifest = { sets: { train: columns, validation: none, test: none }, digest: '' };
+  return { manifest, found: windowsIn(manifest, { seconds: 2, count: 4, settings: {} }) };
+}
+
+test('a part begins at the nearest window, and has one at least and the count at most', () => {
+  const { found } = windowsOfParts({ start: 3, end: 7 }, { start: 2.9, end: 3 }, { start: 4 }, { start: 0, end: 20 });
+  assert.deepEqual(
+    [0, 1, 2, 3].map((index) => numbersOf(found.of(sample(index)))),
+    ['23', '1', '2345', '0123'],
+  );
+});
+
+test('the companions of a window are those of its file, as far as any part of it reaches', () => {
+  const { manifest, found } = windowsOfParts({ start: 8, end: 14 }, { start: 6, end: 10 });
+  const { of } = companionsOf({ manifest, shards: [] }, 4, found);
+  assert.deepEqual(found.of(sample(1)).map(of).map(numbersOf), ['0123', '456']);
+});
+
+test('a sample is absent where none of its own windows can be read', () => {
+  const rows: FeatureSource['rows'] = (refs) => ({
+    features: new Float32Array(refs.length),
+    present: refs.map(({ index }) => index !== 2),
+  });
+  const { present } = featuresOfWindows({ rows } as FeatureSource, windows).rows([0, 2, 1].map(sample), 3);
+  assert.deepEqual(present, [true, false, true]);
 });

@@ -59,6 +59,8 @@ test('another process reads what one wrote, once it has proved it', async (conte
   rows.prove(level);
   assert.deepEqual([found('has'), found('hasUnproven')], [[true, true, true, false], Array(4).fill(false)]);
   assert.deepEqual([counts.corrupt, warnings], [0, []]);
+  rows.retain([aLevel('b'), level]);
+  assert.deepEqual(found('has'), [true, true, true, false], 'the next stage needs no proof');
   rows.leave(level);
   assert.deepEqual([found('has'), found('hasUnproven')], [Array(4).fill(false), Array(4).fill(false)]);
 });
@@ -108,10 +110,50 @@ for (const [what, damage, readable] of damages) {
     const { rows, counts, warnings } = opened(root);
     const found = await rows.read(level, refs(0, 1, 2));
     assert.equal(found.filter((row) => row !== undefined).length, readable);
+    await rows.lookAgain(level);
     assert.equal(counts.corrupt, 1);
     assert.match(warnings.join(), /damaged: .*a{64}/);
   });
 }
+
+test('the room that a running process has made for its next block is no damage', async (context) => {
+  const { root, pack } = await filled(context, 0);
+  await truncate(pack, packHeaderBytes + 2 * packBlockBytes(1, rowBytes));
+  const { rows, counts, warnings } = opened(root);
+  assert.deepEqual([refs(0).map((ref) => rows.hasUnproven(level, ref)), counts.corrupt, warnings], [[true], 0, []]);
+});
+
+test('a bad sample is not written, and a row only once', async (context) => {
+  const { rows } = await filled(context, 0);
+  rows.allot([{ level, refs: refs(0, 1, 2) }]);
+  rows.append(level, [[refs(1)[0] as SampleRef, 'bad'], ...entries(0, 2, 2)]);
+  const held = refs(0, 1, 2).map((ref) => rows.has(level, ref));
+  assert.deepEqual([held, rows.bytesWritten], [[true, false, true], 2 * packBlockBytes(1, rowBytes)]);
+});
+
+test('the budget is used to its last byte, and a level in use is not removed for its own rows', async (context) => {
+  const budgetBytes = (await bytesUnder((await filled(context, 0)).root)) + packBlockBytes(1, rowBytes);
+  const root = await temporaryFolder(context);
+  const { rows } = opened(root, { budgetBytes });
+  for (const indices of [[0], [1, 2]]) {
+    rows.allot([{ level, refs: refs(...indices) }]);
+    rows.append(level, entries(...indices));
+  }
+  const held = refs(0, 1, 2).map((ref) => rows.has(level, ref));
+  assert.deepEqual([held, await bytesUnder(root)], [[true, true, false], budgetBytes]);
+  const directory = path.join(root, level.key);
+  const stored = { key: level.key, directory, name: 'level a', bytes: budgetBytes, usedAt: 5000 };
+  assert.deepEqual(storedLevels(root), [stored]);
+});
+
+test('a folder that fails in the middle of a fill has no room any more', async (context) => {
+  const root = await temporaryFolder(context);
+  const { rows, warnings } = opened(root);
+  rows.allot([{ level, refs: refs(0, 1) }]);
+  await writeFile(path.join(root, level.key), 'a file where a folder should be');
+  rows.append(level, entries(0));
+  assert.deepEqual([rows.roomFor(level), warnings.length], [0, 1]);
+});
 
 test('a damaged row is written anew', async (context) => {
   const { root, pack } = await filled(context, 0, 1, 2);

@@ -93,3 +93,25 @@ test('a file of a bucket that is damaged, cut or foreign is refused', async () =
     [true, true, true, true, false],
   );
 });
+
+const [kibibyte, mebibyte] = [2 ** 10, 2 ** 20];
+
+// biome-ignore format: a table
+const requests: readonly [what: string, rowBytes: number, offsets: number[], ranges: string[]][] = [
+  ['64 KiB apart are read at once', 8, [64 * kibibyte + 8, 0], ['0-65552']],
+  ['further apart are read singly', 8, [64 * kibibyte + 9, 0], ['0-8', '65545-65553']],
+  ['in a row are read 8 MiB at a time', 4 * mebibyte, [0, 4 * mebibyte, 8 * mebibyte], ['0-8388608', '8388608-12582912']],
+];
+
+for (const [what, rowBytes, offsets, expected] of requests) {
+  test(`rows that lie ${what}, and are lost where the bucket sends too little`, async () => {
+    const asked: string[] = [];
+    const read: BucketFiles['read'] = async (_level, _name, ranges) => {
+      asked.push(...ranges.map(({ from, to }) => `${from}-${to}`));
+      return [new Uint8Array(1)];
+    };
+    const wanted = offsets.map((offset) => ({ sample: '', place: { offset, checksum: Buffer.alloc(16) } }));
+    const rows = await sharedBucket('s3://bucket', { ...aBucket().bucket, read }).read(level(rowBytes), 'file', wanted);
+    assert.deepEqual([asked, rows], [expected, offsets.map(() => null)]);
+  });
+}

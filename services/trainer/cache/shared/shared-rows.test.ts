@@ -195,8 +195,43 @@ test('rows on their way to a slow place can be read, and a third file under way 
   rows.append(level, entries(2));
   assert.equal(await keepsPace(), false);
   assert.deepEqual(await rows.read(level, refs(1, 5, 2)), [...refs(1).map(rowOf), undefined, ...refs(2).map(rowOf)]);
+  const other: Level = { ...level, key: 'b'.repeat(64) };
+  await rows.lookAgain(other);
+  assert.deepEqual(await rows.read(other, refs(1)), [undefined], 'they are rows of their own level');
   arrivals[0]?.();
   assert.equal(await keepsPace(), true);
+});
+
+test('a bad sample is not shared', async (context) => {
+  const root = await temporaryFolder(context);
+  const { rows } = opened(root);
+  rows.append(level, [[refs(0)[0] as SampleRef, 'bad']]);
+  await rows.publish();
+  assert.deepEqual(await filesIn(root), []);
+});
+
+test('worth copying are shared rows that have room nearer by, and near ones that nobody has shared', async (context) => {
+  const { root, rows } = await shared(context, 2, 1, 0, 3);
+  const all = refs(0, 1, 2, 3, 7, 8);
+  const memory = memoryRows(4 * rowBytes);
+  memory.allot([{ level, refs: all }]);
+  memory.put(level, entries(1, 7));
+  const toSpread = (place: typeof rows): number[] =>
+    featureStore(memory, null, place)
+      .toSpread(level, all)
+      .map(({ index }) => index);
+  assert.deepEqual(toSpread(rows), [2, 0, 7]);
+  const unproven = opened(root).rows;
+  await unproven.lookAgain(level);
+  assert.deepEqual(toSpread(unproven), [7]);
+  rows.allot([]);
+  assert.deepEqual(toSpread(rows), [2, 0]);
+  const store = featureStore(memory, null, rows);
+  await store.spread(level, refs(8, 2));
+  assert.deepEqual(
+    all.map((ref) => store.tierOf(level, ref)),
+    ['disk', 'memory', 'memory', 'disk', 'memory', null],
+  );
 });
 
 /** A trainer on a machine of its own: samples of one byte, of which the frozen part makes 16 numbers. */
@@ -283,4 +318,11 @@ test('what a machine has had in its own cache is shared without being computed a
   const third = aTrainer(root as string, other as string);
   await third.source.fill(all);
   assert.deepEqual([samplesComputed(third.counts), third.counts.proved], [0, 4]);
+});
+
+test('rows that are computed for others lie in the shared place alone', async (context) => {
+  const { source, store } = aTrainer(await temporaryFolder(context), await temporaryFolder(context));
+  await source.share(refs(0));
+  const held = store.folders.map((folder) => folder.has(level, refs(0)[0] as SampleRef));
+  assert.deepEqual([store.memoryBytes, held], [0, [false, true]]);
 });

@@ -1,0 +1,119 @@
+// Trainers with one cache folder, for a network with two boundaries. Sample i is the byte i + 10; the early boundary
+// doubles it, and the late one adds a half. The clock stands still, but for the eight seconds in which a block is read.
+
+import { readFile, writeFile } from 'node:fs/promises';
+import type { TestContext } from 'node:test';
+import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
+import type { Companions } from '../companions.ts';
+import { diskRows } from '../disk/disk-rows.ts';
+import { levelDirectory, packsOf } from '../disk/pack-folder.ts';
+import { rowClaims } from '../disk/row-claims.ts';
+import { noFeatureCounts } from '../feature-counts.ts';
+import type { FeatureSourceOptions, Way } from '../feature-options.ts';
+import { featureSource } from '../feature-source.ts';
+import { featureStore } from '../feature-store.ts';
+import { cachedInput, inputLevelName, type LoadBlock } from '../input-level.ts';
+import type { Level, SampleRef } from '../level.ts';
+import { memoryRows } from '../memory-rows.ts';
+
+const blockSize = 4;
+export const early: Level = { key: 'a'.repeat(64), name: 'early', rowBytes: 4 };
+export const late: Level = { key: 'b'.repeat(64), name: 'late', rowBytes: 4 };
+const pixels: Level = { key: 'c'.repeat(64), name: inputLevelName, rowBytes: 1 };
+
+export const refs = (...indices: number[]): SampleRef[] => indices.map((index) => ({ set: 'train', index, view: 0 }));
+
+/** Samples 0 to 3 are computed together, 4 to 7, and so on. */
+export const inFours: Companions = {
+  key: 'in fours',
+  of: ({ index }) => refs(...[0, 1, 2, 3].map((place) => index - (index % blockSize) + place)),
+};
+
+interface Circumstances extends Pick<FeatureSourceOptions, 'companions' | 'onFull'> {
+  readonly memoryBytes?: number;
+  readonly diskBytes?: number;
+  readonly writer?: string;
+  /** Index of a sample that cannot be read. */
+  readonly bad?: number;
+  /** What this engine adds on the way to each boundary, by a sample's place in its block. */
+  readonly drift?: (place: number) => number;
+}
+
+interface Machine {
+  readonly context: TestContext;
+  readonly root: string;
+  readonly clock: { milliseconds: number };
+}
+
+export async function aMachine(context: TestContext) {
+  const machine = { context, root: await temporaryFolder(context), clock: { milliseconds: 1000 } };
+  context.mock.method(performance, 'now', () => machine.clock.milliseconds);
+  return {
+    ...machine,
+    aTrainer: (circumstances: Circumstances = {}) => aTrainer(machine, circumstances),
+    /** Changes a row in the only pack of a level; the last one is 1 from the end. */
+    async damage(level: Level, fromEnd: number): Promise<void> {
+      const [pack = ''] = packsOf(levelDirectory(machine.root, level));
+      const bytes = await readFile(pack);
+      const start = bytes.length - fromEnd * level.rowBytes;
+      await writeFile(pack, bytes.fill(0xff, start, start + level.rowBytes));
+    },
+  };
+}
+
+function aTrainer({ context, root, clock }: Machine, circumstances: Circumstances) {
+  const { memoryBytes = 1e6, diskBytes = 1e6, writer, bad, drift = () => 0, ...others } = circumstances;
+  const counts = noFeatureCounts();
+  const keyOf = ({ index }: SampleRef): string => String(index).padStart(32, '0');
+  const opening = { root, keyOf, counts, log: { warn() {}, info() {} }, now: () => new Date(clock.milliseconds) };
+  const disk = diskRows({ ...opening, writer, budgetBytes: diskBytes });
+  const claims = rowClaims(opening);
+  const store = featureStore(memoryRows(memoryBytes), diskBytes > 0 ? disk : null, null, claims);
+  store.retain([early, late, pixels]);
+  context.after(() => store.retain([]));
+  /** The indices of each block that was read from its samples. */
+  const loaded: string[] = [];
+  const loadBlock: LoadBlock = async (wanted) => {
+    const indices = wanted.map(({ index }) => index);
+    loaded.push(indices.join());
+    clock.milliseconds += 8000;
+    const input = new Uint8Array(blockSize);
+    input.set(indices.map((index) => (index === bad ? 0 : index + 10)));
+    return { input, present: indices.map((index) => index !== bad) };
+  };
+  const toEarly = (input: Uint8Array) => Float32Array.from(input, (byte, place) => 2 * byte + drift(place));
+  const toLate = (rows: Float32Array) => rows.map((value, place) => value + 0.5 + drift(place));
+  const board = progressBoard(newBoardBuffer());
+  const usual = { ...others, store, counts, board, blockSize, loadBlock, boundaryFloats: 1, inputLevel: null };
+  const stage = (level: Level | null, ways: readonly Way[], changes: Partial<FeatureSourceOptions> = {}) =>
+    aStage({ ...usual, level, ways, checkpoint: async () => {}, ...changes });
+  return {
+    ...{ store, disk, claims, counts, board, loaded },
+    atEarly: stage(early, [{ from: null, passes: [], run: (input) => [toEarly(input)] }]),
+    atLate: stage(late, [
+      { from: early, passes: [], run: (rows) => [toLate(new Float32Array(rows.buffer))] },
+      { from: null, passes: [early], run: (input) => [toLate(toEarly(input)), toEarly(input)] },
+    ]),
+    atPixels: stage(null, [{ from: null, passes: [], run: (input) => [Float32Array.from(input)] }], {
+      inputLevel: pixels,
+      loadBlock: cachedInput({ ...usual, level: pixels }),
+    }),
+  };
+}
+
+function aStage(options: FeatureSourceOptions) {
+  const source = featureSource(options);
+  return {
+    options,
+    source,
+    fill: (...indices: number[]) => source.fill(refs(...indices)),
+    /** The feature of each sample, as an epoch gets it; null for a bad one. */
+    async epoch(...indices: number[]): Promise<(number | null)[]> {
+      await source.fill(refs(...indices));
+      await source.prepare(refs(...indices));
+      const { features, present } = source.rows(refs(...indices), indices.length);
+      return Array.from(features, (feature, row) => (present[row] ? feature : null));
+    },
+  };
+}
