@@ -102,7 +102,8 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
       if (way.from) {
         const { block, input, lost } = await heldBlock(way.from, wanted, options);
         damaged.push(...lost);
-        if (block.length > 0) keep(runBlock(way, block, input));
+        // Companions have their bits only in their whole block, which comes again with the damaged sample.
+        if (options.companions ? lost.length === 0 : block.length > 0) keep(runBlock(way, block, input));
       } else {
         decoded += wanted.length;
         const following = decoded < toDecode.length ? toDecode.slice(decoded, decoded + followingMax) : upcoming;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StoreFit } from './store-fit.ts';
-import { aMachine, early, refs } from './testing/two-boundaries.ts';
+import { aMachine, early, inFours, refs } from './testing/two-boundaries.ts';
 
 test('a row is computed from the deepest boundary that is held, and a pass keeps what it comes by', async (context) => {
   const { atEarly, atLate, loaded, counts } = (await aMachine(context)).aTrainer({ bad: 1 });
@@ -38,6 +38,16 @@ test('a sample whose earlier boundary is damaged is decoded again, and its neigh
   assert.deepEqual(loaded, ['0,1,2', '1']);
   assert.deepEqual(await atLate.epoch(0, 1, 2), [20.5, 22.5, 24.5]);
   assert.deepEqual(Object.fromEntries(counts.computed), { pixels: 4, early: 2 });
+});
+
+test('companions keep their places in a block where the earlier boundary of one is damaged', async (context) => {
+  const { aTrainer, damage } = await aMachine(context);
+  const { atEarly, atLate, loaded } = aTrainer({ memoryBytes: 0, companions: inFours, drift: (place) => place / 16 });
+  const all = [0, 1, 2, 3, 4, 5, 6, 7];
+  await atEarly.fill(...all);
+  await damage(early, 4);
+  assert.deepEqual(await atLate.epoch(...all), [20.5, 22.625, 24.75, 26.875, 28.5, 30.625, 32.75, 34.875]);
+  assert.deepEqual(loaded, ['0,1,2,3', '4,5,6,7', '4,5,6,7']);
 });
 
 test('a stage that begins at the samples decodes them once, block by block, and shows how far it is', async (context) => {
