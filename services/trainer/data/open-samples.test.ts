@@ -109,3 +109,10 @@ test('without a disk every trainer fetches for itself', async (context) => {
   assert.equal(asked.length, 2);
   await assert.rejects(readdir(cacheDirectory));
 });
+
+test('only a sample that is here has a file, and kept samples take a quarter of the disk at most', async (context) => {
+  const { open, folder } = await aHost(context, { here: ['test'], disk: 403, isRead: false });
+  const { samples, areHere, keptBytes } = await open();
+  const files = [await samples.fileOf({ set: 'train', index: 1 }), await samples.fileOf({ set: 'test', index: 1 })];
+  assert.deepEqual([files, areHere, keptBytes], [[null, path.join(folder, 'test', '1')], false, 100]);
+});

@@ -46,22 +46,21 @@ const diskShare = 0.25;
 export async function openSamples(places: SamplePlaces): Promise<OpenedSamples> {
   const { context, servedRoot, cacheDirectory, log } = places;
   const { manifest, dataRoot: root } = context;
-  const local = localSamples({ manifest, root });
+  const local = firstReads(localSamples({ manifest, root }), { manifest, root });
   const lacking = await setsLacking(context);
-  if (lacking.size === 0) {
-    return { samples: firstReads(local, { manifest, root }), areHere: true, keptBytes: 0 };
-  }
+  if (lacking.size === 0) return { samples: local, areHere: true, keptBytes: 0 };
   log.info({ folder: root, sets: [...lacking] }, 'samples that are not on this machine come from the coordinator');
   const wanted = identitiesOf(manifest, lacking);
   const keptBytes = Math.min(bytesToKeep(wanted.values()), Math.floor(diskBudget(places) * diskShare));
   const kept = await keptSamples({ cacheDirectory, budgetBytes: keptBytes, wanted, log });
-  const fetched = fetchedSamples({ manifest, root: servedRoot, fetch: keeping(kept, places) });
+  const served = { manifest, root: servedRoot };
+  const fetched = firstReads(fetchedSamples({ ...served, fetch: keeping(kept, places) }), served);
   const samples: SampleReader = {
     expect: (soon) => fetched.expect(soon.filter(({ set }) => lacking.has(set))),
     read: (place) => (lacking.has(place.set) ? fetched : local).read(place),
     fileOf: (place) => (lacking.has(place.set) ? fetched : local).fileOf(place),
   };
-  return { samples: firstReads(samples, { manifest, root: servedRoot }), areHere: false, keptBytes };
+  return { samples, areHere: false, keptBytes };
 }
 
 /**
