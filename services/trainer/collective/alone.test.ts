@@ -103,3 +103,16 @@ test('a gradient that is no number is named by its tensor', async () => {
   assert.deepEqual(nonFinite, [1]);
   await collective.close();
 });
+
+test('an opening that cannot be served fails with its reason', async () => {
+  const generation = { ...generationAlone(1, 'alone'), members: [{ incarnation: 'odd', name: 'alone' }] };
+  const opening = collectiveAlone().open({
+    generation,
+    stage: 0,
+    self: 0,
+    layout,
+    tensorSet: 'ab'.repeat(32),
+    shards: 1,
+  });
+  await assert.rejects(opening, { code: 'ProtocolViolation', message: /^the incarnation of alone is "odd"/ });
+});

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
-import { MessageChannel } from 'node:worker_threads';
+import { type TestContext, test } from 'node:test';
+import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { generationAlone, serveAlone } from './alone.ts';
 import { collectiveClient } from './client.ts';
+import type { Outcome } from './core/exchange.ts';
 import type { FromHost, ToHost } from './messages.ts';
 
 const layout = tensorLayout([{ name: 'head/bias', shape: [3] }]);
@@ -55,4 +56,72 @@ test('a failure that comes while it closes leaves it closed', { timeout: 30_000 
   await collective.open(opening);
   await collective.close();
   await assert.rejects(collective.open(opening), { code: 'BrokerLost' });
+});
+
+/** A collective whose other end is the test. */
+function played(context: TestContext) {
+  const { port1, port2 } = new MessageChannel();
+  context.after(() => port1.close());
+  const collective = collectiveClient(port1);
+  const tell = (message: FromHost): void => port2.postMessage(message);
+  const open = async (number: number): Promise<void> => {
+    const opened = collective.open(opening);
+    tell({ kind: 'opened', opening: number, machine: 0n });
+    await opened;
+  };
+  const exchange = (step: number) => collective.exchange({ step, acknowledgedPlan: 0, shards: [] });
+  return { collective, port2, tell, open, exchange };
+}
+
+test('a step ends with its own outcome, and gradients are written only between steps', async (context) => {
+  const { collective, tell, open, exchange } = played(context);
+  const outside = /gradients are written between an opening or an exchange and the next/;
+  assert.throws(() => collective.gradientAt(0), outside);
+  await open(1);
+  const overtaken = assert.rejects(exchange(5), {
+    code: 'Cancelled',
+    message: 'the exchange of step 5 was given up: the collective was opened anew',
+  });
+  await open(2);
+  await overtaken;
+  const result = exchange(5);
+  assert.throws(() => collective.gradientAt(0), outside);
+  const costs = { seconds: { announce: 0, reduce: 0 }, bytes: { sent: 0, received: 0 } };
+  const done = (number: number, step: number, loss: number): void =>
+    tell({ kind: 'done', opening: number, outcome: { step, loss } as Outcome, ...costs });
+  done(1, 5, 10);
+  done(2, 4, 20);
+  done(2, 5, 30);
+  assert.equal((await result).loss, 30);
+  assert.equal(collective.gradientAt(0).length, layout.length);
+});
+
+test('a failure ends the step under way and every later one, and closing succeeds', async (context) => {
+  const { collective, tell, open, exchange } = played(context);
+  const failure = { code: 'BrokerLost', message: 'the broker is gone' };
+  await open(1);
+  const underWay = exchange(1);
+  tell({ kind: 'failed', ...failure });
+  await assert.rejects(underWay, failure);
+  await assert.rejects(exchange(2), failure);
+  await collective.close();
+});
+
+test('an opening that is not answered yet ends with a failure', async (context) => {
+  const { collective, tell } = played(context);
+  tell({ kind: 'failed', code: 'SetupMissing', message: 'the broker takes too little' });
+  await assert.rejects(collective.open(opening), { code: 'SetupMissing' });
+});
+
+test('an opening that is not answered yet is closed at the other end too', async (context) => {
+  const { collective, port2, tell } = played(context);
+  const givenUp = assert.rejects(collective.open(opening), {
+    code: 'Cancelled',
+    message: /the collective was closed$/,
+  });
+  const closing = collective.close();
+  const heard = [receiveMessageOnPort(port2), receiveMessageOnPort(port2)].map((one) => one?.message.kind);
+  tell({ kind: 'closed' });
+  await Promise.all([givenUp, closing]);
+  assert.deepEqual(heard, ['open', 'close']);
 });

@@ -35,6 +35,7 @@ test('what others have is read where it lies, in however few windows', { skip },
   assert.equal(others.view(first, 400, 4), view, 'and laid once');
   closeSync(first.descriptor);
   assert.deepEqual([...others.view(first, 800, 4)], [200], 'whoever has opened it still reads it');
+  assert.deepEqual([...others.view(second, pages * pageBytes - 4, 4)], [(pages * pageBytes) / 4 - 1]);
   assert.throws(() => others.view(second, pages * pageBytes - 4, 8), /ends at 2621440; expected 2621444/);
   others.close();
   assert.deepEqual([...view], [0], 'nothing of it is kept');

@@ -13,10 +13,14 @@ const someMemory = (): SharedMemory => allocate({ length, shards: 1 }, null);
 const skip = machine && someMemory().file ? false : 'this system has no files that lie in memory';
 
 /** Member `self` of two or three, on this machine but for those named. */
-function member(self: number, memory = someMemory(), { members = 2, elsewhere = [] as number[], generation = 1 } = {}) {
+function member(
+  self: number,
+  memory = someMemory(),
+  { members = 2, elsewhere = [] as number[], generation = 1, stage = 0 } = {},
+) {
   const machineOf = (other: number): bigint => (elsewhere.includes(other) ? 5n : (machine?.machine ?? 0n));
   const geometry = geometryOf(length, members);
-  return neighboursOf({ machineMemory: machine, memory, place: { generation, stage: 0 }, self, geometry, machineOf });
+  return neighboursOf({ machineMemory: machine, memory, place: { generation, stage }, self, geometry, machineOf });
 }
 
 const none: Uint8Array = new Uint8Array(0);
@@ -68,4 +72,30 @@ test('what travels is what somebody elsewhere needs, what was missed, and what i
   const without = member(0, { ...someMemory(), file: null });
   assert.equal(without.machine, 0n, 'who has no file is nobody’s neighbour');
   assert.equal(without.lend(sending(1, phases.part)), null);
+});
+
+test('memory is read only for the generation, stage and step that it was claimed for', { skip }, () => {
+  const [lender, reader] = [member(0, someMemory(), { stage: 3 }), member(1)];
+  for (const step of [7, 8]) lender.claim(step);
+  const frame = { ...frameOf(lender.lend(sending(1, phases.part)), phases.part), stage: 3 };
+  const changes = [{}, { step: 8 }, { step: 9 }, { stage: 0 }, { generation: 2 }];
+  const isRead = changes.map((change) => !('refused' in reader.borrow({ ...frame, ...change })));
+  assert.deepEqual(isRead, [true, true, false, false, false]);
+  reader.close();
+});
+
+test('a whole chunk is read from anywhere behind the first one that is lent', { skip }, () => {
+  const memory = someMemory();
+  const [lender, reader] = [member(0, memory, { elsewhere: [0] }), member(1)];
+  const [start, end] = [100_002, 100_002 + geometryOf(length, 2).chunkElements];
+  lender.claim(7);
+  stepBuffers(memory, 7)
+    .sums.fill(5, start, end)
+    .fill(6, end - 1, end);
+  const toAll = sending('everyone', phases.sum);
+  const loan = lender.lend({ ...toAll, frame: { ...toAll.frame, offset: 1000 } });
+  const borrowed = reader.borrow({ ...frameOf(loan, phases.sum), offset: 1000 }) as Borrowed;
+  const chunk = borrowed.chunk({ start, end }) as Int32Array;
+  assert.deepEqual([chunk.length, chunk[0], chunk.at(-1)], [end - start, 5, 6]);
+  reader.close();
 });

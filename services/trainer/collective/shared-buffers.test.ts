@@ -2,7 +2,15 @@ import assert from 'node:assert/strict';
 import { openSync, readSync } from 'node:fs';
 import { test } from 'node:test';
 import { pageBytes } from '@thaw/common/system/instantiate.ts';
-import { allocate, filePosition, gradientVector, stepBuffers, windowsIn } from './shared-buffers.ts';
+import {
+  allocate,
+  buffers,
+  bufferWords,
+  filePosition,
+  gradientVector,
+  stepBuffers,
+  windowsIn,
+} from './shared-buffers.ts';
 
 const size = { length: 1001, shards: 3 };
 
@@ -43,8 +51,26 @@ test('memory that no file can be laid under is not lent', () => {
 
 test('memory is taken again for vectors of the same length, and as many', () => {
   const memory = allocate(size, null);
-  assert.equal(allocate({ ...size, shards: 2 }, memory).kernel, memory.kernel);
+  for (const shards of [2, 3]) assert.equal(allocate({ ...size, shards }, memory).kernel, memory.kernel);
   assert.notEqual(allocate({ ...size, shards: 4 }, memory).kernel, memory.kernel);
   assert.notEqual(allocate({ ...size, length: 1000 }, memory).kernel, memory.kernel);
   assert.notEqual(allocate(size, memory).words, memory.words);
+});
+
+test('a vector that the kernels would reach only in part lies apart, and there is none beyond the shards', () => {
+  const memory = allocate(size, null, { reachableBytes: windows.byteOffset + windows.length + 6.5 * pageBytes });
+  assert.equal(memory.apart.length, 1);
+  assert.throws(() => gradientVector(memory, 3), /gradient 3 of at most 3/);
+});
+
+test('a buffer is filled, shared and freed in this order, each by itself for two steps', () => {
+  const { fill, share, free } = bufferWords(allocate(size, null), 4);
+  fill(buffers.sums, 7);
+  fill(buffers.sums, 8);
+  fill(buffers.given, 7);
+  assert.throws(() => free(buffers.sums, 7), /is FILLING, last used in generation 4, step 7; it has to be SHARED/);
+  share(buffers.sums, 7);
+  assert.throws(() => fill(buffers.sums, 9), /buffer 2 of step 9 is SHARED, .* it has to be FREE/);
+  free(buffers.sums, 7);
+  assert.throws(() => share(buffers.sums, 9), /is FREE, .* it has to be FILLING/);
 });

@@ -4,7 +4,7 @@ import { type Announcement, encodeAnnouncement } from '@thaw/common/wire/frames/
 import { type Frame, phases } from '@thaw/common/wire/frames/frame.ts';
 import { encodeNack, type Missing } from '@thaw/common/wire/frames/nack.ts';
 import { type Borrowed, createExchange, type Effect } from './exchange.ts';
-import { geometryOf } from './geometry.ts';
+import { geometryDefaults, geometryOf } from './geometry.ts';
 
 const tensorSet = 'ab'.repeat(32);
 const announcement: Announcement = {
@@ -96,4 +96,82 @@ test('a member that trains other tensors is named', () => {
       message: /^member 1 announced step 1 for tensor set .*; this member trains abababababab with 1$/,
     });
   }
+});
+
+/** Member 0, which has heard the others announce step 1. Each of the 12 elements is a chunk, and one may be under way. */
+function amongOthers(own: Partial<Announcement>, ...others: readonly Partial<Announcement>[]) {
+  const members = 1 + others.length;
+  const geometry = geometryOf(12, members, { ...geometryDefaults, sliceBytesMin: 4, frameBytes: 4, windowChunks: 1 });
+  const exchange = createExchange({ geometry, tensors: 1, tensorSet, shards: members, self: 0 });
+  const vectors = { parts: new Int32Array(12).fill(100), sums: new Int32Array(12) };
+  const { lent } = beforeTheSum();
+  exchange.begin(1, { ...announcement, ...own }, vectors);
+  const effects = others.flatMap((other, i) =>
+    exchange.receive({ ...lent, isLent: false, source: i + 1, ...announcing(other) }),
+  );
+  return { exchange, lent, vectors, gives: refusals(effects).includes('scaled') };
+}
+
+const zeros = { maxima: Uint32Array.of(0) };
+const numbered: Borrowed = { chunk: ({ start }) => Int32Array.of(start), isStill: () => true };
+
+test('one frame lends several chunks in a row, to a member that reads memory', () => {
+  const { exchange, lent, vectors } = amongOthers({}, {});
+  exchange.made(1, 12);
+  const three = { ...lent, offset: 2, count: 3 };
+  assert.deepEqual(refusals(exchange.receive(three)), ['unreadable']);
+  exchange.receive(three, () => numbered);
+  assert.deepEqual([...vectors.sums], [0, 0, 102, 103, 104, 0, 0, 0, 0, 0, 0, 0]);
+});
+
+const strays: readonly [frame: Partial<Frame>, message: string][] = [
+  [{ slice: 2, offset: 8 }, 'member 1 sent a part of slice 2 here'],
+  [{ slice: 1, offset: 3 }, 'member 1 sent offset 3 of slice 1, which is no chunk'],
+  [{ slice: 0, offset: 4 }, 'member 1 sent offset 4 of slice 0, which is no chunk'],
+  [{ slice: 0, offset: 1 }, 'member 1 sent 4 elements for chunks of 3'],
+];
+
+for (const [frame, message] of strays) {
+  test(`among three members the protocol is violated where ${message}`, () => {
+    const { exchange, lent } = amongOthers({}, {}, {});
+    assert.throws(() => exchange.receive({ ...lent, ...frame }, () => numbered), {
+      code: 'ProtocolViolation',
+      message,
+    });
+  });
+}
+
+test('a member with nothing but zeros gives parts only where another one is on another machine', () => {
+  assert.deepEqual([amongOthers(zeros, {}, {}).gives, amongOthers(zeros, {}, { machine: 2n }).gives], [false, true]);
+});
+
+test('a part is sent again once it was sent, and by the only giver once it is made', () => {
+  const answered = (other: Partial<Announcement>): number[] => {
+    const { exchange, lent } = amongOthers({}, other);
+    exchange.made(1, 2);
+    const requests = [0, 1, 2].map((chunk) => ({ ...lent, ...asking({ phase: phases.part, slice: 0, chunk }) }));
+    const effects = requests.flatMap((request) => exchange.receive(request));
+    return effects.flatMap((effect) => (effect.kind === 'send' ? [effect.frame.offset] : []));
+  };
+  assert.deepEqual([answered({}), answered(zeros)], [[0], [0, 1]]);
+});
+
+test('steps that overlap or do not grow, and parts without their scale, are defects', () => {
+  const { exchange, lent } = beforeTheSum();
+  assert.throws(() => exchange.begin(2, announcement, buffers()), /step 2 begun before the last one ended/);
+  assert.throws(() => exchange.made(2, 1), /parts of step 2 made before its scale was known/);
+  exchange.receive({ ...lent, isLent: false, payload: new Uint8Array(16) });
+  assert.throws(() => exchange.begin(1, announcement, buffers()), /step 1 begun before/);
+  exchange.begin(2, announcement, buffers());
+  assert.throws(() => exchange.made(2, 1), /parts of step 2 made before its scale was known/);
+});
+
+test('of the announcements that come before the first step the newest is kept until its step begins', () => {
+  const { lent } = beforeTheSum();
+  const exchange = createExchange({ geometry: geometryOf(4, 2), tensors: 1, tensorSet, shards: 2, self: 0 });
+  assert.deepEqual(refusals(exchange.receive(lent)), ['aheadStep']);
+  for (const step of [4, 5, 3])
+    exchange.receive({ ...lent, isLent: false, step, ...announcing({ count: BigInt(step) }) });
+  exchange.begin(5, announcement, buffers());
+  assert.equal(exchange.heardFrom(1)?.count, 5n);
 });

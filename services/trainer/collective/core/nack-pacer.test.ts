@@ -25,6 +25,13 @@ test('progress puts the next request off, for longer where progress usually take
   assert.deepEqual([slow.tick(due - 1, false), slow.tick(due, false)], [null, 0]);
 });
 
+test('the usual gap moves a tenth of the way to each new one', () => {
+  const pacer = nackPacer();
+  // The usual gap is 100 ms and then 190 ms, of which four are waited.
+  for (const now of [5000, 6000, 7000]) pacer.tick(now, true);
+  assert.deepEqual([pacer.tick(7759, false), pacer.tick(7760, false)], [null, 0]);
+});
+
 test('refused frames are counted by their reasons, and told once a second', () => {
   const told: (readonly [string, number])[] = [];
   const counter = refusalCounter((reason, count) => told.push([reason, count]));
@@ -79,7 +86,7 @@ test('a vector has as many slices as there are members, where each is worth a fr
     ['1', frame / 2, frame + 1],
   ]);
   assert.deepEqual(slices(10, 2), [['0,1', 0, 10]]);
-  assert.deepEqual(slices(0, 3), []);
+  assert.deepEqual([slices(0, 2), slices(0, 3), geometryOf(0, 3, geometryDefaults, 1).slices], [[], [], []]);
   assert.equal(sliceOf(geometryOf(frame, 4), 3), -1);
   const sent = geometryOf(frame, 4, geometryDefaults, 2);
   assert.deepEqual([sent.slices[0]?.owners, sliceOf(sent, 2)], [[2], 0]);
@@ -91,6 +98,14 @@ test('what many members send at once fits into a quarter of what the broker hold
     assert.ok(2 * (members - 1) * windowChunks * chunkElements * 4 <= 16 * 2 ** 20, `${members} members`);
   }
   assert.equal(geometryOf(2 ** 24, 3).windowChunks, 8);
+});
+
+test('more members get smaller windows, and smaller frames in place of a window of one, down to 4 KiB', () => {
+  const cutFor = (members: number): string => {
+    const { chunkElements, windowChunks } = geometryOf(1, members);
+    return `${windowChunks} x ${(4 * chunkElements) / 1024} KiB`;
+  };
+  assert.deepEqual([4, 9, 10, 4097].map(cutFor), ['5 x 512 KiB', '2 x 512 KiB', '3 x 256 KiB', '1 x 4 KiB']);
 });
 
 test('a member sends chunk by chunk over all slices, its own slice last', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { phases } from '@thaw/common/wire/frames/frame.ts';
-import { geometryOf } from './geometry.ts';
+import { geometryDefaults, geometryOf } from './geometry.ts';
 import { missingOf, waitingFor } from './missing.ts';
 import { addPart, isInWindow, keepSum, newRecord, takeNextPart } from './step-record.ts';
 
@@ -40,12 +40,23 @@ test('who gives parts waits for their sums alone, and asks others once the owner
   record.contributions.fill(3);
   record.sent[1] = 1;
   assert.deepEqual(
-    [0, 1, 2, 3].map((attempt) => asked(record, attempt)),
-    [...[['1: sum 1.0'], ['1: sum 1.0']], ...[['2: sum 1.0'], ['1: sum 1.0']]],
+    [0, 1, 2, 3, 4].map((attempt) => asked(record, attempt)),
+    [...[['1: sum 1.0'], ['1: sum 1.0']], ...[['2: sum 1.0'], ['1: sum 1.0'], ['2: sum 1.0']]],
   );
   const listener = recordOf(0, [1]);
   listener.contributions.fill(1);
   assert.deepEqual(asked(listener), ['1: sum 1.0', '1: sum 1.1', '2: sum 2.0', '2: sum 2.1']);
+});
+
+test('members that are waited for are named in their order', () => {
+  assert.deepEqual(waitingFor(recordOf(0, [2])), [1, 2]);
+});
+
+test('one request names 1024 chunks at most', () => {
+  const geometry = geometryOf(1100, 2, { ...geometryDefaults, frameBytes: 4 }, 1);
+  const record = newRecord(1, 0, geometry, { parts: new Int32Array(1100), sums: new Int32Array(1100) });
+  Object.assign(record, { givers: [1], scale: {} });
+  assert.equal(missingOf(record, 0).get(1)?.length, 1024);
 });
 
 test('a part is sent once it is made, and when the one before it was taken', () => {
