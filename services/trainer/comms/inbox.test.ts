@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
+import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import { createInbox, Superseded } from './inbox.ts';
 import type { FromComms } from './messages.ts';
 
@@ -118,4 +119,14 @@ test('after the first fatal error nothing is requested, and no directive is give
   inbox.fail(new ThawError('BrokerLost', 'later'));
   await assert.rejects(inbox.request(() => assert.fail('it is not posted')), gone); // biome-ignore format: one line
   await assert.rejects(inbox.nextDirective(), gone);
+});
+
+test('the welcome is given to those who have waited for it, and to those who ask later', async () => {
+  const inbox = createInbox();
+  const welcome = { term: 1 } as Welcome__Output;
+  const early = inbox.welcome();
+  inbox.receive({ kind: 'welcome', welcome });
+  const late = inbox.welcome();
+  inbox.fail(gone);
+  assert.deepEqual(await Promise.all([early, late]), [welcome, welcome]);
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { type BoardField, newBoardBuffer, phases, progressBoard } from './progress-board.ts';
 
 it('all time since the first phase is in one of them, also for another thread that reads', async () => {
@@ -36,4 +37,15 @@ it('counts what a phase has done, and over all phases only what was prepared', (
   board.waited(1);
   assert.deepEqual(told('done', 'total', 'ticks', 'waitedSeconds'), [5, 0, 3, 1]);
   assert.deepEqual([told('prepared', 'allWaitedSeconds'), board.phase()], [[31, 2], 'compute']);
+});
+
+it('tells the seconds since a phase was entered, and those of all its turns', (context) => {
+  let now = 0;
+  context.mock.method(performance, 'now', () => now);
+  const board = progressBoard(newBoardBuffer());
+  for (const phase of ['compute', 'exchange', 'compute'] as const) {
+    board.enter(phase);
+    now += 1500;
+  }
+  assertNear([board.phaseSeconds(), board.seconds('compute'), board.seconds('exchange')], [1.5, 3, 1.5]);
 });

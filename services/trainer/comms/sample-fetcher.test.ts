@@ -65,3 +65,16 @@ test('a server that breaks off is said once, and asked again after a minute', as
   now += 1;
   assert.deepEqual(await read(2), ['abcdef']);
 });
+
+test('sixteen samples are read at once, and no further one from a server that has broken off', async (context) => {
+  const places = [...Array.from({ length: 16 }, () => ({ url: '/cut' })), {}];
+  const { read } = await samplesAt(context, places);
+  assert.equal((await read(...places.keys())).at(-1), 'coordinator 16');
+});
+
+test('a sample that takes too long comes through the coordinator, and the next one from its server', async (context) => {
+  const { read, unreachable } = await samplesAt(context, [{}]);
+  const late = AbortSignal.abort(new DOMException('too long', 'TimeoutError'));
+  context.mock.method(AbortSignal, 'timeout', () => late, { times: 1 });
+  assert.deepEqual([await read(0), await read(0), unreachable], [['coordinator 0'], ['abcdef'], []]);
+});

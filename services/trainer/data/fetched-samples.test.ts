@@ -128,6 +128,8 @@ test('bytes that were damaged on their way are fetched again; those that have ch
   const { asked, read } = aCoordinator({}, (set, row) => (damaged-- > 0 ? 'otherwise ' : textOf(set, row)));
   assert.equal(await read(first), textOf('train', 0));
   assert.deepEqual(asked, ['t 0', 't 0']);
+  for (let again = 0; again < 2; again++) await read(first);
+  assert.equal(asked.length, 3, 'the damaged bytes are not held');
   damaged = Number.POSITIVE_INFINITY;
   await assert.rejects(read({ set: 'train', index: 1 }), {
     code: 'DataInvalid',
@@ -145,4 +147,23 @@ test('a call that fails fails who reads, and the next one asks again', async () 
   fails = false;
   assert.equal(await read(first), textOf('train', 0));
   assert.equal(asked.length, 2);
+});
+
+test('a call asks for as many samples as its bytes allow, and for one that has more', () => {
+  const calls = [20, 5].map((callBytes) => {
+    const { reader, asked } = aCoordinator({ callBytes });
+    reader.expect(train(0, 1, 2, 3, 4));
+    return asked;
+  });
+  assert.deepEqual(calls, [
+    ['t 0,1', 't 2,3'],
+    ['t 0', 't 1'],
+  ]);
+});
+
+test('an expected sample that is read before its turn is not fetched again', async () => {
+  const { reader, asked, read } = aCoordinator({ callsMax: 1 });
+  reader.expect(train(0, 1, 2, 3, 4, 5));
+  await read({ set: 'train', index: 4 });
+  assert.deepEqual(asked, ['t 0,1,2', 't 4', 't 3,5']);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { type KeptSamplesOptions, keptSamples, keptSamplesFolder, type NamedSample } from './kept-samples.ts';
 
 const sampleBytes = 1000;
@@ -98,4 +98,14 @@ test('a sample that is kept under another name than its content is not given out
   const [file = ''] = await filesOf(cache);
   await writeFile(file, Buffer.concat([(await readFile(file)).subarray(0, -1), Buffer.from('c')]));
   assert.equal(await heldBy(await opened(cache, 'ab'), 'ab'), 'a');
+});
+
+test('a file may take the last byte of the room, and one that is being written is left alone', async (context) => {
+  const [measured, cache] = [await temporaryFolder(context), await temporaryFolder(context)];
+  await (await opened(measured, 'a')).write([sampleOf('a')]);
+  const { size } = await stat((await filesOf(measured))[0] as string);
+  await writeFiles(cache, { [path.join(keptSamplesFolder, '9999-other.samples.part')]: 'half' });
+  const kept = await opened(cache, 'a', { budgetBytes: size });
+  await kept.write([sampleOf('a')]);
+  assert.deepEqual([await heldBy(kept, 'a'), (await filesOf(cache)).length], ['a', 2]);
 });

@@ -160,3 +160,34 @@ test('only the training set is augmented', async (context) => {
   const levels = [await first, await second].map((block) => levelsOf(block?.input ?? new Uint8Array())[0]);
   assert.ok(levels[0] !== levels[1] && levels[0] !== 40, `${levels}`);
 });
+
+/** A source whose rows are the second at which a sample begins. It notes what it is told to expect. */
+function aSourceOfStarts(columns: Partial<SampleColumns>) {
+  const names = ['a', 'b', 'c'];
+  const train = { ids: names, paths: names, labels: [0, 0, 0], byteLengths: [1, 1, 1], ...columns };
+  const expected: number[] = [];
+  const { loadBlock } = createRowSource({
+    manifest: { classes: ['a'], sets: { train, validation: none, test: none }, digest: 'd' },
+    samples: {
+      expect: (places) => expected.push(...places.map(({ index }) => index)),
+      read: async () => new Uint8Array(),
+      fileOf: async () => null,
+    },
+    reader: { key: '', rowBytes: 1, read: async ({ stretch }) => Uint8Array.of(stretch?.start ?? 0) },
+    ...{ root: 'data', seed: 1, blockSize: 2, onBad() {} },
+  });
+  return { loadBlock, expected };
+}
+
+test('a file of 2 GiB is a bad sample, and is not fetched ahead as the others are', async () => {
+  const { loadBlock, expected } = aSourceOfStarts({ byteLengths: [2 ** 31 - 1, 2 ** 31, 1] });
+  const { present } = await loadBlock(refsTo([1, 0]), refsTo([2, 1]));
+  assert.deepEqual({ present, expected }, { present: [false, true], expected: [0, 2] });
+});
+
+test('a window is read at its own stretch, and a whole sample at that of its row', async () => {
+  const { loadBlock } = aSourceOfStarts({ stretches: [0, 1000, 3000, 9000, 0, 1000] });
+  const whole = { set: 'train', index: 1, view: 0 } as const;
+  const { input } = await loadBlock([whole, { ...whole, window: { number: 2, stretch: { start: 4, end: 6 } } }]);
+  assert.deepEqual([...input], [3, 4]);
+});

@@ -50,3 +50,13 @@ test('a thread reads the same rows, names the same bad samples, and notices that
   await writeFile(path.join(root, '0.mp4'), 'another one');
   await assert.rejects(beside.loadBlock(refs), { code: 'DataInvalid', message: /the data changed during the run/ });
 });
+
+test('a thread that fails ends the block that waits for it, and every later one, with its reason', async (context) => {
+  const root = await temporaryFolder(context);
+  const manifest: DataManifest = { classes: ['a'], sets: { train: none, validation: none, test: none }, digest: 'd' };
+  const reading = { manifest, root, cacheDirectory: root, seed: 1, blockSize: 4, settings, augment: [], onBad() {} };
+  const { loadBlock } = rowsBeside({ ...reading, task: 'no task' as never });
+  const reason = await loadBlock([]).catch((thrown: Error) => thrown);
+  assert.ok(reason instanceof Error);
+  await assert.rejects(loadBlock([]), reason);
+});

@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { readdir, readFile, truncate } from 'node:fs/promises';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { status } from '@grpc/grpc-js';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { connectBlobs } from '@thaw/common/wire/client/connect.ts';
+import { noBlobs } from '@thaw/coordinator/testing/no-blobs.ts';
+import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
+import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { coordinatorWith } from '../../testing/loopback-servers.ts';
+import { download } from './download.ts';
+import { type GrowingBlob, growingBlob } from './growing-blob.ts';
+
+const data = Buffer.from('blob');
+const located = { totalBytes: data.length, pieceDigests: createHash('sha256').update(data).digest() };
+const holding: BlobsHandlers = {
+  ...noBlobs,
+  Fetch(call) {
+    call.write({ offset: 0, data });
+    call.end();
+  },
+};
+
+async function aGrowingBlob(context: TestContext) {
+  const folder = await temporaryFolder(context);
+  const place = { part: path.join(folder, 'part'), file: path.join(folder, 'whole') };
+  const blob = await growingBlob(place);
+  context.after(() => blob.abandon('the test is over'));
+  return { ...place, folder, blob };
+}
+
+/** Fetches from a coordinator that holds the blob and says so where it is. Returns why trainers were dropped. */
+async function downloaded(context: TestContext, blob: GrowingBlob, Locate: BlobsHandlers['Locate']): Promise<string[]> {
+  const coordinator = connectBlobs(await coordinatorWith(context, { Blobs: { ...holding, Locate } }));
+  context.after(() => coordinator.close());
+  const dropped: string[] = [];
+  await download('sha256:blob', blob, {
+    ...{ coordinator, self: { name: 'trainer-0' }, access: { certificates: null, token: null } },
+    ...{ patienceSeconds: undefined, received() {}, located() {} },
+    dropped: ({ incarnation }, reason) => dropped.push(`${incarnation} ${reason}`),
+  });
+  return dropped;
+}
+
+/** Names one trainer after the other, all of which answer as `handlers` do. */
+async function namingTrainers(context: TestContext, handlers: BlobsHandlers): Promise<BlobsHandlers['Locate']> {
+  const address = await coordinatorWith(context, { Blobs: handlers });
+  return ({ request: { failed } }, reply) =>
+    reply(null, { ...located, source: failed.length < 10 ? { incarnation: `${failed.length}`, address } : null });
+}
+
+test('after eight trainers have failed the coordinator itself is asked', async (context) => {
+  const { blob, file } = await aGrowingBlob(context);
+  const dropped = await downloaded(context, blob, await namingTrainers(context, noBlobs));
+  const eight = Array.from({ length: 8 }, (_, trainer) => `${trainer} damaged`);
+  assert.deepEqual([dropped, await readFile(file)], [eight, data]);
+});
+
+test('a full disk is not blamed on the trainer that sends', async (context) => {
+  const { blob } = await aGrowingBlob(context);
+  const full = new ThawError('StorageFailed', 'no space left');
+  const append = context.mock.method(blob, 'append', () => Promise.reject(full));
+  await assert.rejects(downloaded(context, blob, await namingTrainers(context, holding)), full);
+  assert.equal(append.mock.callCount(), 1);
+});
+
+test('a blob that the coordinator does not know, or whose pieces lack digests, is not fetched', async (context) => {
+  const { blob } = await aGrowingBlob(context);
+  await assert.rejects(
+    downloaded(context, blob, (_, reply) => reply({ code: status.NOT_FOUND, details: 'unknown' })),
+    { code: 'BlobNotFound', message: 'fetching sha256:blob: unknown' },
+  );
+  await assert.rejects(
+    downloaded(context, blob, (_, reply) => reply(null, { ...located, totalBytes: 2 ** 20 + 1 })),
+    {
+      code: 'ProtocolViolation',
+      message: 'found 32 bytes of digests for the 1048577 bytes of sha256:blob; expected 32 for each mebibyte',
+    },
+  );
+});
+
+test('a blob that is given up ends those who wait for more of it, and leaves no file', async (context) => {
+  const { blob, folder } = await aGrowingBlob(context);
+  await blob.append(data);
+  const reading = blob.read(1, 10);
+  assert.equal(`${(await reading.next()).value}`, 'lob');
+  const waiting = assert.rejects(reading.next(), { code: 'BlobNotFound', message: 'its source is gone' });
+  await blob.abandon('its source is gone');
+  await waiting;
+  assert.deepEqual(await readdir(folder), []);
+});
+
+test('a growing file that somebody cuts off is not read for ever', async (context) => {
+  const { blob, part } = await aGrowingBlob(context);
+  await blob.append(data);
+  await truncate(part, 3);
+  await assert.rejects(blob.read(3, 4).next(), { code: 'BlobCorrupt', message: `${part} was cut off at 3 bytes` });
+});

@@ -1,0 +1,48 @@
+// What a trainer makes of the answers to an offer of its state.
+
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { status } from '@grpc/grpc-js';
+import { digestOf } from '@thaw/common/data/digest.ts';
+import { connectBlobs } from '@thaw/common/wire/client/connect.ts';
+import { noBlobs } from '@thaw/coordinator/testing/no-blobs.ts';
+import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
+import { coordinatorWith } from '../../testing/loopback-servers.ts';
+import { stateStoring } from './state-storing.ts';
+
+const state = Buffer.from('state');
+const digest = digestOf(state);
+
+async function aTrainer(context: TestContext, Pull: BlobsHandlers['Pull']) {
+  const Store: BlobsHandlers['Store'] = (call, reply) => void call.resume().on('end', () => reply(null, { digest }));
+  const coordinator = connectBlobs(await coordinatorWith(context, { Blobs: { ...noBlobs, Pull, Store } }));
+  context.after(() => coordinator.close());
+  const reasons: string[] = [];
+  const unreachable = (reason: string): void => void reasons.push(reason);
+  return { ...stateStoring({ coordinator, self: {}, patienceSeconds: () => undefined, unreachable }), reasons };
+}
+
+test('a state that is stored under another digest is refused, and not on offer any more', async (context) => {
+  const { store, offered } = await aTrainer(context, (_, reply) => reply(null, { digest: 'sha256:other' }));
+  const storing = store(state);
+  assert.equal(offered('offer:1')?.totalBytes, 5);
+  const message = `storing 5 bytes as ${digest}; the store answered sha256:other`;
+  await assert.rejects(storing, { code: 'BlobCorrupt', message });
+  assert.equal(offered('offer:1'), null);
+});
+
+test('a coordinator that declines to fetch is sent states for ten minutes, and then asked again', async (context) => {
+  const declining = ['FAILED_PRECONDITION', 'UNIMPLEMENTED', 'PERMISSION_DENIED'] as const;
+  const { store, reasons } = await aTrainer(context, (_, reply) => {
+    const details = declining[reasons.length] ?? 'INVALID_ARGUMENT';
+    reply({ code: status[details], details });
+  });
+  let now = 0;
+  context.mock.method(performance, 'now', () => now);
+  const offers: number[] = [];
+  for (now of [0, 599_999, 600_000, 1_200_000]) {
+    assert.deepEqual(await store(state), { digest, bytes: 5 });
+    offers.push(reasons.length);
+  }
+  assert.deepEqual([offers, reasons], [[1, 1, 2, 3], declining]);
+});
