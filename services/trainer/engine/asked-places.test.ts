@@ -36,7 +36,7 @@ const labels: Mask[] = [[3, 4], [6]].map((learned) => {
   return { kind: 'mask', width: places, height: 1, classes };
 });
 
-test('an adapter of the vocabulary learns', async () => {
+test('an adapter of the vocabulary learns, and each text is judged by one figure', async () => {
   const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
   const plain = withTargets(textGraph(facts, { places, isPooled: false }), 'chat');
   const layers = ['backbone/vocabulary'];
@@ -52,6 +52,7 @@ test('an adapter of the vocabulary learns', async () => {
   const weights = Float32Array.of(1, 1);
   const { gradient } = program.gradients({ features, labels, weights, sampleIds: ['a', 'b'], epoch: 0 });
   assert.ok(Math.max(...gradient.map(Math.abs)) > 1e-3);
+  assert.equal(program.evaluate(features, labels).answers.length, 2);
   program.dispose();
   model.dispose();
 });

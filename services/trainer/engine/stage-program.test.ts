@@ -4,7 +4,10 @@ import type { Loss } from '@thaw/common/job/resolved-job.ts';
 import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
 import { type Graph, graphVersion, type Layer } from '@thaw/common/model/graph.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
+import type { Mask } from '@thaw/common/objectives/label.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { assertNear } from '@thaw/common/testing/assert-near.ts';
+import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { drawnPixels, drawnWeights, smallPreprocessing, smallSide } from '../testing/small-network.ts';
 import { createEngine } from './create-engine.ts';
 import type { Engine, LossSums, MicroBatch } from './engine.ts';
@@ -127,6 +130,8 @@ test('cross-entropy with a mixed target is the mixture of both', () => {
   // The larger part is the partner's, so its class is the right one.
   assert.equal(found.sums.figures.correct, other.sums.figures.correct);
   assert.notEqual(own.sums.figures.correct, other.sums.figures.correct);
+  const half = gradientOf(graph, { mixed: { labels: others, share: 0.5 } });
+  assert.equal(half.sums.figures.correct, own.sums.figures.correct);
 });
 
 test('a network that ends in sigmoids trains with binary cross-entropy', () => {
@@ -156,3 +161,29 @@ for (const { name, graph } of unsuitable) {
     });
   });
 }
+
+test('a network that joins two windows takes two rows for a sample, and learns a class for each place', () => {
+  const graph = layerChain(
+    [3],
+    ['time_line', 'JoinWindows', { windows: 2 }],
+    ['output', 'Conv2D', { filters: 2, kernel_size: [1, 1], activation: 'softmax' }],
+  );
+  // Whatever it sees, it answers 1/4 and 3/4.
+  const weights = new Map([
+    ['backbone/output/bias', { shape: [2], data: Float32Array.of(0, Math.log(3)) }],
+    ['backbone/output/kernel', { shape: [1, 1, 3, 2], data: new Float32Array(6) }],
+  ]);
+  const model = engine.loadModel(graph, weights, pictureInput(smallPreprocessing));
+  const program = model.stageProgram({
+    ...{ trainable: ['backbone/output/bias'], seed: 1, blockSize: 1, microBatch: 1 },
+    ...{ task: 'semanticSegmentation', loss: plainCrossEntropy },
+  });
+  const features = new Float32Array(2 * program.partition.boundaryFloats);
+  const mask: Mask = { kind: 'mask', width: 32, height: 16, classes: new Uint8Array(32 * 16).fill(1) };
+  const batch = { features, labels: [mask], weights: Float32Array.of(2), sampleIds: ['a'], epoch: 0 };
+  const { loss, gradient } = program.gradients(batch);
+  assertNear([loss, ...gradient], [2 * Math.log(4 / 3), 0.5, -0.5]);
+  assertNear(program.answers(features), [0.25, 0.75, 0.25, 0.75]);
+  program.dispose();
+  model.dispose();
+});

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
 import { createEngine } from '../create-engine.ts';
 import { buildGraph } from './graph.ts';
-import { withHalfProducts } from './half-products.ts';
+import { isLargeProduct, withHalfProducts } from './half-products.ts';
 import { tensorflowBackend } from './load-tensorflow.ts';
 
 const lacksThem = !readFileSync('/proc/cpuinfo', 'utf8').includes('_bf16') && 'the processor has no bfloat16';
@@ -34,11 +34,28 @@ test('large matrices are multiplied in bfloat16 and give float32, and thin ones 
 test('an engine in bfloat16 is another class, and needs a device that has such numbers', () => {
   const engine = { engine: 'tensorflow', version: '2', device: 'CPU', threads: 1, gpu: '' } as const;
   const on = (cpuFeatures: string, gpu = '') => withHalfProducts({ ...engine, cpuFeatures, gpu }).version;
-  for (const version of [on('avx2 avx512_bf16'), on('amx_bf16'), on('avx2', 'A, compute capability 12.0, 9')])
+  for (const version of [
+    on('avx2 avx512_bf16'),
+    on('amx_bf16'),
+    on('avx2', 'A, compute capability 12.0, 9'),
+    on('', 'compute capability 8.0'),
+  ])
     assert.equal(version, '2, products in bfloat16');
   assert.throws(() => on('avx2 avx512f'), {
     code: 'EngineUnavailable',
     message: /found a processor with avx2 avx512f/,
   });
+  assert.throws(() => on(''), /found a processor with no known features/);
   assert.throws(() => on('amx_bf16', 'T4, compute capability 7.5'), /found T4, .*expected a compute capability of 8/);
+});
+
+test('convolutions and their gradients take bfloat16, and no other operation but a large product does', () => {
+  const large = [{ shape: [16, 16] }, { shape: [16, 16] }];
+  const products = ['Conv2D', 'Conv2DBackpropInput', 'Conv2DBackpropFilter', 'MatMul'];
+  const types = [...products, 'DepthwiseConv2dNative', 'BatchMatMulV2', 'Add'];
+  assert.deepEqual(
+    types.filter((type) => isLargeProduct(type, large)),
+    products,
+  );
+  assert.equal(isLargeProduct('MatMul', [{ shape: [16, 16] }, { shape: [16, 15] }]), false);
 });

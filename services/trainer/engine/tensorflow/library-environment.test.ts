@@ -15,6 +15,9 @@ const inherited = {
   ONEDNN_MAX_CPU_ISA: 'AVX2',
   ONEDNN_VERBOSE: '1',
   NVIDIA_TF32_OVERRIDE: '1',
+  DNNL_MAX_CPU_ISA: 'AVX2',
+  CUBLAS_WORKSPACE_CONFIG: ':16:8',
+  CUDNN_ERRATA_JSON_FILE: 'errata.json',
 };
 const kept = { PATH: '/bin', THAW_CACHE: '/cache', TF_CPP_MIN_LOG_LEVEL: '0', ONEDNN_VERBOSE: '1' };
 const always = { TF_NUM_INTRAOP_THREADS: '2', TF_NUM_INTEROP_THREADS: '1', TF_ENABLE_ONEDNN_OPTS: '1' };
@@ -38,4 +41,20 @@ it('computes on the given card alone, the same bits each time, and takes no more
     CUBLAS_WORKSPACE_CONFIG: ':4096:8',
     TF_FORCE_GPU_ALLOW_GROWTH: 'true',
   });
+});
+
+it('keeps TensorFlow quiet by default, and leaves logs and the memory of a card to the caller', () => {
+  const own = { TF_GPU_ALLOCATOR: 'cuda_malloc_async', CUBLAS_LOGINFO_DBG: '1', CUDNN_LOGLEVEL_DBG: '3' };
+  const env: NodeJS.ProcessEnv = { ...own };
+  setEnvironment(env, { threads: 2, gpus: 0 });
+  assert.deepEqual(env, { ...own, ...always, CUDA_VISIBLE_DEVICES: '-1', TF_CPP_MIN_LOG_LEVEL: '2' });
+});
+
+it('leaves the kernels of the driver where the caller keeps them, and where there is no cache folder', () => {
+  const callers: NodeJS.ProcessEnv[] = [{ THAW_CACHE: '/cache', CUDA_CACHE_PATH: '/own' }, {}];
+  for (const env of callers) setEnvironment(env, { threads: 2, gpus: 1 });
+  assert.deepEqual(
+    callers.map(({ CUDA_CACHE_PATH }) => CUDA_CACHE_PATH),
+    ['/own', undefined],
+  );
 });

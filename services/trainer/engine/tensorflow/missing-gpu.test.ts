@@ -1,14 +1,21 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
-import { it } from 'node:test';
+import { it, type TestContext } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
+import { loadTensorflow } from './load-tensorflow.ts';
 import { whyNoGpu } from './missing-gpu.ts';
+
+const skip = await skipWithoutTensorflow();
 
 const said = [
   'I0000 00:00:1797902941.340988   10355 cpu_feature_guard.cc:227] This TensorFlow binary is optimized.',
   "W0000 00:00:1797902941.341521   10355 dso_loader.cc:55] Could not load dynamic library 'libcudnn.so.9'; dlerror: none",
   'W0000 00:00:1797902941.341522   10355 gpu_device.cc:2430] Cannot dlopen some GPU libraries. Please make sure they are there.',
   'Skipping registering GPU devices...',
+  'Cannot dlopen some GPU libraries.',
+  'failed call to cuInit: UNKNOWN ERROR (303)',
+  'Ignoring visible gpu device, which is a fourth reason',
 ];
 
 it('hears from TensorFlow why it sees no GPU, at a log level at which it says so', async (context) => {
@@ -18,7 +25,34 @@ it('hears from TensorFlow why it sees no GPU, at a log level at which it says so
   await writeFiles(folder, { 'telling.cjs': `${load} ${say}`, 'silent.cjs': load });
   assert.equal(
     await whyNoGpu({}, 'a library', path.join(folder, 'telling.cjs')),
-    "Could not load dynamic library 'libcudnn.so.9'; dlerror: none; Cannot dlopen some GPU libraries",
+    "Could not load dynamic library 'libcudnn.so.9'; dlerror: none; Cannot dlopen some GPU libraries; failed call to cuInit: UNKNOWN ERROR (303)",
   );
   assert.equal(await whyNoGpu({}, 'a library', path.join(folder, 'silent.cjs')), null);
+  assert.equal(await whyNoGpu({}, null, path.join(folder, 'telling.cjs')), null);
+});
+
+/** Loading changes the environment too, so that the test gets a copy of it. */
+function setForTest(context: TestContext, variables: NodeJS.ProcessEnv): void {
+  const { env } = process;
+  process.env = { ...env, ...variables };
+  context.after(() => {
+    process.env = env;
+  });
+}
+
+it('does not fall back to the processor where no card is left for a trainer', { skip }, async (context) => {
+  setForTest(context, { CUDA_VISIBLE_DEVICES: '' });
+  await assert.rejects(loadTensorflow({ kind: 'tensorflow', threads: 1, gpus: 1 }), {
+    code: 'EngineUnavailable',
+    message: /^trainers\.gpus is 1, but TensorFlow sees no GPU \(no card is left for this trainer\); set gpus: 0/,
+    data: { reason: 'no card is left for this trainer' },
+  });
+});
+
+it('says why there is no library', async (context) => {
+  setForTest(context, { THAW_CACHE: await temporaryFolder(context), THAW_WITHOUT_TENSORFLOW: '1' });
+  await assert.rejects(loadTensorflow({ kind: 'tensorflow', threads: 1, gpus: 0 }), {
+    code: 'SetupMissing',
+    message: 'the TensorFlow engine does not load (THAW_WITHOUT_TENSORFLOW is 1); run `thaw doctor`',
+  });
 });

@@ -40,3 +40,25 @@ for (const isTransposed of [false, true]) {
     assert.deepEqual(found, whole);
   });
 }
+
+test('pieces have a multiple of 64 columns, and only a matrix of 16 bits beyond the limit has any', {
+  skip,
+}, async (context) => {
+  await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
+  const graph = buildGraph(tensorflowBackend().library);
+  context.after(() => graph.dispose());
+  const { mock: slices } = context.mock.method(graph, 'slice');
+  const [left, right] = [
+    graph.placeholder('float32', [rows, depth]),
+    graph.placeholder('float32', [depth, columns], { half: 'BF16' }),
+  ];
+  const widthsOf = (inputs: [Node, Node], changes: Partial<typeof sizes>) => {
+    slices.resetCalls();
+    productInPieces(graph, inputs, {}, { ...sizes, ...changes });
+    return slices.calls.map(({ result }) => result?.shape[1]);
+  };
+  assert.deepEqual(widthsOf([left, right], { pieceFloats: 65 * depth }), [128, 72]);
+  assert.deepEqual(widthsOf([left, right], { pieceFloats: columns * depth }), [200]);
+  assert.deepEqual(widthsOf([left, right], { wholeFloatsMax: columns * depth }), []);
+  assert.deepEqual(widthsOf([left, graph.placeholder('float32', [depth, columns])], {}), []);
+});

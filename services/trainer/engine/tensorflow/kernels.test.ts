@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { before, describe, it } from 'node:test';
+import * as tf from '@tensorflow/tfjs-core';
+import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
+import { createEngine } from '../create-engine.ts';
+
+const skip = await skipWithoutTensorflow();
+
+/** The numbers from 1 on, in this shape. */
+const counting = (...shape: number[]) =>
+  tf.tensor(
+    Array.from({ length: tf.util.sizeFromShape(shape) }, (_, i) => i + 1),
+    shape,
+  );
+
+// biome-ignore format: a table
+const cases: readonly [what: string, compute: () => tf.Tensor | tf.Tensor[], expected: number[][]][] = [
+  ['a pool that is wider than high', () => tf.maxPool(counting(1, 2, 3, 1) as tf.Tensor4D, [1, 2], 1, 'valid'), [[2, 3, 5, 6]]],
+  ['a pool with padding', () => tf.avgPool(counting(1, 2, 3, 1) as tf.Tensor4D, [1, 2], [1, 2], 'same'), [[1.5, 3, 4.5, 6]]],
+  ['a slope below zero', () => tf.leakyRelu([-8, 3], 0.25), [[-2, 3]]],
+  ['unequal parts', () => tf.split(counting(2, 3), [1, 2], -1), [[1, 4], [2, 3, 5, 6]]],
+  ['lists of other shapes', () => [1, 2].map((length) => tf.concat([counting(length), counting(2)])), [[1, 1, 2], [1, 2, 1, 2]]],
+  ['one matrix times two', () => tf.matMul(counting(1, 1, 2), counting(2, 2, 1)), [[5, 11]]],
+  ['two matrices times one', () => tf.matMul(counting(2, 1, 2), counting(1, 2, 1)), [[5, 11]]],
+  ['no numbers at all', () => tf.neg(counting(0)), [[]]],
+];
+
+describe('TensorFlow', { skip }, () => {
+  before(() => createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 }));
+
+  for (const [what, compute, expected] of cases) {
+    it(`computes ${what}`, () => {
+      const found = tf.tidy(() => [compute()].flat().map((tensor) => [...tensor.dataSync()]));
+      assert.deepEqual(found, expected);
+    });
+  }
+
+  it('says in its own words what it cannot compute', () => {
+    assert.throws(
+      () => tf.tidy(() => tf.gather(counting(2), [5])),
+      /TensorFlow: .*indices\[0\] = 5 is not in \[0, 2\)/,
+    );
+  });
+});
