@@ -77,3 +77,9 @@ test('a head of timm for other classes is passed over, and a file without adapte
   await writeFile(adapterWeights, writeSafetensors(new Map()));
   await assert.rejects(readPeftAdapters('file:.', options), { code: 'ModelInvalid', message: /found no lora_A/ });
 });
+
+test('PEFT is told that a chat model writes texts, so that AutoPeftModelForCausalLM opens it', async (context) => {
+  const out = await temporaryFolder(context);
+  await writeForPeft(out, { ...network, job: { ...job, task: 'chat' } }, plain, network.weights);
+  assert.equal(JSON.parse(await readFile(resultFiles(out).adapterConfig, 'utf8')).task_type, 'CAUSAL_LM');
+});

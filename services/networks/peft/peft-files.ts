@@ -84,6 +84,7 @@ const savedAs = (module: string): string => module.replace(/^classifier\..*/, 'c
 
 const taskTypes: Partial<Record<ResolvedJob['task'], string>> = {
   languageModeling: 'CAUSAL_LM',
+  chat: 'CAUSAL_LM',
   textClassification: 'SEQ_CLS',
   tokenClassification: 'TOKEN_CLS',
 };
