@@ -1,49 +1,41 @@
-// Against a broker on loopback that says what a test wants, which a real one cannot be made to.
-
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
-import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { makeAuthority, makeCertificate } from '@thaw/common/certificates/make-certificates.ts';
 import type { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseServerAddress } from '@thaw/common/wire/client/server-address.ts';
-import { connectOnce } from './connection.ts';
+import { type ConnectionEvents, connectOnce } from './connection.ts';
+import { scriptedBroker } from './testing/scripted-broker.ts';
+
+function connectTo(url: string, changes: Partial<ConnectionEvents>) {
+  const unheard = { onMessage() {}, onDrain() {}, onLost() {} };
+  const usual = { name: 'trainer-0', certificates: null, connectMilliseconds: 60_000 };
+  return connectOnce(parseServerAddress(url), { ...usual, ...unheard, ...changes });
+}
 
 /** A connection to a broker that takes messages of 20,000 bytes, and answers the first ping alone. */
 async function connected(context: TestContext) {
-  context.mock.timers.enable({ apis: ['setInterval'] });
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
+  const { address, next } = await scriptedBroker(context);
   const events = new EventEmitter();
-  const connecting = connectOnce(parseServerAddress(`nats://127.0.0.1:${(server.address() as AddressInfo).port}`), {
-    ...{ name: 'trainer-0', certificates: null, connectMilliseconds: 60_000, onMessage() {}, onDrain() {} },
-    onLost: (error) => events.emit('lost', error),
-  });
-  const [broker] = (await once(server, 'connection')) as [Socket];
+  const connecting = connectTo(`nats://me:secret@${address}`, { onLost: (error) => events.emit('lost', error) });
+  const { socket: broker, hear, greet } = await next();
   const lost = once(events, 'lost').then(([error]) => error as ThawError);
   // The connection has to end while the clock is still that of this test.
-  context.after(async () => {
-    broker.destroy();
-    server.close();
-    await lost;
-  });
-  let heard = '';
-  broker
-    .on('error', () => undefined)
-    .on('data', (bytes) => {
-      heard += bytes;
-    });
-  /** Waits for these words, and returns all that has come since the last call. */
-  const hear = async (last: string): Promise<string> => {
-    while (!heard.endsWith(last)) await once(broker, 'data');
-    const all = heard;
-    heard = '';
-    return all;
-  };
-  broker.write('INFO {"max_payload":20000}\r\n');
-  await hear('PING\r\n');
-  broker.write('PONG\r\n');
-  return { connection: await connecting, broker, hear, lost };
+  context.after(() => lost);
+  // However long a broker takes for its greeting, it gets no ping before it.
+  context.mock.timers.tick(6000);
+  const hello = await greet();
+  return { connection: await connecting, broker, hear, lost, hello };
 }
+
+test('a client says once who it is, and that it wants neither receipts nor its own messages', async (context) => {
+  const { broker, hear, hello } = await connected(context);
+  const [, fields = '{}'] = /^CONNECT (.+)\r\nPING\r\n$/.exec(hello) ?? [];
+  const { name, user, pass, verbose, echo } = JSON.parse(fields);
+  assert.deepEqual([name, user, pass, verbose, echo], ['trainer-0', 'me', 'secret', false, false]);
+  broker.write('INFO {}\r\nPING\r\n');
+  assert.equal(await hear('PONG\r\n'), 'PONG\r\n');
+});
 
 test('messages of any length up to the limit of the broker are sent whole, and longer ones not at all', async (context) => {
   const { connection, hear } = await connected(context);
@@ -87,3 +79,44 @@ for (const [said, fatal] of [
     await flushing;
   });
 }
+
+test('a refusal that cannot be mended ends the connection at once, and any other leaves it up', async (context) => {
+  const { connection, broker } = await connected(context);
+  const flushedAfter = (said: string): Promise<void> => {
+    const flushing = connection.flush();
+    broker.write(`-ERR '${said}'\r\nPONG\r\n`);
+    return flushing;
+  };
+  await flushedAfter('Invalid Subject');
+  await assert.rejects(flushedAfter('Authorization Violation'), { data: { fatal: true } });
+});
+
+for (const [said, code, message] of [
+  ['MSG to 1 1048577', 'BrokerLost', /; payloads end at 1048576$/],
+  ['INFO no JSON', 'Internal', /^SyntaxError: /],
+] as const) {
+  test(`"${said}" cannot be read, and ends the connection`, async (context) => {
+    const { broker, lost } = await connected(context);
+    broker.end(`${said}\r\n`);
+    assert.equal((await lost).code, code);
+    assert.match((await lost).message, message);
+  });
+}
+
+test('a line that breaks is worth another try', async (context) => {
+  const { broker, lost } = await connected(context);
+  broker.resetAndDestroy();
+  assert.deepEqual([(await lost).code, (await lost).data.fatal], ['BrokerLost', undefined]);
+});
+
+test("a server that shows a trainer's certificate is no broker, and not worth another try", async (context) => {
+  const validity = { from: new Date(), days: 1 };
+  const authority = await makeAuthority(validity);
+  const keys = await makeCertificate(authority, { role: 'trainer', job: null }, validity);
+  const { address } = await scriptedBroker(context, keys);
+  await assert.rejects(connectTo(`tls://${address}`, { certificates: { ...keys, ca: authority.cert } }), {
+    code: 'BrokerLost',
+    message: /showed a trainer's certificate; expected that of a broker/,
+    data: { fatal: true },
+  });
+});

@@ -23,7 +23,7 @@ test('messages and lines come out alike, however the bytes are cut', () => {
   const large = 'x'.repeat(40_000);
   const text = `PING\r\nMSG a.b 7 5\r\nhe\r\nl\r\nMSG a.b 8 reply.to 0\r\n\r\nMSG c 9 40000\r\n${large}\r\n+OK\r\n`;
   const expected = ['PING', '7: he\r\nl', '8: ', `9: ${large}`, '+OK'];
-  for (const pieceBytes of [1e6, 5000, 7]) assert.deepEqual(read(text, pieceBytes), expected);
+  for (const pieceBytes of [1e6, 5000, 7, 5]) assert.deepEqual(read(text, pieceBytes), expected);
 });
 
 test('a payload above the limit, and a line without an end, are refused', () => {

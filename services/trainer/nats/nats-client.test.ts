@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
+import { withoutPauses } from '@thaw/cli/testing/scripted-processes.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { natsServerFile, startNatsServer } from '../../../test/support/nats-server.ts';
 import { connectNats } from './nats-client.ts';
+import { scriptedBroker } from './testing/scripted-broker.ts';
 
 const file = natsServerFile();
 const skip = file ? false : 'nats-server is missing: run ./thaw doctor';
@@ -43,6 +45,86 @@ it('gives a slow broker more time with each attempt', { skip }, async (context) 
   assert.ok(connections() > 2, `${connections()} connections`);
   await client.close();
   await server.stop();
+});
+
+/** A client that begins to connect to a scripted broker, and that tries again for so long, without pauses. */
+async function connecting(context: TestContext, reconnectMilliseconds = 60_000) {
+  withoutPauses(context);
+  const { address, next } = await scriptedBroker(context);
+  const [told, events] = [[] as string[], new EventEmitter()];
+  const client = connectNats({
+    ...{ url: `nats://${address}`, name: 'trainer-0', connectMilliseconds: 60_000, reconnectMilliseconds },
+    onLost: ({ message }) => events.emit('lost', told.push(message)),
+    onDrain: () => told.push('drained'),
+  });
+  return { client, address, next, told, lost: once(events, 'lost'), first: await next() };
+}
+
+async function connected(context: TestContext, reconnectMilliseconds?: number) {
+  const { client, ...rest } = await connecting(context, reconnectMilliseconds);
+  await rest.first.greet();
+  return { ...rest, client: await client };
+}
+
+it('renews its subscriptions after a loss, drops what is published meanwhile, and wakes senders', async (context) => {
+  const { client, first, next, told } = await connected(context);
+  const unsubscribe = client.subscribe('old', () => told.push('old'));
+  client.subscribe('kept', (payload) => told.push(`kept ${Buffer.from(payload)}`));
+  unsubscribe();
+  assert.equal(client.publish('to', [Buffer.from('a')]), true);
+  assert.equal(await first.hear('a\r\n'), 'SUB old 1\r\nSUB kept 2\r\nUNSUB 1\r\nPUB to 1\r\na\r\n');
+  first.socket.destroy();
+  (await next()).socket.destroy();
+  const third = await next();
+  assert.deepEqual([client.publish('to', [Buffer.from('b')]), told], [false, []]);
+  const flushing = client.flush();
+  await third.greet();
+  assert.equal(await third.hear('PING\r\n'), 'SUB kept 2\r\nPING\r\n');
+  third.socket.write('MSG old 1 1\r\nc\r\nMSG kept 2 1\r\nd\r\nPONG\r\n');
+  await flushing;
+  third.socket.destroy();
+  await client.close();
+  assert.deepEqual(told, ['drained', 'kept d']);
+});
+
+const goneForGood = { code: 'BrokerLost', message: 'no connection to NATS' };
+
+it('says why the connection was lost, and why no new one came about in time', async (context) => {
+  const { client, address, first, next, told, lost } = await connected(context, 0);
+  first.socket.end();
+  (await next()).socket.end("-ERR 'Too Many'\r\n");
+  await lost;
+  const reasons = "the broker closed the connection; then not reachable for N s: the broker says -ERR 'Too Many'";
+  assert.equal(told.join().replace(/\d+\.\d s/, 'N s'), `NATS at ${address}: ${reasons}`);
+  await assert.rejects(client.flush(), goneForGood);
+});
+
+it('does not try again where the broker has turned it out', async (context) => {
+  const { client, first, told, lost } = await connected(context);
+  first.socket.end("-ERR 'Authorization Violation'\r\n");
+  await lost;
+  assert.deepEqual(told, ["the broker says -ERR 'Authorization Violation'"]);
+  await assert.rejects(client.flush(), goneForGood);
+});
+
+it('does not try again where the broker does not let it in', async (context) => {
+  const { client, first } = await connecting(context);
+  first.socket.end("-ERR 'Authorization Violation'\r\n");
+  await assert.rejects(client, {
+    message: /^NATS at [\d.:]+: not reachable for \d+\.\d s: .+Authorization Violation'$/,
+  });
+});
+
+it('gives up a connection that comes about after it was closed', async (context) => {
+  const { client, first, next, told } = await connected(context);
+  client.subscribe('subject', () => undefined);
+  first.socket.destroy();
+  const second = await next();
+  await client.close();
+  await second.greet();
+  assert.equal(await second.hear('\r\n'), 'PING\r\n');
+  await once(second.socket.end('PONG\r\n'), 'close');
+  assert.deepEqual([client.publish('to', []), told], [false, []]);
 });
 
 /**
