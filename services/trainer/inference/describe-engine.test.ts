@@ -1,9 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import * as tf from '@tensorflow/tfjs-core';
 import { describeEngine } from './describe-engine.ts';
 
 test('an engine that uses no GPU is described without one, and has no reason to give', async () => {
   const { engineClass, withoutGpu } = await describeEngine('cpu');
   const { engine, device, threads, gpu } = engineClass;
   assert.deepEqual([engine, device, threads, gpu, withoutGpu], ['cpu', 'CPU', 1, '', null]);
+});
+
+test('an engine that loads and computes nonsense is refused', async (context) => {
+  await describeEngine('cpu');
+  context.mock.method(tf.getKernel('BatchMatMul', 'cpu'), 'kernelFunc', () => tf.tensor2d([[7]]));
+  await assert.rejects(describeEngine('cpu'), {
+    code: 'EngineUnavailable',
+    message: 'engine "cpu" multiplied [1, 2] by [3, 4] to 7; expected 11',
+  });
 });

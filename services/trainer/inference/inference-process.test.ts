@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { type ScriptedProcess, scriptedModels } from '@thaw/cli/testing/scripted-processes.ts';
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
 import { type TinyResult, writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
@@ -100,6 +101,51 @@ describe('throws', () => {
     );
   });
 });
+
+const itEnds = 'the process that runs the model';
+const endings: readonly (readonly [
+  how: string,
+  end: (child: ScriptedProcess) => unknown,
+  code: string,
+  message: string | RegExp,
+])[] = [
+  [
+    'is killed',
+    (child) => child.kill('SIGKILL'),
+    'OutOfMemory',
+    /by SIGKILL: .*because memory was short.*; give it more memory$/,
+  ],
+  ['crashes', (child) => child.kill('SIGSEGV'), 'EngineUnavailable', `${itEnds} was ended by SIGSEGV`],
+  [
+    'meets an unknown instruction',
+    (child) => child.kill('SIGILL'),
+    'EngineUnavailable',
+    /by SIGILL \(this processor lacks instructions/,
+  ],
+  [
+    'says many lines',
+    (child) => child.end(3, { stderr: 'a\nb\nc\nd\n' }),
+    'EngineUnavailable',
+    `${itEnds} ended with exit code 3: b / c / d`,
+  ],
+  [
+    'says a long line',
+    (child) => child.end(3, { stderr: `forgotten ${'a'.repeat(4000)}` }),
+    'EngineUnavailable',
+    /code 3: aaa/,
+  ],
+  ['cannot be started', (child) => child.emit('error', new Error('EAGAIN')), 'EngineUnavailable', 'no process: EAGAIN'],
+];
+
+for (const [how, end, code, message] of endings) {
+  it(`tells whoever waits for an answer that the process ${how}`, async (context) => {
+    const children = scriptedModels(context, { prepare: () => new Promise(() => end(children[0] as ScriptedProcess)) });
+    await assert.rejects(
+      withInference(aModel(), {}, ({ prepare }) => prepare()),
+      { code, message },
+    );
+  });
+}
 
 /** Processes that this one has started, as the kernel lists them. */
 async function children(): Promise<string[]> {

@@ -3,8 +3,10 @@ import { test } from 'node:test';
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
 import type { RowReader } from '@thaw/common/modalities/modality.ts';
 import type { StageProgram } from '../engine/engine.ts';
-import { answerLong } from './long-samples.ts';
-import type { SizedNetwork } from './sized-networks.ts';
+import { answerLong, answerWindows } from './long-samples.ts';
+import type { Notice } from './messages.ts';
+import { predictLong } from './model-runner.ts';
+import type { SizedNetwork, SizedNetworks } from './sized-networks.ts';
 
 const windowing = { seconds: 2, count: 8, settings: {} };
 const blockSize = 3;
@@ -13,17 +15,18 @@ const blockSize = 3;
 function networkOf(seconds: number | 'unreadable', isBad: (window: number) => boolean = () => false) {
   const read: number[] = [];
   const reader: Pick<RowReader, 'rowBytes' | 'secondsOf' | 'read'> = {
-    rowBytes: 1,
+    rowBytes: 2,
     secondsOf: async () => seconds,
     async read({ stretch }) {
       const window = (stretch?.start ?? 0) / windowing.seconds;
       read.push(window);
       if (isBad(window)) throw new BadSample('damaged');
-      return Uint8Array.of(window + 1);
+      return Uint8Array.of(window, 1);
     },
   };
   const program: Pick<StageProgram, 'features' | 'answers'> = {
-    features: (rows) => Float32Array.from(rows),
+    features: (rows) =>
+      Float32Array.from({ length: blockSize }, (_, row) => Number(rows[2 * row]) + Number(rows[2 * row + 1])),
     answers: (features) =>
       features.map((own, i) => {
         const place = i % windowing.count;
@@ -51,4 +54,45 @@ test('a damaged window is passed over, and a video without any other is refused'
   assert.deepEqual([...found], [1, 4, 7, 7]);
   await assert.rejects(answerLong(networkOf(8, () => true).network, windowing, ask), /damaged/);
   await assert.rejects(answerLong(networkOf('unreadable').network, windowing, ask), /does not say how long/);
+});
+
+test('a last window counts where half of it is there, and the shortest video has one', async () => {
+  for (const [seconds, windows] of [
+    [0.1, 1],
+    [4.9, 2],
+    [5, 3],
+  ] as const) {
+    assert.equal((await answerLong(networkOf(seconds).network, windowing, ask)).length, windows, `${seconds} s`);
+  }
+});
+
+test('a defect in reading a window is not taken for damage', async () => {
+  const { network } = networkOf(8, (window) => window === 1 && assert.fail('a defect'));
+  await assert.rejects(answerLong(network, windowing, ask), /a defect/);
+});
+
+test('parts overlap by half, and answer for the windows in their middle', () => {
+  // A window has two features, the second of which is its number. It answers with that and with its place in the part.
+  const features = Array.from({ length: 9 }, (_, window) => Float32Array.of(-1, window));
+  const answers = (rows: Float32Array) => rows.map((value, i) => (i % 2 === 1 ? value : (i / 2) % 5));
+  const found = answerWindows({ answers } as StageProgram, { features, blockSize: 2, count: 5 });
+  const places = [0, 1, 2, 3, 1, 2, 3, 1, 2];
+  assert.deepEqual(
+    [...found],
+    places.flatMap((place, window) => [place, window]),
+  );
+});
+
+test('long samples are predicted with their progress, and those that cannot be read are told apart', async () => {
+  const networks = { usual: networkOf(8).network } as SizedNetworks;
+  const notices: Notice[] = [];
+  const samples = ['/no/such/match.mp4', new Uint8Array()];
+  assert.deepEqual(await predictLong(networks, windowing, { samples, tell: (notice) => notices.push(notice) }), [
+    { kind: 'unreadable', reason: 'does not exist' },
+    { kind: 'predicted', outputs: Float32Array.of(3, 6, 9, 7) },
+  ]);
+  assert.deepEqual(
+    notices,
+    [3, 4].map((done) => ({ kind: 'progress', phase: 'features', done, total: 4 })),
+  );
 });

@@ -12,11 +12,13 @@ import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
 import { atTemperature } from '@thaw/common/objectives/one-class/temperature.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { EvaluatedPart__Output } from '@thaw/proto/gen/thaw/v1/EvaluatedPart.ts';
+import sharp from 'sharp';
 import { pictureSettingsOf } from '../../../test/support/fixtures/picture-settings.ts';
 import { type TinyResult, writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { createEngine } from '../engine/create-engine.ts';
+import { drawnPixels, drawnWeights, smallGraph, smallPreprocessing, smallSide } from '../testing/small-network.ts';
 import type { LabelledSamples, Notice } from './messages.ts';
-import { type ModelRunner, openModel } from './model-runner.ts';
+import { type ModelRunner, openModel, usefulRows } from './model-runner.ts';
 
 let folder = '';
 let result: TinyResult;
@@ -144,6 +146,47 @@ it('fails on a file that is not there, because that is no property of the sample
     { code: 'SourceNotFound', message: /\/gone\.png cannot be read/ },
   );
 });
+
+it('gives each picture the mean of the answers to its own crops', async () => {
+  /** Square pictures, one below the other. */
+  const picture = (...ids: string[]): Promise<Uint8Array> => {
+    const raw = { width: smallSide, height: ids.length * smallSide, channels: 3 } as const;
+    return sharp(Buffer.concat(ids.map(drawnPixels)), { raw })
+      .png()
+      .toBuffer();
+  };
+  const { predict } = await openModel({
+    ...{ graph: smallGraph(), weights: drawnWeights(smallGraph()), task: 'imageClassification', engine: 'cpu' },
+    ...{ preprocessing: { ...smallPreprocessing, resize: 'crop' }, loss: plainCrossEntropy, temperature: 1 },
+    testViews: { clips: 1, crops: 2 },
+  });
+  const found = await predict([await picture('a'), await picture('a', 'b'), await picture('b')], true);
+  const [a = [], both = [], b = []] = found.map((one) => (one.kind === 'predicted' ? [...one.outputs] : []));
+  assert.notDeepEqual(a, b);
+  assert.deepEqual(
+    both,
+    a.map((one, i) => Math.fround((one + (b[i] as number)) / 2)),
+  );
+});
+
+const costs: readonly (readonly [what: string, milliseconds: Readonly<Record<number, number>>, rows: number[]])[] = [
+  ['a large network', { 1: 15, 8: 15, 32: 15 }, [1]],
+  ['one that gains from every block', { 1: 14, 8: 8 * 11, 32: 32 * 7 }, [32, 8, 1]],
+  ['one that gains too little from the large block', { 1: 10, 8: 8 * 8.5, 32: 32 * 8.6 }, [8, 1]],
+];
+
+for (const [what, milliseconds, expected] of costs) {
+  it(`computes blocks of ${expected.join(', ')} rows for whoever waits for ${what}`, (context) => {
+    const known = new Set<number>();
+    let used = 0;
+    context.mock.method(process, 'cpuUsage', () => ({ user: 500 * used, system: 500 * used }));
+    const found = usefulRows((rows) => {
+      used = known.has(rows) ? (milliseconds[rows] as number) : 5000;
+      known.add(rows);
+    });
+    assert.deepEqual(found, expected);
+  });
+}
 
 async function sumsOfPredictions(): Promise<{ confusion: number[]; lossSum: number }> {
   const confusion = new Array<number>(9).fill(0);

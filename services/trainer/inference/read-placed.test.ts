@@ -34,3 +34,13 @@ test('an error that says nothing about the sample is thrown', async () => {
     await assert.rejects(failing, error);
   }
 });
+
+test('a file that is forbidden or too large is told with its reason', async () => {
+  for (const [fields, reason] of [
+    [{ code: 'EACCES', syscall: 'open' }, 'may not be read (no permission)'],
+    [{ code: 'ERR_FS_FILE_TOO_LARGE' }, 'cannot be read: over 2 GiB'],
+  ] as const) {
+    const error = Object.assign(new Error('over 2 GiB'), fields);
+    assert.equal(await ofContent(networksThat(false), new Uint8Array(), () => Promise.reject(error)), reason);
+  }
+});

@@ -3,7 +3,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/model/graph.ts';
-import { smallFloatsMax } from '@thaw/common/tensors/large-tensor.ts';
+import { type FilePlace, largeTensor, smallFloatsMax } from '@thaw/common/tensors/large-tensor.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
@@ -26,4 +26,19 @@ test('a large tensor travels as its place in an open file, also one that is gone
   const { shape, data } = asReceived({ ...sent, place: { ...sent.place, file: here } });
   assert.deepEqual({ shape, data }, transposed(large));
   assert.deepEqual(asReceived(asSent(weights.get('small') as Tensor, descriptors)), small);
+});
+
+test('each file is inherited once, and a large tensor that lies in none travels with its values', () => {
+  const lyingIn = (descriptor?: number): Tensor => {
+    const place = descriptor && ({ file: { descriptor } } as FilePlace);
+    return largeTensor([1], { type: 'F16', ...(place && { place }) }, () => Float32Array.of(7));
+  };
+  const weights = new Map([30, 20, 30, undefined].map((descriptor, i) => [`${i}`, lyingIn(descriptor)]));
+  const descriptors = descriptorsOf(weights);
+  const sent = Array.from(weights.values(), (tensor) => asSent(tensor, descriptors));
+  assert.deepEqual(descriptors, [30, 20]);
+  assert.deepEqual(
+    sent.map((one) => ('place' in one ? one.place.file.descriptor : [...one.data])),
+    [4, 5, 4, [7]],
+  );
 });

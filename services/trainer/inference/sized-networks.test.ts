@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import { writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
 import { tinyTextModel } from '../testing/prepared-tiny-job.ts';
 import type { Notice, Prediction } from './messages.ts';
@@ -62,5 +63,21 @@ test('texts of all lengths are evaluated with their own labels, and those that a
   assert.deepEqual(
     notices.filter(({ kind }) => kind !== 'progress'),
     [{ kind: 'textsCut', texts: 1, of: 5, read: 48 }],
+  );
+});
+
+test('a text that cannot be read is told once, and no cut is told where there is none', { skip }, async () => {
+  await writeFiles(folder, { empty: '', short: 'short' });
+  const ids = ['empty', 'short'];
+  const notices: Notice[] = [];
+  const labelled = { ids, files: ids.map((id) => path.join(folder, id)), labels: [0, 1] };
+  const { parts } = await runner.evaluate(labelled, (notice) => notices.push(notice));
+  assert.deepEqual(
+    parts.map(({ count, badSamples }) => [count, badSamples]),
+    [[1, 1]],
+  );
+  assert.deepEqual(
+    notices.filter(({ kind }) => kind !== 'progress'),
+    [{ kind: 'badSample', id: 'empty', reason: 'the text is empty' }],
   );
 });

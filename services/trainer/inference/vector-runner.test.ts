@@ -3,17 +3,22 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
+import { viewedBytesMax } from '@thaw/common/data/sample-file.ts';
+import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { partitionFor } from '@thaw/common/model/stages/partition.ts';
 import { lastTokenStates, upToVector, type VectorPlace, wholePrefix } from '@thaw/common/model/vector-place.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { prefixKey, weightDigests } from '../cache/prefix-key.ts';
 import { createEngine } from '../engine/create-engine.ts';
+import type { EngineClass } from '../engine/engine.ts';
 import { tinyTextModel } from '../testing/prepared-tiny-job.ts';
 import { drawnPixels, drawnWeights, smallGraph, smallPreprocessing, smallSide } from '../testing/small-network.ts';
 import type { Embedded, VectorModel } from './messages.ts';
-import { openVectors } from './vector-runner.ts';
+import { keyOf, levelOf, openVectors } from './vector-runner.ts';
 
 const layer = 'backbone/block1_relu';
 const ofPictures: VectorModel = {
@@ -95,6 +100,30 @@ test('a vector is found again by the content of its sample, and by another proce
     const { embed } = await openVectors(other);
     assert.deepEqual(areKept((await Promise.all([embed([a]), embed([b])])).flat()), [false, isKept]);
   }
+});
+
+const engineClass = { engine: 'cpu' } as EngineClass;
+
+test("a vector that is the boundary of a job has the key of the job's features", () => {
+  const [graph, { weights, preprocessing }] = [smallGraph(), ofPictures];
+  const facts = { graph, preprocessing, engineClass, blockSize: 32, rules: pictures.rules };
+  const key = prefixKey(facts, partitionFor(graph, ['head/dense/kernel']), weightDigests(weights));
+  const model = { ...placed(ofPictures, { layer: 'head/pool' }), graph: upToVector(graph, 'head/pool') };
+  assert.deepEqual(levelOf(model, engineClass, 32), { key, name: 'head/pool', rowBytes: 8 * 4 });
+});
+
+test('the vectors of texts have the same key wherever the tokenizer lies', () => {
+  const moved = { ...ofTexts, preprocessing: { ...ofTexts.preprocessing, tokenizer: 'elsewhere' } };
+  assert.deepEqual(levelOf(moved, engineClass, 32), levelOf(ofTexts, engineClass, 32));
+});
+
+test('a video is known by its bytes wherever they lie, unless it is too large to be read for that', async () => {
+  await writeFiles(folder, { video: 'abc', archive: '..abc.' });
+  const [file, archive] = [path.join(folder, 'video'), path.join(folder, 'archive')];
+  const key = await keyOf(Buffer.from('abc'));
+  const contents = [file, { file: archive, offset: 2, bytes: 3 }, { file, offset: 0, bytes: viewedBytesMax + 1 }];
+  assert.deepEqual(await Promise.all(contents.map(keyOf)), [key, key, null]);
+  assert.notEqual(await keyOf(archive), key);
 });
 
 test('a vector that is no number is not given out', async () => {

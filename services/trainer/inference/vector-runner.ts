@@ -72,7 +72,7 @@ export async function openVectors(model: VectorModel): Promise<VectorRunner> {
 }
 
 /** The level of the pooled vectors, before they are normalised. */
-function levelOf(model: VectorModel, engineClass: EngineClass, blockSize: number): Level {
+export function levelOf(model: VectorModel, engineClass: EngineClass, blockSize: number): Level {
   const { graph, weights, place, cacheDirectory } = model;
   const { rules, standsInLists } = modalityOf(model.task);
   const partition = wholePrefix(graph);
@@ -126,7 +126,7 @@ function changedText(bytes: Uint8Array, { texts }: VectorPlace): Uint8Array {
 }
 
 /** The key of a sample; null for a video that is too large to be read for it. */
-async function keyOf(content: Content): Promise<string | null> {
+export async function keyOf(content: Content): Promise<string | null> {
   if (content instanceof Uint8Array) return plainSampleKey(contentOf(content));
   const piece = typeof content === 'string' ? { file: content, bytes: (await stat(content)).size } : content;
   return piece.bytes > viewedBytesMax ? null : keyOf(await readSampleFile({ ...piece, content: undefined }));

@@ -12,11 +12,12 @@ const [end, places] = [256, 24];
 const template = '{% for one in messages %}{{ one.role[0] }}:{{ one.content }};{% endfor %}a:';
 
 /** A model with a token for each byte that says these words and then ends, whatever it reads. */
-async function saying(context: TestContext, words: string, chat?: ChatSettings) {
+async function saying(context: TestContext, words: string, chat?: ChatSettings, files = {}) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, {
     tokenizer: JSON.stringify(byteTokenizer()),
     config: JSON.stringify({ tokenizer_class: 'GPT2Tokenizer', eos_token: '<|endoftext|>', chat_template: template }),
+    ...files,
   });
   const tokenizer = { tokenizer: path.join(folder, 'tokenizer'), config: path.join(folder, 'config') };
   let reads: (readonly number[])[] = [];
@@ -65,6 +66,11 @@ test('no beginning is the end of a text before, and of one that fills the model 
   const [fitting, full] = [await write(letters.slice(1)), await write(letters)];
   assert.deepEqual([fitting.given, fitting.others], [letters.slice(1), []]);
   assert.deepEqual([full.given, full.others], ['mnopqrstuvwx', [{ kind: 'textCut', tokens: 24, kept: 12 }]]);
+});
+
+test('a model without an end token needs a beginning', async (context) => {
+  const write = await saying(context, 'a', undefined, { config: JSON.stringify({ eos_token: '<unknown>' }) });
+  await assert.rejects(write(''), { code: 'DataInvalid', message: 'found no text; expected how it begins' });
 });
 
 test('a question is asked by the template, and the next turn spares what was read', async (context) => {

@@ -27,3 +27,10 @@ for (const [what, choice, expected] of [
     }
   });
 }
+
+it('takes the first of equally probable tokens, and draws nothing at temperature 0', () => {
+  const even = Float32Array.of(0, 2, 2, 2, 1);
+  const stream = keyedStream(1, 'generate', 'test');
+  assert.equal(chooseToken(even, { temperature: 1, topP: 0.01 }, stream), 1);
+  assert.equal(chooseToken(even, { temperature: 0, topP: 1 }, { ...stream, uniform: () => assert.fail('drawn') }), 1);
+});

@@ -34,3 +34,23 @@ it('writes an answer to its end, at most as many tokens as a row has, and shows 
   const [text] = await completePrompts(counting, { ...asked, prompts: [{ tokens: [1] }], settings: { tokens: 60 } });
   assert.equal(text?.tokens?.length, 48, 'a text has no end');
 });
+
+const threePrompts = {
+  ...{ seed: 1, self: 0, members: 1, board: { tick: () => undefined }, checkpoint: async () => undefined },
+  prompts: [{ tokens: [6] }, { tokens: [7] }, { tokens: [8] }],
+  settings: { tokens: 60, chat: { end } },
+};
+
+it('leaves each prompt to one member, in turn', async () => {
+  const ofMember = (self: number) => completePrompts(counting, { ...threePrompts, self, members: 2 });
+  assert.deepEqual(await ofMember(0), [
+    { prompt: 0, tokens: [7, 8, end] },
+    { prompt: 2, tokens: [end] },
+  ]);
+  assert.deepEqual(await ofMember(1), [{ prompt: 1, tokens: [8, end] }]);
+});
+
+it('ends as soon as the work is no longer wanted', async () => {
+  const checkpoint = () => Promise.reject(new Error('superseded'));
+  await assert.rejects(completePrompts(counting, { ...threePrompts, checkpoint }), /superseded/);
+});

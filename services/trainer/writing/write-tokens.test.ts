@@ -62,3 +62,45 @@ test('in conversations only what follows the common beginning is read', () => {
   assert.deepEqual(readFor(long), [0, 'restart', long.join(' '), ...grown]);
   assert.deepEqual(readFor([5, 7]), [1, 'keep 1', '7', 'keep 2', '8'], 'a short one takes over the larger reader');
 });
+
+test('a reader that is far too large is given up, and outside of conversations every larger one', () => {
+  const cases = [
+    [false, [256, 128], ['open 256', 'open 128']],
+    [true, [2048, 1], ['open 2048']],
+    [true, [2049, 1], ['open 4096', 'open 512']],
+  ] as const;
+  for (const [isTalking, lengths, opened] of cases) {
+    const { did, model } = counting(8192);
+    const keeping = withKeptReader(model, { isTalking });
+    for (const places of lengths) keeping.generator({ places }).read(Array<number>(places).fill(1));
+    assert.deepEqual(
+      did.filter((one) => one.startsWith('open')),
+      opened,
+    );
+  }
+});
+
+test('a kept reader that is begun again forgets all but the common tokens', () => {
+  const { did, model } = counting(100);
+  const reader = withKeptReader(model, { isTalking: false }).generator({ places: 4 });
+  reader.read([1, 2, 3]);
+  reader.restart(1);
+  reader.read([7]);
+  reader.restart();
+  reader.read([8]);
+  assert.deepEqual(did, ['open 100', 'restart', '1 2 3', 'keep 1', '7', 'restart', '8']);
+});
+
+test('after a text that could not be read, only its beginning is taken for known', () => {
+  const { model } = counting(100);
+  const generator: EngineModel['generator'] = (options) => {
+    const reader = model.generator(options);
+    return { ...reader, read: (tokens) => (tokens.includes(9) ? assert.fail('no memory') : reader.read(tokens)) };
+  };
+  const keeping = withKeptReader({ ...model, generator }, { isTalking: true });
+  const read = (...tokens: number[]) => keeping.generator({ places: 10 }).read(tokens);
+  read(1, 2, 3);
+  assert.throws(() => read(1, 2, 4, 9), /no memory/);
+  read(1, 2, 3, 5);
+  assert.equal(keeping.spared(), 2);
+});

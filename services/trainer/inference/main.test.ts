@@ -1,0 +1,94 @@
+// The program of the inference process, run in this one. The test plays its parent.
+
+import assert from 'node:assert/strict';
+import { EventEmitter, once } from 'node:events';
+import path from 'node:path';
+import { after, before, test } from 'node:test';
+import type { Weights } from '@thaw/common/model/graph.ts';
+import { upToVector } from '@thaw/common/model/vector-place.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { withTargets } from '@thaw/common/tasks.ts';
+import { transformerFacts } from '@thaw/networks/transformers/families.ts';
+import type { TextFacts } from '@thaw/networks/transformers/family.ts';
+import { textGraph } from '@thaw/networks/transformers/text-graph.ts';
+import { madeWeights } from '../../../test/support/fixtures/made-network.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { byteTokenizer } from '../../../test/support/fixtures/tiny-texts.ts';
+import { drawnWeights, smallGraph, smallPreprocessing } from '../testing/small-network.ts';
+import type { FromInference, Notice, Request } from './messages.ts';
+import { asSent } from './sent-weights.ts';
+
+const channel = new EventEmitter();
+const notices: (readonly [number, Notice])[] = [];
+const ownSend = Object.getOwnPropertyDescriptor(process, 'send');
+
+before(async () => {
+  const own: EventEmitter = process;
+  const known = ['SIGINT', 'disconnect', 'message'].map((event) => [event, own.listeners(event)] as const);
+  await import('./main.ts');
+  for (const [event, listeners] of known) {
+    for (const added of own.listeners(event).filter((one) => !listeners.includes(one)) as (() => void)[]) {
+      own.off(event, added);
+      channel.on(event, added);
+    }
+  }
+  process.send = (message: FromInference) =>
+    message.kind === 'notice'
+      ? notices.push([message.number, message.notice]) > 0
+      : channel.emit(`${message.number}`, message);
+});
+after(() => (ownSend ? Object.defineProperty(process, 'send', ownSend) : Reflect.deleteProperty(process, 'send')));
+
+async function ask(number: number, request: Request, weights: Weights = new Map()) {
+  for (const [name, tensor] of weights) channel.emit('message', { kind: 'weight', name, tensor: asSent(tensor, []) });
+  channel.emit('message', { kind: 'request', number, request });
+  const [answer] = await once(channel, `${number}`);
+  return answer.reply ?? answer;
+}
+
+test('a request that fails is answered under its number, with code and message', async () => {
+  for (const request of [{ kind: 'prepare' }, { kind: 'embed', samples: [] }] as const) {
+    const { message, ...rest } = await ask(7, request);
+    assert.deepEqual(rest, { number: 7, kind: 'failed', code: 'Internal' });
+    assert.match(message, /a model is opened first/);
+  }
+});
+
+test('a network is opened for vectors with the weights that came ahead', async () => {
+  const place = { layer: 'backbone/block1_relu', pooling: 'mean', isNormalised: false } as const;
+  const graph = upToVector(smallGraph(), place.layer);
+  const settings = { task: 'imageClassification', preprocessing: smallPreprocessing, loss: plainCrossEntropy } as const;
+  const model = { ...settings, graph, place, engine: 'cpu', cacheDirectory: null } as const;
+  const { kind, engineClass } = await ask(1, { kind: 'openVectors', model }, drawnWeights(graph));
+  assert.deepEqual([kind, engineClass.engine], ['opened', 'cpu']);
+  const embedded = [{ kind: 'unreadable', reason: 'does not exist' }];
+  assert.deepEqual(await ask(2, { kind: 'embed', samples: ['/no/such.png'] }), { kind: 'embedded', embedded });
+});
+
+test('a stop ends the text that is being written, and not the next one', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { tokenizer: JSON.stringify(byteTokenizer()), config: '{}' });
+  const tokenizer = { tokenizer: path.join(folder, 'tokenizer'), config: path.join(folder, 'config') };
+  const config = {
+    ...{ model_type: 'llama', num_hidden_layers: 1, num_attention_heads: 2, hidden_size: 8, intermediate_size: 8 },
+    ...{ vocab_size: 128, max_position_embeddings: 8, tie_word_embeddings: true },
+  };
+  const facts = transformerFacts(config, 'config.json') as TextFacts;
+  const graph = withTargets(textGraph(facts, { places: 8, isPooled: false }), 'languageModeling');
+  const settings = { task: 'languageModeling', loss: { kind: 'nextToken' }, temperature: 1, engine: 'cpu' } as const;
+  const model = { ...settings, graph, preprocessing: { tokens: 8, tokenizer } };
+  await ask(1, { kind: 'open', model }, madeWeights(graph, 'F32'));
+  const request = { text: 'a', tokens: 3, seed: 1, temperature: 0, topP: 1 };
+  const stopped = ask(2, { kind: 'generate', request });
+  channel.emit('message', { kind: 'stop' });
+  assert.equal((await stopped).written.tokens, 1);
+  const { text } = (await ask(3, { kind: 'generate', request })).written;
+  const told = [[2, text[0]], ...Array.from(text, (letter) => [3, letter])];
+  assert.deepEqual([text.length, notices], [3, told.map(([number, text]) => [number, { kind: 'written', text }])]);
+  const answer = [...Buffer.from(text)];
+  const { likeliest } = await ask(4, { kind: 'likeliest', written: { question: [97], answer, listed: 1 } });
+  assert.deepEqual(
+    likeliest.flat().map(([token]: number[]) => token),
+    answer,
+  );
+});
