@@ -80,3 +80,23 @@ test('figures of steps are served from the first step on', async () => {
   );
   assert.deepEqual(found, [0.5, 0.25, 3, 4, 6, 7, 0.75, 1, 9, 4]);
 });
+
+test('the time and the samples of the first pass are served, and no phase seems to shrink', async () => {
+  const registry = new Registry();
+  const board = progressBoard(newBoardBuffer());
+  let featureSeconds = 5;
+  trainerMetrics(registry, { ...board, seconds: (phase) => (phase === 'features' ? featureSeconds : 1) });
+  board.set({ ticks: 2, prepared: 64, waitedSeconds: 0.25, allWaitedSeconds: 1.5 });
+  const expected = {
+    ticks: 2,
+    samples_prepared_total: 64,
+    sample_wait_seconds_total: 1.5,
+    'features_computed_total{from="pixels"}': 0,
+    'phase_seconds_total{phase="features"}': 5,
+    'phase_seconds_total{phase="idle"}': 1,
+  };
+  for (const [name, value] of Object.entries(expected)) {
+    assert.equal(await valueIn(registry, `thaw_trainer_${name}`), value, name);
+    featureSeconds = 4;
+  }
+});

@@ -116,7 +116,8 @@ test('training gives the same bits after a halt, a restore, or a directive that 
 test('a member evaluates its own parts with the state that is named, on the old task too', {
   skip,
 }, async (context) => {
-  const { ask } = await aTrainer(context);
+  const job = { ...prepared.job, data: { ...prepared.job.data, testViews: { clips: 1, crops: 2 } } };
+  const { ask } = await aTrainer(context, {}, await servedJob({ ...prepared, job }, path.join(folder, 'blobs')));
   const partsOf = async (work: Parameters<typeof ask>[0]) => (await ask(work)).evaluated?.parts;
   const [untrained, old] = [await partsOf(evaluation('validation')), await partsOf(evaluation('retention'))];
   assert.deepEqual([untrained?.map(({ count }) => count), old?.map(({ count }) => count)], [[3], [4]]);
@@ -129,6 +130,12 @@ test('a member evaluates its own parts with the state that is named, on the old 
   assert.deepEqual(await partsOf(evaluation('validation', { restoreDigest: sourceState })), untrained);
   const { halted } = await ask(halt);
   assert.deepEqual([halted?.appliedStep, halted?.sums], [0, null], 'a restored state stands at no step');
+  const rows: unknown[] = [];
+  for (const changes of [{}, { isForThresholds: true }, { temperatures: [2] }]) {
+    rows.push((await ask(evaluation('validation', changes))).features?.memoryHits);
+  }
+  assert.deepEqual(rows, [3, 6, 6], 'what is fitted to the result sees both test views');
+  await assert.rejects(ask(evaluation('test', { partOwners: [0, 0] })), /1 evaluation parts, 2 owners/);
 });
 
 test('blocks are measured over all shards, and nothing is trained by it', { skip }, async (context) => {

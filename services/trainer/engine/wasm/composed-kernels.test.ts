@@ -95,6 +95,28 @@ for (const [what, compute] of Object.entries(laws)) {
   });
 }
 
+const matrix = [[1, 2], [10, 20], [100, 200], [1000, 2000], [7, 8]]; // biome-ignore format: a table
+const byHand: readonly (readonly [what: string, compute: () => tf.Tensor, expected: unknown])[] = [
+  [
+    'rows are summed by their segments, and those without one are left out',
+    () => tf.unsortedSegmentSum(matrix, [2, 0, 2, -1, 3], 3),
+    [[10, 20], [0, 0], [101, 202]], // biome-ignore format: a table
+  ],
+  ['whole numbers are summed exactly', () => tf.sum(tf.tensor([[2 ** 24], [1]], [2, 1], 'int32'), 0), [2 ** 24 + 1]],
+];
+
+for (const [what, compute, expected] of byHand) {
+  test(what, async (context) => {
+    const before = tf.getBackend();
+    context.after(() => tf.setBackend(before));
+    await tf.setBackend('wasm');
+    assert.deepEqual(
+      tf.tidy(() => compute().arraySync()),
+      expected,
+    );
+  });
+}
+
 interface Result {
   readonly shape: readonly number[];
   readonly values: readonly number[];

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { appendFile, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { syncBuiltinESMExports } from 'node:module';
+import os, { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { findingsFolder, type KeptFindings } from '@thaw/common/data/kept-findings.ts';
@@ -34,4 +35,16 @@ test('a proof is found again by the same facts on the same engine alone, and not
   const newer = open({ version: '3' });
   assert.equal(newer.find(newer.keyOf({ weights: ['x'], graph: 1 })), undefined);
   assert.equal(keptProofs(cache, { ...engine, gpu: 'NVIDIA H200' }), null);
+});
+
+test('machines that share a cache folder do not share their proofs', (context) => {
+  const keyOf = () => keptProofs('/never/opened', engine)?.keyOf({ graph: 1 });
+  const here = keyOf();
+  const hostname = context.mock.method(os, 'hostname', () => 'another machine');
+  context.after(() => {
+    hostname.mock.restore();
+    syncBuiltinESMExports();
+  });
+  syncBuiltinESMExports();
+  assert.notEqual(keyOf(), here);
 });

@@ -21,7 +21,7 @@ import {
   smallPreprocessing,
 } from '../../testing/small-network.ts';
 import type { JobContext } from '../stage/job-context.ts';
-import { runProbe } from './probe.ts';
+import { runProbe, withWindows } from './probe.ts';
 
 const graph = smallGraph();
 const source = drawnWeights(graph);
@@ -383,4 +383,9 @@ test('statistics that move are another network, and those that a stage adapts ar
     );
   }
   assert.equal(new Set(digests).size, 3);
+});
+
+test("a sample in windows is made of the block's rows from its own on, round the end", () => {
+  const rows = Float32Array.of(1, 10, 2, 20, 3, 30);
+  assert.deepEqual([...withWindows(rows, { blockSize: 3, windows: 2 })], [1, 10, 2, 20, 2, 20, 3, 30, 3, 30, 1, 10]);
 });

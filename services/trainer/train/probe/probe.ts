@@ -166,7 +166,7 @@ export function probeSamples({ job, graph, shards }: Pick<JobContext, 'job' | 'g
 }
 
 /** Features of samples that are seen in windows, each made of the block's rows from its own on. */
-function withWindows(
+export function withWindows(
   features: Float32Array,
   { blockSize, windows }: { readonly blockSize: number; readonly windows: number },
 ): Float32Array {

@@ -15,3 +15,8 @@ test('samples weigh as their classes do; padding and what cannot be read weigh n
   assert.deepEqual([labels, [...weights], sampleIds, epoch], [[2, 1, 0, 2], [3, 0, 0.5, 0], ['z', 'y', 'x'], 5]); // biome-ignore format: a table
   assert.deepEqual([...microBatchOf(context, rows).weights], [1, 0, 1, 0]);
 });
+
+test('a reply weighs as much as is learned of it, in parts of the usual one', () => {
+  const weightOf = weightsOf({ job: { ...context.job, task: 'chat' }, usualWeight: 4 });
+  assert.equal(weightOf({ kind: 'mask', width: 5, height: 1, classes: Uint8Array.of(0, 1, 1, 0, 1) }), 3 / 4);
+});

@@ -24,7 +24,7 @@ import {
 } from '../../testing/small-network.ts';
 import type { JobContext } from './job-context.ts';
 import { stageFeatures } from './stage-features.ts';
-import { createStages, type StageRuntime } from './stage-runtime.ts';
+import { createStages, type StageRuntime, type Stages } from './stage-runtime.ts';
 
 const graph = smallGraph();
 const source = drawnWeights(graph);
@@ -62,14 +62,14 @@ async function loadBlock(refs: readonly SampleRef[]) {
 }
 
 /** By default stage 0 trains the head, stage 1 everything. */
-async function theStages(stages: readonly ResolvedStage[] = headThenWhole, featureBytes = 1e9) {
+async function theStages(stages: readonly ResolvedStage[] = headThenWhole, featureBytes = 1e9, train: object = {}) {
   const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
   const model = engine.loadModel(graph, source, pictureInput(smallPreprocessing));
   const context = {
     job: {
       trainers: {},
       task: 'imageClassification',
-      train: { seed: 1, microBatch: 4, loss: plainCrossEntropy, gradientClip: null, l2: 0 },
+      train: { seed: 1, microBatch: 4, loss: plainCrossEntropy, gradientClip: null, l2: 0, ...train },
       model: { preprocessing: smallPreprocessing },
       stages,
     },
@@ -340,4 +340,98 @@ test('adapted statistics are folded anew and give other features, which no cache
   assert.equal(firstOf(model.readWeights([frozenMean]), frozenMean), 0.5);
   stages.restore(held, 'the state');
   await assertFresh(stages.enter(1, { resetOptimizer: false, revision: 3 }));
+});
+
+const bias = 'head/output/bias';
+const entering = { resetOptimizer: false, revision: 1 };
+
+test("the job's clip and penalty, and the stage's own penalty, reach the update", async () => {
+  const kernel = 'head/output/kernel';
+  const cases = [
+    // The layer has 40 weights with the same gradient, which is cut to a norm of 1.
+    {
+      name: bias,
+      gradient: 8,
+      train: { gradientClip: { norm: 1 } },
+      l2sp: 0,
+      after: (value: number) => value - 40 ** -0.5,
+    },
+    { name: kernel, gradient: 0, train: { l2: 0.25 }, l2sp: 0, after: (value: number) => 0.75 * value },
+    { name: bias, gradient: 0, train: {}, l2sp: 0.5, after: (value: number) => 0.5 * value },
+    { name: 'backbone/block3_bn/beta', gradient: 0, train: {}, l2sp: 0.5, after: (value: number) => value },
+  ];
+  for (const { name, gradient, train, l2sp, after } of cases) {
+    const { model, stages } = await theStages([{ ...aStage('a', [name.replace(/\/\w+$/, '')]), l2sp }], 1e9, train);
+    apply(stages.enter(0, entering), gradient);
+    assert.ok(Math.abs(firstOf(model.readWeights([name]), name) - after(firstOf(source, name))) < 1e-6, name);
+  }
+});
+
+const withMomentum = headThenWhole.map((stage): ResolvedStage => {
+  return { ...stage, optimizer: { kind: 'momentum', momentum: 0.5, nesterov: false } };
+});
+
+test('the open stage stays open, unless its optimizer is reset', async () => {
+  const { model, stages } = await theStages(withMomentum);
+  const runtime = stages.enter(0, entering);
+  apply(runtime, 1);
+  assert.equal(stages.enter(0, entering), runtime);
+  const before = model.readWeights([bias]);
+  apply(stages.enter(0, { ...entering, resetOptimizer: true }), 0);
+  assert.deepEqual(model.readWeights([bias]), before, 'no momentum is left');
+});
+
+function handOver(from: Stages, to: Stages): void {
+  const [beginning, words] = [{ tensor: '', element: 0 }, new Int32Array(from.encodedLength())];
+  to.takeOver(from.outline());
+  from.copyPart(beginning, words, 'words');
+  to.copyPart(beginning, words, 'state');
+  to.arrived();
+}
+
+for (const [sent, open] of [
+  [0, 0],
+  [0, 1],
+  [1, 0],
+] as const) {
+  test(`a state of stage ${sent} that is taken over in stage ${open} replaces all that was there`, async () => {
+    const [sender, taker] = [await theStages(withMomentum), await theStages(withMomentum)];
+    apply(sender.stages.enter(sent, entering), 1);
+    const runtime = taker.stages.enter(open, entering);
+    apply(runtime, 2);
+    handOver(sender.stages, taker.stages);
+    const [found, expected] = [taker, sender].map(({ stages, model }) => [
+      stages.digest(),
+      model.readWeights([...source.keys()]),
+    ]);
+    assert.deepEqual(found, expected);
+    assert.deepEqual([0, 1].map(taker.stages.isElementwiseIn), [sent === 0, sent === 1]);
+    assert.equal(taker.stages.enter(open, entering) === runtime, sent === open, 'a stage that fits stays open');
+  });
+}
+
+test('a state that fits the open stage does not keep what an earlier stage has trained here', async () => {
+  const [sender, taker] = [await theStages(), await theStages()];
+  sender.stages.enter(0, entering);
+  for (const index of [1, 0]) apply(taker.stages.enter(index, entering), 1);
+  handOver(sender.stages, taker.stages);
+  assert.equal(taker.stages.digest(), sender.stages.digest());
+});
+
+test('every change of the state is counted, and reaches the engine', async () => {
+  const { model, stages } = await theStages([aStage('a', ['head/output'])]);
+  const runtime = stages.enter(0, entering);
+  const start = stages.encode();
+  const held = () => model.readWeights([bias, 'head/output/kernel']);
+  const changes = {
+    update: () => apply(runtime, 1),
+    flip: () => stages.flipBit(),
+    restore: () => stages.restore(start, 'the start'),
+  };
+  for (const [what, change] of Object.entries(changes)) {
+    const [count, values] = [stages.changes(), held()];
+    change();
+    assert.ok(stages.changes() > count, what);
+    assert.notDeepEqual(held(), values, what);
+  }
 });

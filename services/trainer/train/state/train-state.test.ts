@@ -8,6 +8,7 @@ import {
   decodeState,
   encodeState,
   enterStage,
+  holdStatistics,
   isEntered,
   stateDigest,
   type TensorState,
@@ -24,6 +25,7 @@ const source: Weights = new Map([
 const adam: Optimizer = { kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-7 };
 const adamw: Optimizer = { ...adam, kind: 'adamw', weightDecay: 0.01 };
 const momentum: Optimizer = { kind: 'momentum', momentum: 0.9, nesterov: false };
+const rmsprop: Optimizer = { kind: 'rmsprop', rho: 0.9, epsilon: 1e-7, momentum: 0.5 };
 const sgd: Optimizer = { kind: 'sgd' };
 
 /** The kernel after some updates with an optimizer: 7, with slots of 9. */
@@ -140,8 +142,8 @@ test('a stage is entered where the state has just its tensors, its slots, and no
   const state = trainedKernel(adam);
   const isEnteredWith = (specs: WeightSpec[], optimizer: Optimizer, stage = 1) => isEntered(state, specs, { optimizer, stage }); // biome-ignore format: one line
   assert.deepEqual(
-    [adam, adamw, momentum, sgd].map((optimizer) => isEnteredWith([kernel], optimizer)),
-    [true, true, false, false],
+    [adam, adamw, momentum, rmsprop, sgd].map((optimizer) => isEnteredWith([kernel], optimizer)),
+    [true, true, false, false, false],
   );
   assert.deepEqual(
     [[], [bias], [kernel, bias]].map((specs) => isEnteredWith(specs, adam)),
@@ -163,4 +165,19 @@ test('moving averages are stored with their stage, and the digest sees both', ()
   assert.deepEqual(decodeState(encodeState(averaged(2, 3, 4)), 'a state'), averaged(2, 3, 4));
   const states = [trainedKernel(adam), averaged(2, 3, 4), averaged(1, 3, 4), averaged(2, 3, 5)];
   assert.equal(new Set(states.map(stateDigest)).size, states.length);
+});
+
+test('a state has the same bytes and the same digest in whatever order it came about', () => {
+  const state = trainedKernel(adam);
+  enterStage(state, [bias], { optimizer: adam, reset: false, source });
+  const reversed: TrainState = new Map(
+    [...state].reverse().map(([name, tensor]) => [name, { ...tensor, slots: new Map([...tensor.slots].reverse()) }]),
+  );
+  assert.deepEqual([stateDigest(reversed), encodeState(reversed)], [stateDigest(state), encodeState(state)]);
+});
+
+test('statistics that the state holds already keep their values', () => {
+  const state = trainedKernel(sgd);
+  holdStatistics(state, [kernel.name, bias.name], source);
+  assert.deepEqual(Array.from(state.values(), ({ value, updates }) => [...value, updates]), [[7, 7, 5], [3, 0]]); // biome-ignore format: one tensor a row
 });

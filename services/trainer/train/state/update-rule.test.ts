@@ -116,8 +116,29 @@ test('one norm over all tensors is clipped, penalties included', () => {
   const { values, applied } = update({ tensors: given, weight: 1, rule: { l2: 0.5, clipNorm: 1 } });
   assert.equal(applied.gradientNorm, 5);
   assert.deepEqual(values, { 'head/b/bias': [Math.fround(-3 / 5)], 'head/b/kernel': [Math.fround(8 - 4 / 5)] });
-  const below = update({ tensors: given, weight: 1, rule: { l2: 0.5, clipNorm: 5 } });
-  assert.deepEqual(below.values, { 'head/b/bias': [-3], 'head/b/kernel': [4] });
+  for (const clipNorm of [5, 10]) {
+    const below = update({ tensors: given, weight: 1, rule: { l2: 0.5, clipNorm } });
+    assert.deepEqual(below.values, { 'head/b/bias': [-3], 'head/b/kernel': [4] });
+  }
+});
+
+test('a tensor of several blocks is measured and updated whole, also at an odd place of the gradient', () => {
+  const value = Array.from({ length: 4096 + 5 }, (_, i) => i % 7);
+  const [gradient, anchor] = [value.map((_, i) => i % 5), value.map((_, i) => i % 3)];
+  const given: Readonly<Record<string, Named>> = {
+    a: { role: 'bias', value: [0], gradient: [0] },
+    b: { role: 'kernel', value, gradient },
+  };
+  const pretrained = new Map([['b', { shape: [value.length], data: Float32Array.from(anchor) }]]);
+  const { values, applied } = update({ tensors: given, weight: 1, rule: { l2sp: 0.5, pretrained } });
+  const away = value.map((one, i) => one - (anchor[i] as number));
+  const whole = gradient.map((one, i) => one + 0.5 * (away[i] as number));
+  const squares = (all: readonly number[]): number => all.reduce((sum, one) => sum + one ** 2, 0);
+  assert.deepEqual([applied.gradientNorm, applied.penalty], [Math.sqrt(squares(whole)), 0.25 * squares(away)]);
+  assert.equal(
+    values.b?.findIndex((one, i) => one !== (value[i] as number) - (whole[i] as number)),
+    -1,
+  );
 });
 
 test('decay is decoupled from the gradient and spares biases', () => {

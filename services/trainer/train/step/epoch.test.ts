@@ -485,6 +485,10 @@ test('an epoch of bad samples only fails, and reports no loss', async () => {
   });
 });
 
+test('a halt after a step of bad samples is no failure, because the epoch goes on', async () => {
+  assert.equal((await anEpoch({ bad: samplesOf(1), plan: () => haltingPlan }).trained).appliedStep, 1);
+});
+
 test('losses that no longer add up exactly have diverged', async () => {
   const { trained } = anEpoch({ agreed: () => ({ loss: 2 ** 28 }) });
   await assert.rejects(trained, {

@@ -150,6 +150,27 @@ test('the test set has figures beside its sums, which are the same as without', 
   );
 });
 
+test('parts are reported in the order of their numbers, and one may have several blocks', async () => {
+  const asked: number[] = [];
+  // A sample's only feature is its number, and so is its loss.
+  const features = {
+    fill: async () => undefined,
+    prepare: async (refs: readonly SampleRef[]) => void asked.push(refs.length),
+    rows: (refs: readonly SampleRef[]) => ({ features: refs.map(({ index }) => index), present: refs.map(() => true) }),
+  };
+  const program = {
+    counting: () => ({ add: () => undefined, counts: () => ({}) }),
+    evaluate: (losses: readonly number[]) => ({ answers: new Float32Array(2), losses }),
+  };
+  const board = progressBoard(newBoardBuffer());
+  const own = new Map([[10, [7]], [9, [1, 2, 3]]]); // biome-ignore format: a table
+  const options = { set: 'test', parts: own, labels: () => [0], blockSize: 2, checkpoint: async () => undefined };
+  const found = await evaluateParts({ ...options, program, features, board } as never);
+  const sums = found.parts.map(({ part, count, sums }) => [part, count, Number(sums.loss) / fixedPointScale]);
+  assert.deepEqual(sums, [[9, 3, 6], [10, 1, 7]]); // biome-ignore format: a table
+  assert.deepEqual([asked, board.phase(), board.get('done'), board.get('total')], [[2, 1, 1], 'evaluate', 4, 4]);
+});
+
 function total(counts: EvaluatedPart__Output['counts'], name: string): number {
   return totalOf(counts[name] ?? noCounts);
 }

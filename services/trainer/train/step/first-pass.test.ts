@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
-import { refKey } from '../../cache/level.ts';
-import type { Filling } from './epoch.ts';
+import { refKey, type SampleRef } from '../../cache/level.ts';
+import { type Filling, fillFeatures } from './epoch.ts';
 import { dealtRefs } from './first-pass.ts';
 
 const validation = 70;
@@ -16,29 +16,51 @@ interface Given {
   /** Samples in a file. */
   readonly stretches?: number;
   readonly hasFixedBlocks?: boolean;
+  readonly sampleBytes?: number;
+  readonly runtime?: object;
 }
 
-/** What the member computes of a stage over two shards, whose samples have two views by default. */
-function dealt(self: number, members: number, given: Given = {}): string[] {
-  const { lastStep = perEpoch, data = { views: 2, augment: [] }, stretches = 1, hasFixedBlocks = false } = given;
+/** A member's work in a stage over two shards, whose samples have two views by default. */
+function workOf(self: number, members: number, given: Given): Filling {
+  const { lastStep = perEpoch, data = { views: 2, augment: [] }, stretches = 1, sampleBytes } = given;
   const columns = (set: string, length: number) => ({
     ids: Array.from({ length }, (_, i) => String(i)),
     paths: Array.from({ length }, (_, i) => `${set}/${Math.floor(i / stretches)}.mp4`),
-    byteLengths: [],
+    byteLengths: sampleBytes ? Array<number>(length).fill(sampleBytes) : [],
   });
   const work = {
     context: {
       graph: { layers: [] },
       job: { task: 'imageClassification', trainers: { gpus: 0 }, train: { seed: 3, mixup: null, cutmix: null }, data },
-      manifest: { sets: { train: columns('train', 190), validation: columns('validation', validation) } },
+      manifest: {
+        sets: {
+          train: columns('train', 190),
+          validation: columns('validation', validation),
+          test: columns('test', 100),
+        },
+      },
       shards,
     },
-    runtime: { stage: { microBatch: 16 }, stepsPerEpoch: perEpoch, stageSteps: 3 * perEpoch, grids: { input: [] } },
+    runtime: {
+      stage: { microBatch: 16 },
+      stepsPerEpoch: perEpoch,
+      stageSteps: 3 * perEpoch,
+      grids: { input: [] },
+      ...given.runtime,
+    },
     directive: { epoch: 0, firstStep: 1, epochFirstStep: 1, stageFirstStep: 1, lastStep },
-    generation: { members: Array.from({ length: members }, (_, i) => ({ incarnation: `member ${i}` })) },
+    generation: {
+      shardOwners: [0, members - 1],
+      members: Array.from({ length: members }, (_, i) => ({ incarnation: `member ${i}` })),
+    },
     self,
   };
-  return dealtRefs(work as unknown as Filling, hasFixedBlocks).map(refKey);
+  return work as unknown as Filling;
+}
+
+/** What the first pass gives to the member. */
+function dealt(self: number, members: number, given: Given = {}): string[] {
+  return dealtRefs(workOf(self, members, given), given.hasFixedBlocks ?? false).map(refKey);
 }
 
 test('each sample is dealt to one member, in each of its views', () => {
@@ -98,4 +120,23 @@ test('blocks that always hold the same samples are dealt as a whole', () => {
   const ofTraining = parts.map((part) => new Set(part.filter((ref) => ref.startsWith('train')).map(blockOf)));
   const held = ofTraining.flatMap((blocks) => [...blocks]);
   assert.ok(held.length < new Set(held).size + members.length, `${held.length} blocks are computed`);
+});
+
+test('as many samples are seen in one view after the other as make a block, or 32 MiB', () => {
+  const beforeSecondView = (sampleBytes: number) => dealt(0, 1, { sampleBytes }).findIndex((ref) => ref.endsWith('/1'));
+  assert.deepEqual([1000, 2 ** 23, 2 ** 30].map(beforeSecondView), [blockSize, 4, 1]);
+});
+
+test('a stage that ends within an epoch has the view of that epoch too', () => {
+  const given = { data: { views: 4, augment: [] }, runtime: { stageSteps: perEpoch + 1 } };
+  assert.deepEqual(new Set(dealt(0, 1, given).map((ref) => ref.split('/')[2])), new Set(['0', '1']));
+});
+
+test('a member fills its cache with its own shard and parts, and spares room for one block of its test', async (context) => {
+  const fill = context.mock.fn(async (_refs: readonly SampleRef[], _later: readonly SampleRef[]) => undefined);
+  await fillFeatures(workOf(1, 2, { data: { views: 1, augment: [] }, runtime: { features: { fill } } }));
+  const [refs = [], later = []] = fill.mock.calls[0]?.arguments ?? [];
+  const rows = (set: string, from: number, length: number) => Array.from({ length }, (_, i) => `${set}/${from + i}/0`);
+  assert.deepEqual(refs.map(refKey).sort(), [...rows('train', 100, 90), ...rows('validation', 64, 6)]);
+  assert.deepEqual(later.map(refKey), rows('test', 64, blockSize));
 });

@@ -45,6 +45,19 @@ test('a job that mixes nothing draws nothing; one that does both draws each half
   for (const { at, cut } of drawn) assert.equal(at, cut ? 'pixels' : 'boundary');
 });
 
+test('a job that mixes in one way draws that one every time', () => {
+  fc.assert(
+    fc.property(place, (at) => {
+      const [blended, cut] = [mixOf(rules, at), mixOf(cutRules, at)];
+      assert.deepEqual(
+        [blended?.at, blended?.cut, cut?.at, typeof cut?.cut?.x],
+        ['boundary', null, 'pixels', 'number'],
+      );
+    }),
+    { numRuns: 10 },
+  );
+});
+
 const samples = 5;
 const length = 12;
 /** Row r holds r * 10 everywhere. */
@@ -108,6 +121,15 @@ test('a box about the middle has the area that was drawn', () => {
     const kept = mixRows(rows, side * side, { mix, partners: Int32Array.of(1, 0), grids: [grid] });
     assert.ok(Math.abs(kept - share) < 0.02, `${kept}`);
   }
+});
+
+test('a box lies about its centre, and takes all channels of its places', () => {
+  const rows = Uint8Array.from({ length: 2 * 32 }, (_, i) => Number(i >= 32));
+  const mix: Mix = { at: 'pixels', share: 0.75, cut: { x: 0.75, y: 0 } };
+  const grid = { offset: 0, height: 4, width: 4, channels: 2 };
+  const share = mixRows(rows, 32, { mix, partners: Int32Array.of(1, 0), grids: [grid] });
+  // The upper half of the box of 2 x 2 lies outside.
+  assert.deepEqual([share, rows.subarray(0, 32).join('')], [14 / 16, '00001111'.padEnd(32, '0')]);
 });
 
 test('mixed bytes are rounded to the nearest', () => {

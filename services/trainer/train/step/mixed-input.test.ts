@@ -6,15 +6,15 @@ import { mixedInput } from './mixed-input.ts';
 
 const refs = (...indices: readonly number[]): SampleRef[] => indices.map((index) => ({ set: 'train', index, view: 0 }));
 
-/** Samples of two bytes, 10 times their number; number 3 cannot be read. A feature is the first byte and 1. */
+/** Samples of two bytes, 10 times their number; number 3 cannot be read. Features are the bytes plus 1 and 2. */
 function opened() {
   const loaded: string[] = [];
   const input = mixedInput({
     blockSize: 2,
     grids: [{ height: 1, width: 2, channels: 1 }],
     program: {
-      partition: { boundaryFloats: 1 },
-      features: (block: Uint8Array) => Float32Array.of((block[0] ?? 0) + 1, (block[2] ?? 0) + 1),
+      partition: { boundaryFloats: 2 },
+      features: (block: Uint8Array) => Float32Array.from(block, (byte, i) => byte + 1 + (i % 2)),
     },
     loadBlock: async (wanted: readonly SampleRef[]) => {
       loaded.push(wanted.map(({ index }) => index).join());
@@ -34,11 +34,11 @@ test('samples are mixed before the frozen part runs, also beyond one block, and 
     return Int32Array.of(1, 0, 2);
   };
   const found = await input.rows(refs(4, 8, 3), { mix, partnersOf, rows: 4, upcoming: refs(5) });
-  assert.deepEqual([...found.features], [51, 71, 0, 0]);
+  assert.deepEqual([...found.features], [51, 52, 71, 72, 0, 0, 0, 0]);
   assert.deepEqual([found.share, ...found.partners], [0.75, 1, 0, 2]);
   assert.deepEqual(loaded, ['4,8', '3', '5']);
   const alone = { mix, partnersOf: () => Int32Array.of(0), rows: 1, upcoming: [] };
-  assert.deepEqual([...(await input.rows(refs(5), alone)).features], [51]);
+  assert.deepEqual([...(await input.rows(refs(5), alone)).features], [51, 52]);
   assert.equal(loaded.length, 3);
 });
 

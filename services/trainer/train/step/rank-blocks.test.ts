@@ -6,6 +6,7 @@ import { blockSize } from '@thaw/common/data/block-size.ts';
 import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
 import { rankableBlocks } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
+import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import { collectiveAlone, generationAlone } from '../../collective/alone.ts';
@@ -46,7 +47,7 @@ const pixelsOf = (refs: readonly SampleRef[], bad: number): Uint8Array => {
   return input;
 };
 
-async function measured(model: EngineModel, bad = -1) {
+async function measured(model: EngineModel, bad = -1, changes: Partial<RankWork> = {}) {
   const collective = collectiveAlone();
   const generation = generationAlone(shards.length, 'alone');
   const link = {
@@ -72,6 +73,7 @@ async function measured(model: EngineModel, bad = -1) {
           shards: shards.length,
         }),
       link: link as unknown as RankWork['link'],
+      ...changes,
     });
     return { ...ranked, ticks: link.board.get('ticks') };
   } finally {
@@ -142,3 +144,40 @@ for (const [what, bad] of [
     }
   });
 }
+
+/** A model of two numbers, in which every micro-batch has this gradient. */
+function withGradient(...gradient: number[]): EngineModel {
+  const program = {
+    layout: tensorLayout(['a', 'b'].map((name) => ({ name, shape: [1] }))),
+    features: () => new Float32Array(blockSize),
+    gradients(_: unknown, target: Float32Array) {
+      target.set(gradient);
+      return { loss: 1 };
+    },
+    dispose: () => undefined,
+  };
+  return { stageProgram: () => program, readWeights: () => source } as unknown as EngineModel;
+}
+
+const reading =
+  (isPresent: boolean): RankWork['loadBlock'] =>
+  async (refs) => ({ input: new Uint8Array(), present: refs.map(() => isPresent) });
+
+test('no more than a block of each shard is measured', async () => {
+  const large = { ...context, shards: [new Uint32Array(blockSize + 8), ...shards.slice(1)] };
+  const { count } = await measured(withGradient(1, 1), -1, { context: large, loadBlock: reading(true) });
+  assert.equal(count, blockSize + 3);
+});
+
+test('nothing is ranked by a gradient that is not finite, or without a sample', async () => {
+  const place = 'measuring which blocks to thaw first';
+  await assert.rejects(measured(withGradient(1, Number.NaN), -1, { loadBlock: reading(true) }), {
+    code: 'NonFinite',
+    message: `${place}: the gradient of b holds NaN or infinity`,
+    data: { tensor: 'b' },
+  });
+  await assert.rejects(measured(withGradient(1, Number.NaN), -1, { loadBlock: reading(false) }), {
+    code: 'TooManyBadSamples',
+    message: `${place}: no sample could be read`,
+  });
+});

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
 import type { SnapshotTaken } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
+import type { Observation } from '../../comms/messages.ts';
 import { createSnapshots, type StepDone } from './snapshots.ts';
 
 const sums = { count: 3, stepsSkipped: 0, learningRate: 0.1, totals: { loss: 1, penalty: 2, correct: 4 } };
@@ -11,6 +12,7 @@ const sums = { count: 3, stepsSkipped: 0, learningRate: 0.1, totals: { loss: 1, 
 function aTrainer() {
   const sent: SnapshotTaken[] = [];
   const failures: ThawError[] = [];
+  const observed: Observation[] = [];
   const storing: { readonly isKept: boolean; finish(): void; fail(error: Error): void }[] = [];
   let plan: Plan__Output | null = null;
   let copies = 0;
@@ -27,7 +29,7 @@ function aTrainer() {
       store: blob(true),
       digest: blob(false),
       keep: async () => isThere,
-      observe: () => undefined,
+      observe: (observation) => void observed.push(observation),
       fail: (error) => void failures.push(error),
       send: ({ snapshotTaken }) => {
         if (snapshotTaken) sent.push(snapshotTaken);
@@ -53,10 +55,13 @@ function aTrainer() {
   const open = (number: number, member: number): void => {
     plan = { term: 1, number, change: 'snapshot', snapshot: { member } };
   };
+  const halt = (number: number, revision: number): void => {
+    plan = { term: 1, number, change: 'halt', halt: { revision, nextShards: [], partBytes: 0 } };
+  };
   const lose = (): void => {
     isThere = false;
   };
-  return { snapshots, after, open, sent, failures, storing, lose, copies: () => copies };
+  return { snapshots, after, open, halt, sent, failures, observed, storing, lose, copies: () => copies };
 }
 
 test('a plan is carried out once, after the step in which all knew it, and stored by whom it names', async () => {
@@ -160,5 +165,44 @@ test('what a member has stored for a snapshot goes out once, while the state is 
   assert.deepEqual(
     storing.map(({ isKept }) => isKept),
     [true, true, true, false, true],
+  );
+});
+
+test('a member that lacks parts of the state copies nothing, and reports no digest', async () => {
+  const { after, sent, copies } = aTrainer();
+  await after(4, { endStoredBy: 0, isPartial: true });
+  const empty = { term: 1, revision: 5, step: 4, plan: 0, sums, digest: '', bytes: 0, pauseSeconds: 0 };
+  assert.deepEqual([sent, copies()], [[empty], 0]);
+});
+
+test('the pause and the size of a copy go to the metrics', async (context) => {
+  const { after, observed } = aTrainer();
+  const times = [1000, 1250];
+  const now = context.mock.method(performance, 'now', () => times.shift());
+  const taken = after(1, { endStoredBy: 0 });
+  now.mock.restore();
+  await taken;
+  assert.deepEqual(observed, [{ kind: 'snapshot', pauseSeconds: 0.25, bytes: 2 }]);
+});
+
+test('a halt is agreed once all know its plan, for its own directive alone, and takes no snapshot', async () => {
+  const { snapshots, after, halt, copies } = aTrainer();
+  halt(3, 5);
+  const isAgreed = (revision: number, acknowledgedPlan: number) =>
+    snapshots.isHaltAgreed({ revision, acknowledgedPlan });
+  assert.deepEqual([isAgreed(5, 2), isAgreed(5, 3), isAgreed(6, 3)], [false, true, false]);
+  await after(1);
+  assert.equal(copies(), 0);
+});
+
+test('a member that knows a newer plan already says its digest for the one that all know, and stores nothing', async () => {
+  const { after, open, halt, storing } = aTrainer();
+  open(2, 1);
+  await after(1, { acknowledgedPlan: 1 });
+  halt(3, 5);
+  await after(2, { acknowledgedPlan: 2 });
+  assert.deepEqual(
+    storing.map(({ isKept }) => isKept),
+    [false, false],
   );
 });

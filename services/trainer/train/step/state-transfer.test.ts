@@ -10,7 +10,7 @@ import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import { copyPart, outlinedState, outlineOf } from '../state/state-parts.ts';
 import { encodedLength, enterStage, stateDigest, type TrainState } from '../state/train-state.ts';
 import { applyUpdate, type HeldPart, type UpdateRule } from '../state/update-rule.ts';
-import { beginStateTransfer, type StateTransfer, type StateTransferWork } from './state-transfer.ts';
+import { beginStateTransfer, type StateTransfer, type StateTransferWork, wholeFrom } from './state-transfer.ts';
 
 const specs: readonly WeightSpec[] = [
   { name: 'a/kernel', shape: [40, 50], role: 'kernel' },
@@ -164,4 +164,16 @@ test('several parts may follow a step', async () => {
   const [singly, inPairs] = [await handedOver(course), await handedOver({ ...course, partsEachStep: 2 })];
   const stepsOf = ({ partial }: typeof singly): number => partial.filter(([first]) => first).length;
   assert.deepEqual([singly.digests.size, stepsOf(singly), inPairs.digests.size, stepsOf(inPairs)], [1, 5, 1, 3]);
+});
+
+test('a state that holds more than its stage trains passes before the first step', () => {
+  const train = {
+    handOver: { wholeFrom: 20 } as HandOver__Output,
+    stage: 1,
+    stageFirstStep: 1,
+    firstStep: 11,
+    lastStep: 30,
+  };
+  const whenElementwiseIn = (own: number) => wholeFrom(train, { isElementwiseIn: (stage) => stage === own });
+  assert.deepEqual([1, 0].map(whenElementwiseIn), [20, 11]);
 });

@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict';
+import { before, test } from 'node:test';
+import * as tf from '@tensorflow/tfjs-core';
+import type { Graph, Layer } from '@thaw/common/model/graph.ts';
+import { createEngine } from '../engine/create-engine.ts';
+import { operationByOperation } from '../engine/tensor-function.ts';
+import { drawnPixels, drawnWeights, smallGraph, smallSide } from '../testing/small-network.ts';
+import { compile, execute, finish, type Operation, type RunOptions } from './execute.ts';
+import { disposeFolded, foldWeights } from './folded-weights.ts';
+
+const graph = smallGraph();
+const weights = drawnWeights(graph);
+const paths = graph.layers.map(({ path }) => path);
+const [first, second] = ['backbone/block1_bn', 'backbone/block2_bn'];
+const whole = compile(graph, paths, [graph.output]);
+
+before(() => createEngine({ kind: 'cpu', threads: 1, gpus: 0 }));
+
+const layerAt = (path: string): Layer => graph.layers.find((layer) => layer.path === path) as Layer;
+const value = (name: string) => tf.tensor(weights.get(name)?.data ?? [], [...(weights.get(name)?.shape ?? [])]);
+
+function answerOf(operations: readonly Operation[], options: Partial<RunOptions> = {}): number[] {
+  return tf.tidy(() => {
+    const input = tf.div(tf.tensor(drawnPixels('a'), [1, smallSide, smallSide, 3], 'float32'), 255);
+    const outputs = execute(operations, new Map([[graph.input, input]]), { value, mask: null, ...options });
+    return [...(outputs.get(graph.output)?.dataSync() ?? [])];
+  });
+}
+
+function assertNear(found: readonly number[], expected: readonly number[]): void {
+  const isNear = expected.every((one, i) => Math.abs(one - (found[i] as number)) < 1e-6);
+  assert.ok(isNear && expected.length > 0, `${found}; expected ${expected}`);
+}
+
+test('a normalisation is folded only into a linear layer whose output nothing else needs', () => {
+  const reader = { ...layerAt('backbone/block1_relu'), path: 'backbone/other', inputs: ['backbone/block1_conv'] };
+  const branching: Graph = { ...graph, layers: [...graph.layers, reader] };
+  const cases: readonly (readonly [why: string, operations: readonly Operation[], folded: readonly string[]])[] = [
+    ['the third one follows an activation', whole, [first, second]],
+    ['an output is kept', compile(graph, paths, ['backbone/block1_conv']), [second]],
+    ['an output has another reader', compile(branching, paths, []), [second]],
+    ['one sees its own input', compile(graph, paths, [], new Set([second])), [first]],
+    ['a layer lies outside of the part', compile(graph, paths.slice(paths.indexOf(first)), []), [second]],
+  ];
+  for (const [why, operations, folded] of cases) {
+    assert.deepEqual(
+      operations.flatMap(({ normalization }) => normalization?.path ?? []),
+      folded,
+      why,
+    );
+  }
+});
+
+test('an output is freed after its last reader, unless it is kept', () => {
+  const readersOf = (operations: readonly Operation[]): string[] =>
+    operations.filter(({ lastReads }) => lastReads.includes('backbone/block1_relu')).map(({ layer }) => layer.path);
+  assert.deepEqual(readersOf(whole), ['backbone/block2_add']);
+  assert.deepEqual(readersOf(compile(graph, paths, ['backbone/block1_relu'])), []);
+});
+
+test('folding changes no answer, leaves out what changes, and its tensors are freed', () => {
+  const expected = answerOf(compile(graph, paths, [graph.output], new Set([first, second])));
+  assertNear(answerOf(whole), expected);
+  const { numTensors } = tf.memory();
+  const changing = new Set([`${first}/gamma`, 'head/dense_1/bias']);
+  let constants: ReturnType<typeof foldWeights> = new Map();
+  tf.tidy(() => {
+    constants = foldWeights(whole, { value, compile: operationByOperation, changing });
+  });
+  assert.deepEqual(
+    Array.from(constants.keys(), ({ layer }) => layer.path),
+    ['backbone/block2_depthwise', 'backbone/block3_conv', 'head/dense', 'head/output'],
+  );
+  assertNear(answerOf(whole, { constants, inference: true }), expected);
+  disposeFolded(constants);
+  assert.equal(tf.memory().numTensors, numTensors);
+});
+
+test('logits are finished by the activation of the last layer, or by the layer that is one', () => {
+  const logits = answerOf(whole, { logitsOf: graph.output });
+  const finished = (layer: Layer): number[] => tf.tidy(() => [...finish(tf, layer, tf.tensor([logits])).dataSync()]);
+  const total = logits.reduce((sum, logit) => sum + Math.exp(logit), 0);
+  const softmax = logits.map((logit) => Math.exp(logit) / total);
+  assertNear(answerOf(whole), softmax);
+  assertNear(finished(layerAt(graph.output)), softmax);
+  const activation = { ...layerAt(graph.output), kind: 'Activation', weights: [] } as Layer;
+  assertNear(finished(activation), softmax);
+});

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { blockSize } from '@thaw/common/data/block-size.ts';
+import type { Partition } from '@thaw/common/model/graph.ts';
+import type { EngineModel, PrefixPass } from '../../engine/engine.ts';
+import { prefixFeatures } from './probe-prefix.ts';
+
+/** Each sample is one byte: its number, from 1. */
+const input = Uint8Array.from({ length: blockSize }, (_, row) => row + 1);
+
+/** The partition behind the last of these layers. */
+function behind(...layers: readonly string[]): Partition {
+  return { prefix: ['input', ...layers], suffix: [], boundary: layers.slice(-1), boundaryFloats: 1 };
+}
+
+function proved(featureOf: (block: Uint8Array, row: number) => number, hasFixedBlocks: boolean): number[] {
+  const model = { graph: { layers: [] } } as unknown as EngineModel;
+  const featuresOf = prefixFeatures({ model, partitions: [], input, hasFixedBlocks, tick: () => undefined });
+  const features = (block: Uint8Array) => Float32Array.from(block, (_, row) => featureOf(block, row));
+  return [...featuresOf({ partition: behind('a'), features })];
+}
+
+const dependencies: Readonly<Record<string, (block: Uint8Array, row: number) => number>> = {
+  'its place in the block': (_, row) => row,
+  'its neighbours': (block) => block.reduce((sum, byte) => sum + byte),
+  'its place in the block and its neighbours': (block) => Number(block[1] === 0),
+};
+
+for (const [what, featureOf] of Object.entries(dependencies)) {
+  test(`features of a sample may depend on ${what} only where blocks are fixed`, () => {
+    const message = new RegExp(`\\(a sample's features depend on ${what}\\)`);
+    assert.throws(() => proved(featureOf, false), { code: 'EngineUnavailable', message });
+    assert.deepEqual(
+      proved(featureOf, true),
+      Array.from(input, (_, row) => featureOf(input, row)),
+    );
+  });
+}
+
+test('a fixed block has to come out the same again', () => {
+  let rows = 0;
+  assert.throws(() => proved(() => rows++, true), { message: /\(a prefix block differs between two runs\)/ });
+});
+
+test('one pass serves the boundaries on the way to the deepest, and none of another branch', () => {
+  const passes: string[] = [];
+  const prefixProgram = ({ targets }: PrefixPass) => {
+    passes.push(targets.map(({ boundary }) => boundary).join());
+    return { run: (block: Uint8Array) => targets.map(() => Float32Array.from(block)), dispose: () => undefined };
+  };
+  const model = { graph: { layers: [] }, canPass: () => true, prefixProgram } as unknown as EngineModel;
+  const partitions = [behind('a'), behind('x'), behind('a', 'b', 'c'), behind('a', 'b')];
+  prefixFeatures({ model, partitions, input, hasFixedBlocks: false, tick: () => undefined });
+  assert.deepEqual(passes, ['c,b,a']);
+});

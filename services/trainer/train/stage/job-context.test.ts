@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { writeManifest } from '@thaw/common/data/manifest-file.ts';
+import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
+import { smallFloatsMax, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
+import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { tensorDigest } from '@thaw/common/tensors/weight-findings.ts';
+import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import type { CommsLink } from '../../comms/comms-link.ts';
+import { drawnWeights, smallGraph } from '../../testing/small-network.ts';
+import { fetchJob, programOptions } from './job-context.ts';
+
+const graph = smallGraph();
+const loss = { kind: 'crossEntropy' };
+const job = {
+  task: 'imageClassification',
+  data: { shards: 2 },
+  train: { seed: 5, loss },
+  stages: [{ select: ['head/**'] }],
+};
+const columns = (...ids: string[]) => ({ ids, paths: ids, labels: ids.map(() => 0), byteLengths: [] });
+const sets = { train: columns('a', 'b', 'c'), validation: columns(), test: columns() };
+const oldGraph = { layers: [{ weights: [{ name: 'old/kernel', shape: [2, 3] }] }] };
+
+/** Fetches a job whose weights lie in two blobs, the second of which has `more`. Blobs are named by what they hold. */
+async function fetched(context: TestContext, more: Weights, changes: Partial<Welcome__Output> = {}) {
+  const cacheDirectory = await temporaryFolder(context);
+  await writeFiles(cacheDirectory, { drawn: writeSafetensors(drawnWeights(graph)), more: writeSafetensors(more) });
+  const described: Readonly<Record<string, object>> = { job, graph, oldGraph };
+  const link = {
+    fetch: async (name: string) =>
+      name === 'manifest'
+        ? writeManifest({ classes: ['only'], sets, digest: '' })
+        : Buffer.from(JSON.stringify(described[name])),
+    fetchFile: async (name: string) => path.join(cacheDirectory, name),
+  } as unknown as CommsLink;
+  const welcome = {
+    ...{ jobDigest: 'job', graphDigest: 'graph', manifestDigest: 'manifest', weightsDigests: ['drawn', 'more'] },
+    ...{ oldGraphDigest: '', dataRoot: '/data', sharedFolder: '', ...changes },
+  } as Welcome__Output;
+  return fetchJob(link, welcome, { log: { warn: () => undefined }, cacheDirectory });
+}
+
+const filled = (value: number, length: number): Tensor => ({
+  shape: [length],
+  data: new Float32Array(length).fill(value),
+});
+
+test('a job has no old network and no shared folder unless its welcome names them', async (context) => {
+  const { source, manifest, shards, ...rest } = await fetched(context, new Map());
+  assert.deepEqual(rest, { job, graph: JSON.parse(JSON.stringify(graph)), dataRoot: '/data' });
+  assert.deepEqual(
+    [source.size, manifest.classes, shards.map(({ length }) => length)],
+    [drawnWeights(graph).size, ['only'], [2, 1]],
+  );
+});
+
+test('the weights of the old classifier have to be there too', async (context) => {
+  await assert.rejects(fetched(context, new Map(), { oldGraphDigest: 'oldGraph' }), {
+    code: 'ModelInvalid',
+    message: 'old/kernel: found shape none; expected 2x3',
+  });
+});
+
+test('large tensors that nothing trains stay in their file, each under the digest of its values', async (context) => {
+  const more = {
+    small: filled(1, smallFloatsMax),
+    one: filled(2, smallFloatsMax + 1),
+    other: filled(3, smallFloatsMax + 1),
+  };
+  const { source } = await fetched(context, new Map(Object.entries(more)));
+  const inFile = [...source].filter(([, tensor]) => storedFormOf(tensor)?.bytes).map(([name]) => name);
+  assert.deepEqual(inFile.sort(), ['one', 'other']);
+  for (const name of ['one', 'other'] as const)
+    assert.equal(tensorDigest(source.get(name) as Tensor), tensorDigest(more[name]));
+});
+
+test('programs get the seed, the loss and the asked places of their job', () => {
+  const ofStage = { trainable: ['head/output/bias'], microBatch: 4 };
+  const expected = { ...ofStage, seed: 5, blockSize: 32, task: job.task, loss, askedMax: 7 };
+  assert.deepEqual(programOptions({ job, graph, askedMax: 7 } as never, ofStage), expected);
+});

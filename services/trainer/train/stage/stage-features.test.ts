@@ -1,0 +1,157 @@
+// The ways that a stage's features take, with an engine that computes nothing and whose weights never change.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { blockSize } from '@thaw/common/data/block-size.ts';
+import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
+import type { Graph, Partition } from '@thaw/common/model/graph.ts';
+import { stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
+import { noFeatureCounts } from '../../cache/feature-counts.ts';
+import { featureStore } from '../../cache/feature-store.ts';
+import type { Level, SampleRef } from '../../cache/level.ts';
+import { memoryRows } from '../../cache/memory-rows.ts';
+import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
+import type { PrefixPass, StageProgram } from '../../engine/engine.ts';
+import { drawnWeights, smallGraph } from '../../testing/small-network.ts';
+import { type FeatureOptions, stageFeatures } from './stage-features.ts';
+
+const weights = drawnWeights(smallGraph());
+/** What stages train, by the layer that their features come from. */
+const behind = { block1_relu: ['head/**', 'last(2)'], block2_add: ['head/**', 'last(1)'], pool: ['head/**'] };
+type Boundary = keyof typeof behind;
+const sample: SampleRef = { set: 'train', index: 1, view: 0 };
+
+interface Given {
+  readonly job?: object;
+  readonly graph?: Graph;
+  readonly device?: string;
+  /** A boundary from which no pass gives the right bits. */
+  readonly noWayFrom?: Boundary;
+}
+
+const nameOf = (partition: Partition | null): string => partition?.boundary.join().replace(/.*\//, '') ?? 'pixels';
+
+/** Takes a sample through one stage after the other. Every feature is 0.1. */
+async function through(boundaries: readonly Boundary[], { job, graph = smallGraph(), device, noWayFrom }: Given = {}) {
+  const seen = {
+    passes: [] as string[],
+    loaded: [] as SampleRef[],
+    levels: [] as readonly Level[],
+    row: [] as number[],
+    open: 0,
+  };
+  const run = ({ from, targets }: PrefixPass): Float32Array[] => {
+    seen.passes.push(`${nameOf(from)}: ${targets.map(nameOf).join(' ')}`);
+    return targets.map(({ boundaryFloats }) => new Float32Array(blockSize * boundaryFloats).fill(0.1));
+  };
+  const prefixProgram = (pass: PrefixPass) => {
+    seen.open += 1;
+    return { run: () => run(pass), dispose: () => seen.open-- };
+  };
+  const factory = stageFeatures({
+    context: {
+      job: { task: 'imageClassification', model: { preprocessing: {} }, train: { seed: 1 }, trainers: {}, ...job },
+      manifest: { sets: { train: { paths: ['a', 'b', 'c'] } } },
+      ...{ graph, shards: [Uint32Array.of(0, 1, 2)] },
+    },
+    model: {
+      graph,
+      prefixProgram,
+      readWeights: () => weights,
+      canPass: ({ from }: PrefixPass) => nameOf(from) !== noWayFrom,
+    },
+    store: { ...featureStore(memoryRows(1e6)), retain: (levels: readonly Level[]) => Object.assign(seen, { levels }) },
+    async loadBlock(refs: readonly SampleRef[]) {
+      seen.loaded.push(...refs);
+      return { input: new Uint8Array(blockSize), present: refs.map(() => true) };
+    },
+    ...{ engineClass: { device }, reader: { key: 'one byte', rowBytes: 1 } },
+    ...{ counts: noFeatureCounts(), board: progressBoard(newBoardBuffer()) },
+  } as unknown as FeatureOptions);
+  const stages = boundaries.map(
+    (boundary) => ({ select: behind[boundary], batchNorm: 'frozen' }) as unknown as ResolvedStage,
+  );
+  for (const [index, { partition }] of stageCuts(graph, stages).entries()) {
+    const program = {
+      partition,
+      features: () => run({ from: null, targets: [partition] })[0],
+    } as unknown as StageProgram;
+    const callbacks = { checkpoint: async () => undefined, onFull: () => undefined };
+    const { source, dispose } = factory.open({ index, stages }, { program, oldTask: null }, callbacks);
+    await source.fill([sample]);
+    await source.prepare([sample]);
+    seen.row = [...source.rows([sample], 1).features];
+    dispose();
+  }
+  return seen;
+}
+
+const ways: readonly (readonly [what: string, stages: readonly Boundary[], given: Given, passes: readonly string[]])[] =
+  [
+    [
+      'a stage starts from the deepest boundary that is held',
+      ['block1_relu', 'block2_add', 'pool'],
+      {},
+      ['pixels: block1_relu', 'block1_relu: block2_add', 'block2_add: pool'],
+    ],
+    [
+      'a stage starts from no boundary that would give other bits',
+      ['block1_relu', 'block2_add', 'pool'],
+      { noWayFrom: 'block2_add' },
+      ['pixels: block1_relu', 'block1_relu: block2_add', 'block1_relu: pool'],
+    ],
+    [
+      'a pass from a boundary keeps those to come that lie behind it',
+      ['block1_relu', 'pool', 'block2_add'],
+      {},
+      ['pixels: block1_relu', 'block1_relu: pool block2_add'],
+    ],
+    [
+      'a pass from a boundary computes neither that one nor an earlier one',
+      ['block2_add', 'pool', 'block2_add', 'block1_relu'],
+      {},
+      ['pixels: block2_add block1_relu', 'block2_add: pool'],
+    ],
+    [
+      'a pass keeps the boundaries that other jobs begin with',
+      ['pool'],
+      { job: { trainers: { cache: { alsoFor: [behind.block1_relu] } } } },
+      ['pixels: pool block1_relu'],
+    ],
+  ];
+
+for (const [what, stages, given, passes] of ways) {
+  test(what, async () => {
+    const seen = await through(stages, given);
+    assert.deepEqual([seen.passes, seen.open], [passes, 0]);
+  });
+}
+
+test('features that are stored in 16 bits are rounded, and the finer ones before them stay known', async () => {
+  const plain = smallGraph();
+  const layers = plain.layers.map((one) =>
+    one.path === 'head/pool' ? { ...one, config: { ...one.config, stored_as: 'float16' } } : one,
+  );
+  const { row, levels } = await through(['pool'], { graph: { ...plain, layers } });
+  assert.deepEqual(row, Array(8).fill(1638 / 2 ** 14));
+  assert.deepEqual(
+    levels.map(({ name, rowBytes }) => `${name} ${rowBytes}`),
+    [`head/pool ${8 * 2}`, `backbone/block3_bn ${10 * 10 * 8 * 4}`, 'pixels 1'],
+  );
+});
+
+test('on a graphics card a sample is computed with its whole block', async () => {
+  const loadedOn = async (device: string) =>
+    new Set((await through(['pool'], { device })).loaded.map(({ index }) => index));
+  assert.deepEqual([await loadedOn('CPU'), await loadedOn('GPU')], [new Set([1]), new Set([0, 1, 2])]);
+});
+
+test('a video is computed window by window, under a key that does not depend on their number', async () => {
+  const inWindows = (windows: number) => {
+    const preprocessing = { frames: 4, framesPerSecond: 2, windows };
+    return through(['pool'], { job: { task: 'actionDetection', model: { preprocessing } } });
+  };
+  const [three, four] = [await inWindows(3), await inWindows(4)];
+  assert.deepEqual([three.loaded.map(({ window }) => window?.stretch.start), three.row.length], [[0, 2, 4], 3 * 8]);
+  assert.deepEqual(three.levels, four.levels);
+});
