@@ -12,8 +12,8 @@ import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { type PlayedProcess, playProcesses } from '../processes/testing/run-processes.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { type PlayedProcess, playProcesses } from '../testing/played-processes.ts';
 import { runCommand } from './run.ts';
 
 async function refuse({ say }: PlayedProcess): Promise<void> {

@@ -11,10 +11,10 @@ import { after, before, it, type TestContext } from 'node:test';
 import { userName } from '@thaw/common/network/broker-config.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { natsServerPath } from '../../setup/locations.mjs';
-import { playedBrokerPort, playProcesses } from '../testing/played-processes.ts';
 import { type BrokerOptions, startBroker } from './broker.ts';
 import { startChild } from './child.ts';
 import { pretendMachine } from './testing/pretended-machine.ts';
+import { playedBrokerPort, playProcesses } from './testing/run-processes.ts';
 
 const skip = natsServerPath(process.env) ? false : 'nats-server is missing: run ./thaw doctor';
 

@@ -10,12 +10,12 @@ import { availableMemory } from '@thaw/common/system/available-memory.ts';
 import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { programsOnPath } from '../../setup/testing/shell-programs.ts';
-import { type PlayedProcess, playedBrokerPort, playProcesses } from '../testing/played-processes.ts';
 import type { Child } from './child.ts';
 import { type LocalRunOptions, startLocalRun, stopInOrder } from './local-run.ts';
 import { needParts } from './needed-parts.ts';
 import { watchSignals } from './signals.ts';
 import { pretendMachine } from './testing/pretended-machine.ts';
+import { type PlayedProcess, playedBrokerPort, playProcesses } from './testing/run-processes.ts';
 
 /** A coordinator that gets ready once it knows its broker. */
 async function getReady(coordinator: PlayedProcess): Promise<void> {

@@ -1,5 +1,9 @@
 // Processes that a test plays itself, so that it knows every answer that a command gets, and none has to start. They
-// have no process number, so that no signal reaches a real one.
+// have no process number, so that no signal reaches a real one. Those of a local run are played on top of these by
+// processes/testing/run-processes.ts, and kubectl by cluster/testing/played-cluster.ts.
+//
+// Do not enable `context.mock.timers` in a test that uses them: the mocked timers would stay in every module that has
+// imported them by name, and a later test of the process would hang. `withoutPauses` shortens waits.
 
 import childProcess, { type SpawnOptions } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
@@ -41,10 +45,19 @@ export interface Spawned extends SpawnOptions {
   readonly child: ScriptedProcess;
 }
 
-/** Has `play` stand in for each program that is started during the test. Returns those that were, in their order. */
-export function scriptedPrograms(context: TestContext, play: (spawned: Spawned) => unknown): readonly Spawned[] {
+/**
+ * Has `play` stand in for each program that is started during the test, or for those that `isPlayed` picks while the
+ * others really start. Returns the played ones, in their order.
+ */
+export function scriptedPrograms(
+  context: TestContext,
+  play: (spawned: Spawned) => unknown,
+  isPlayed: (args: readonly string[], options: SpawnOptions) => boolean = () => true,
+): readonly Spawned[] {
   const all: Spawned[] = [];
-  replace(context, childProcess, 'spawn', (command: string, args: readonly string[], options: SpawnOptions) => {
+  const { spawn } = childProcess;
+  replace(context, childProcess, 'spawn', (command: string, args: readonly string[], options: SpawnOptions = {}) => {
+    if (!isPlayed(args, options)) return spawn(command, args, options);
     const spawned = { ...options, command, args, child: new ScriptedProcess() };
     all.push(spawned);
     play(spawned);
@@ -125,13 +138,20 @@ export function withoutPauses(context: TestContext): readonly number[] {
   return pauses;
 }
 
-/** Replaces a function of a module of Node, also for code that has imported it by its name. */
-function replace<Module>(context: TestContext, module: Module, name: keyof Module, standIn: unknown): void {
+/** The names of the functions that each test has replaced. */
+const replaced = new WeakMap<TestContext, readonly PropertyKey[]>();
+
+/** Replaces a function of a module of Node during the test, also for code that has imported it by its name. */
+export function replace<Module>(context: TestContext, module: Module, name: keyof Module, standIn: unknown): void {
   const real = module[name];
   const put = (value: unknown): void => {
     module[name] = value as typeof real;
     syncBuiltinESMExports();
   };
   put(standIn);
+  // Hooks run in the order in which they were added: a second one would put the first stand-in back.
+  const names = replaced.get(context) ?? [];
+  if (names.includes(name)) return;
+  replaced.set(context, [...names, name]);
   context.after(() => put(real));
 }

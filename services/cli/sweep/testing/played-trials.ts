@@ -15,7 +15,7 @@ import type { JobView } from '@thaw/coordinator/adapters/jobs-service.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import { writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { playProcesses } from '../../testing/played-processes.ts';
+import { playProcesses } from '../../processes/testing/run-processes.ts';
 
 /** What a coordinator was started with. */
 export interface TrialStart {

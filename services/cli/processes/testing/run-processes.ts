@@ -1,0 +1,81 @@
+// The coordinator, trainers and broker of a local run as scripted processes: real ones take seconds to start. The
+// launcher speaks to them over their streams, as it does to real ones. Other programs really start.
+
+import childProcess, { type SpawnOptions } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { createInterface } from 'node:readline';
+import type { TestContext } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { cachedNatsServer } from '../../../setup/locations.mjs';
+import { replace, type Spawned, scriptedPrograms } from '../../testing/scripted-processes.ts';
+
+export interface PlayedProcess {
+  /** The name that the launcher has for it: coordinator, trainer-0, nats-server. */
+  readonly name: string;
+  readonly env: NodeJS.ProcessEnv;
+  /** Writes a line of JSON to its stdout. */
+  say(message: object): void;
+  /** The next line of JSON on its stdin. */
+  told(): Promise<Record<string, unknown>>;
+  /** Ends it with a status, as the first signal does without one. */
+  end(status: number): void;
+}
+
+export interface PlayedMachine {
+  /** An environment in which nothing has to be fetched. */
+  readonly env: NodeJS.ProcessEnv;
+  readonly started: readonly PlayedProcess[];
+  /** Names of the processes that were sent a signal, in that order. */
+  readonly stopped: readonly string[];
+}
+
+/** The port that played brokers name. Nobody calls it, because their clients are played too. */
+export const playedBrokerPort = 14_222;
+
+/** Plays the processes of runs until the test is over. Trainers and brokers only wait for their end. */
+export async function playProcesses(
+  context: TestContext,
+  coordinate: (coordinator: PlayedProcess) => Promise<void>,
+): Promise<PlayedMachine> {
+  const env = { THAW_CACHE: await temporaryFolder(context), THAW_WITHOUT_TENSORFLOW: '1' };
+  const broker = cachedNatsServer(env);
+  await writeFiles('/', { [broker]: '' });
+  const started: PlayedProcess[] = [];
+  const stopped: string[] = [];
+  const isOfRun = (args: readonly string[], options: SpawnOptions): boolean =>
+    args.includes(broker) || options.env?.THAW_LAUNCHED === '1';
+  const play = (spawned: Spawned): void => {
+    const { args, child } = spawned;
+    const isBroker = args.includes(broker);
+    const name = isBroker ? 'nats-server' : (spawned.env?.THAW_TRAINER_NAME ?? 'coordinator');
+    const kill = child.kill.bind(child);
+    child.kill = (signal) => {
+      stopped.push(name);
+      kill(signal);
+    };
+    const played = speakingJson(name, spawned);
+    started.push(played);
+    const ports = JSON.stringify({ nats: [`nats://127.0.0.1:${playedBrokerPort}`] });
+    if (isBroker) writeFileSync(path.join(args.at(-1) ?? '', 'ports'), ports);
+    if (name === 'coordinator') void coordinate(played);
+  };
+  scriptedPrograms(context, play, isOfRun);
+  const { execFileSync } = childProcess;
+  replace(context, childProcess, 'execFileSync', (...call: Parameters<typeof execFileSync>) =>
+    call[0] === broker ? 'nats-server: v2.15.1' : execFileSync(...call),
+  );
+  return { env, started, stopped };
+}
+
+function speakingJson(name: string, { env = {}, child }: Spawned): PlayedProcess {
+  const { stdin, stdout: said } = child;
+  const lines = createInterface({ input: stdin })[Symbol.asyncIterator]();
+  return {
+    name,
+    env,
+    say: (message) => void said.write(`${JSON.stringify(message)}\n`),
+    told: async () => JSON.parse((await lines.next()).value),
+    end: (status) => void child.end(status),
+  };
+}

@@ -1,0 +1,13 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { test } from 'node:test';
+import { scriptedPrograms } from './scripted-processes.ts';
+
+test('programs really start again after a test that has scripted them twice', async (context) => {
+  const real = spawn;
+  await context.test('twice', (inner) => {
+    for (let i = 0; i < 2; i++) scriptedPrograms(inner, () => undefined);
+    assert.notEqual(spawn, real);
+  });
+  assert.equal(spawn, real);
+});
