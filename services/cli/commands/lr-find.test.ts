@@ -73,6 +73,20 @@ it('thaw lr-find tests the range on the first stage, and suggests where the loss
   assert.match(world.complaints(), /^warning: 2 samples cannot be decoded, and are left out$/m);
 });
 
+it('thaw lr-find speaks of one sample that cannot be decoded in the singular', async (context) => {
+  const cwd = await temporaryFolder(context);
+  await writeTinyJob(cwd, { images: { perClass: 10 }, changes: { spec: { trainers: { engine: 'cpu' } } } });
+  scriptedModels(context, {
+    testRange(_request, tell) {
+      tell({ kind: 'badSample', id: 'a', reason: 'torn' });
+      return { result: { points: [{ learningRate: 0.1, loss: 1, smoothedLoss: 1 }], ended: 'diverged', engineClass } };
+    },
+  });
+  const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
+  await lrFindCommand(world).parseAsync(['job.yaml'], { from: 'user' });
+  assert.match(world.complaints(), /^warning: 1 sample cannot be decoded, and is left out$/m);
+});
+
 it('thaw lr-find shows its steps in a terminal, and then its findings as text', async (context) => {
   const cwd = await temporaryFolder(context);
   await writeTinyJob(cwd, {

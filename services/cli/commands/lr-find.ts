@@ -11,6 +11,7 @@ import {
   suggestedRate,
 } from '@thaw/common/schedule/range-test.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { testRange } from '@thaw/trainer/inference/inference-process.ts';
 import type { Notice, RangeResult } from '@thaw/trainer/inference/messages.ts';
@@ -85,7 +86,10 @@ async function trainWithRange(world: World, prepared: PreparedJob, range: RateRa
     );
   } finally {
     progress.clear();
-    if (bad.size > 0) writeText(world.stderr, `warning: ${bad.size} samples cannot be decoded, and are left out\n`);
+    if (bad.size > 0) {
+      const are = bad.size === 1 ? 'is' : 'are';
+      writeText(world.stderr, `warning: ${plural(bad.size, 'sample')} cannot be decoded, and ${are} left out\n`);
+    }
   }
 }
 
