@@ -28,6 +28,13 @@ test('a path is shown from the current folder, and whole outside of it', () => {
   assert.equal(typedPath(world, '/home/a/my out'), "'my out'");
 });
 
+test('a name that begins with two dots is shown from the current folder, unlike the folder above', () => {
+  assert.deepEqual(
+    ['/home/a/..out', '/home/a/..out/x', '/home', '/home/..b'].map((file) => shownPath({ cwd: '/home/a' }, file)),
+    ['..out', '..out/x', '/home', '/home/..b'],
+  );
+});
+
 test('a run goes on after its last stored step, and can only be finished once an epoch was validated', async (context) => {
   const out = await temporaryFolder(context);
   const world = { cwd: out, command: 'thaw' };

@@ -6,6 +6,7 @@ import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
+import { leadsOut } from '../leads-out.ts';
 import type { World } from '../world.ts';
 
 /** Folder of the result. A relative path starts at the current folder, like every output of a command. */
@@ -17,7 +18,7 @@ export function outputFolder({ cwd }: Pick<World, 'cwd'>, { job }: ParsedJob, ou
 /** A path as the user would type it. */
 export function shownPath({ cwd }: Pick<World, 'cwd'>, file: string): string {
   const relative = path.relative(cwd, file);
-  return relative === '' ? '.' : relative.startsWith('..') ? file : relative;
+  return relative === '' ? '.' : leadsOut(relative) ? file : relative;
 }
 
 /** A path as the user would type it in a command, quoted for a shell. */

@@ -1,5 +1,6 @@
 // Which sources `thaw upload` sends, and what it says of them. The cluster is played.
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -25,7 +26,7 @@ async function aJob(context: TestContext, spec: object = {}) {
     await uploadCommand(world).parseAsync([`project/${file}`, ...args], { from: 'user' });
     return world;
   };
-  return { root, upload };
+  return { cwd, root, upload };
 }
 
 it('fails for samples that are only there, until it is told to delete them', async (context) => {
@@ -43,6 +44,19 @@ it('fails for samples that are only there, until it is told to delete them', asy
 it("finds the files of a sweep's job beside that job", async (context) => {
   const { upload } = await aJob(context);
   assert.match((await upload('sweep.yaml')).written(), /^images: 2 of 2 files sent, 8 B\nsweep: everything/);
+});
+
+it('sends a sample whose name begins with two dots, but none from the folder above', async (context) => {
+  const { cwd, root, upload } = await aJob(context, { data: { source: 'file:list.csv' } });
+  const listWith = (name: string): string => `path,label\n${name},cat\nimages/dog/2.png,dog\n`;
+  await writeFiles(cwd, { 'project/list.csv': listWith('..a.png'), 'project/..a.png': 'inside', 'a.png': 'outside' });
+  await upload('job.yaml');
+  assert.equal(await readFile(path.join(root, '..a.png'), 'utf8'), 'inside');
+  await writeFiles(cwd, { 'project/list.csv': listWith('../a.png') });
+  await assert.rejects(upload('job.yaml'), {
+    code: 'DataInvalid',
+    message: /expected one below the job file's folder/,
+  });
 });
 
 it('sends the old task, and leaves an example to the cluster that it does not know', async (context) => {

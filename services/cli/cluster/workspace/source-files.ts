@@ -14,6 +14,7 @@ import { layersModelFiles } from '@thaw/networks/keras/layers-model-file.ts';
 import { isOnnxSource, onnxFilesAt } from '@thaw/networks/onnx/reading/onnx-places.ts';
 import { peftFileNames } from '@thaw/networks/peft/peft-adapters.ts';
 import { folderFiles } from '@thaw/networks/sources/open-folder.ts';
+import { leadsOut } from '../../leads-out.ts';
 import { localDigests } from './local-digests.ts';
 import type { FileToSend } from './send-files.ts';
 
@@ -76,7 +77,7 @@ function pathThere(
   { baseDirectory, main }: { readonly baseDirectory: string; readonly main: string },
 ): string {
   const inside = path.relative(baseDirectory, place);
-  if (!inside.startsWith('..') && !path.isAbsolute(inside)) return inside.split(path.sep).join('/');
+  if (!leadsOut(inside)) return inside.split(path.sep).join('/');
   const expected = "expected one below the job file's folder, because the cluster has only that";
   throw new ThawError('DataInvalid', `${main}: found the sample ${place}; ${expected}`);
 }
