@@ -64,7 +64,7 @@ export function kubectlError(stderr: string, how: string): ThawError {
     .join('\n');
   const { code, remedy } = complaints.find(({ said }) => said.test(stderr)) ?? { code: 'ClusterFailed', remedy: '' };
   const message = `kubectl: ${words || `ended with ${how}`}${remedy === '' ? '' : `; ${remedy}`}`;
-  return new ThawError(code, message, { data: { isNotFound: /\(NotFound\)/.test(stderr) } });
+  return new ThawError(code, message);
 }
 
 /**
