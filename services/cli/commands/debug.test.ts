@@ -7,6 +7,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import yauzl from 'yauzl';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { serveMetrics } from '../debug/testing/metrics-server.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import { serveRun } from '../testing/served-run.ts';
 import { debugCommand } from './debug.ts';
@@ -34,7 +35,7 @@ async function entriesOf(file: string): Promise<Map<string, string>> {
   return found;
 }
 
-async function leaveFiles(out: string): Promise<void> {
+async function leaveFiles(out: string, metricsAddress: string): Promise<void> {
   const files = resultFiles(out);
   const entry = { id: '1.1', sequence: 1, at: '2026-01-01T00:00:00.000Z' };
   const lines = [
@@ -48,7 +49,7 @@ async function leaveFiles(out: string): Promise<void> {
   await writeFile(files.givenJob, JSON.stringify({ jobText: `source: https://me:${secret}@host/data\n` }));
   await writeFile(
     path.join(files.logs, 'coordinator.jsonl'),
-    `{"msg":"token ${secret}","metricsAddress":"127.0.0.1:1"}\n`,
+    `{"msg":"token ${secret}","metricsAddress":"${metricsAddress}"}\n`,
   );
 }
 
@@ -58,7 +59,8 @@ it('has what a run that failed has left, without secrets, and names what is miss
   const mark = { uid: '01TEST', name: 'digits', jobDigest: 'sha256:0', pid: null, state: 'Failed' };
   await mkdir(path.join(out, '.thaw'), { recursive: true });
   await writeMark(out, mark);
-  await leaveFiles(out);
+  const hangingUp = await serveMetrics(context);
+  await leaveFiles(out, hangingUp);
   await writeFile(path.join(world.cwd, 'elsewhere'), 'not of the run');
   await symlink('../../elsewhere', path.join(out, 'logs', 'trainer-0.jsonl'));
   const files = await bundle(world);
@@ -74,14 +76,14 @@ it('has what a run that failed has left, without secrets, and names what is miss
   const why = new Map(missing.map((one) => [one.file, one.why]));
   assert.match(why.get('report.json') ?? '', /no such file/);
   assert.match(why.get('logs/trainer-0.jsonl') ?? '', /is a link, or lies behind one; it is not followed/);
-  assert.match(why.get('metrics/coordinator.txt') ?? '', /nobody serves them at 127\.0\.0\.1:1/);
+  assert.equal(why.get('metrics/coordinator.txt'), `nobody serves them at ${hangingUp}: fetch failed`);
   assert.match(world.complaints(), /^without report\.json: /m);
 });
 
 it('has the status of a run under way, and replaces no file', async (context) => {
   const world = await aWorld(context);
   const { out } = await serveRun(context, world.cwd);
-  await leaveFiles(out);
+  await leaveFiles(out, await serveMetrics(context));
   const files = await bundle(world);
   const status = JSON.parse(files.get('status.json') ?? '') as { running: boolean; state: string };
   assert.deepEqual([status.running, status.state], [true, 'Training']);

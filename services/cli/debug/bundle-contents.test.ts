@@ -1,8 +1,5 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { rename, symlink } from 'node:fs/promises';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -12,6 +9,7 @@ import { findRun } from '../steering/running-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { bundleContents, logBytesMax, logFilesMax } from './bundle-contents.ts';
+import { serveMetrics } from './testing/metrics-server.ts';
 
 /** `change`: does more to the output folder of a run that has failed. */
 async function bundleOf(
@@ -38,10 +36,7 @@ async function bundleOf(
 
 /** The line of a log that names a server with this text as its metrics. Without one it hangs up. */
 async function serving(context: TestContext, text?: string): Promise<string> {
-  const server = createServer((_, response) => (text ? response.end(text) : response.destroy())).listen(0, '127.0.0.1');
-  context.after(() => server.close());
-  await once(server, 'listening');
-  return `{"metricsAddress":"127.0.0.1:${(server.address() as AddressInfo).port}"}\n`;
+  return `{"metricsAddress":"${await serveMetrics(context, text)}"}\n`;
 }
 
 it("takes metrics from the newest address of each log, if they are Thaw's", async (context) => {
