@@ -12,12 +12,10 @@ import { unscaled as scale } from '../objective.ts';
 import { outlines } from '../outlines/outlines.ts';
 import { points } from '../points/points.ts';
 import { evaluated } from '../testing/evaluated.ts';
+import { outputOfScore, outputsOfDistances } from '../testing/place-outputs.ts';
 import { boxes } from './boxes.ts';
 
-/** The outputs that stand for a score, and for distances in places. */
-const logit = (score: number): number => (score === 0 ? -30 : 4 + Math.log(score / (1 - score)));
-const far = (...places: number[]): number[] => places.map((one) => Math.log(one / 4));
-const ownPlace = far(0.5, 0.5, 0.5, 0.5);
+const ownPlace = outputsOfDistances(0.5, 0.5, 0.5, 0.5);
 
 function shownOf({ sums }: ReturnType<typeof evaluated>): readonly LabelledBox[] {
   const shown = regionsAbout(sums.kept.mistakes?.samples[0]?.about ?? {});
@@ -33,7 +31,7 @@ function pets(isTest = true) {
   const label: Boxes = { kind: 'boxes', width: 80, height: 20, boxes: [at(0, 0), at(2, 0), at(5, 1), at(7, 1, true)] };
   const cats = [0.85, 0.75, 0.65, 0, 0, 0, 0, 0];
   const dogs = [0, 0, 0, 0, 0, 0.25, 0, 0.95];
-  const outputs = cats.flatMap((cat, place) => [logit(cat), logit(dogs[place] as number), ...ownPlace]);
+  const outputs = cats.flatMap((cat, place) => [outputOfScore(cat), outputOfScore(dogs[place] as number), ...ownPlace]);
   const empty = { label: { ...label, boxes: [] }, outputs: Array<number>(48).fill(-30), loss: 1 };
   const network = { outputs: 6, grid: { height: 2, width: 4 }, scale, isTest };
   return evaluated(boxes, network, [empty, { label, outputs, loss: 2 }]);
@@ -80,7 +78,10 @@ test('a test picture with mistakes is kept with the boxes that people are shown,
 
 test('a moment counts at the overlaps 0.3, 0.4 … 0.7 that it reaches, and is a mistake below one half', () => {
   // The fourth place of eight tells of the seconds from 20 to 60.
-  const outputs = [0, 0, 0, 0.9, 0, 0, 0, 0].flatMap((score) => [logit(score), ...far(1.5, 2.5)]);
+  const outputs = [0, 0, 0, 0.9, 0, 0, 0, 0].flatMap((score) => [
+    outputOfScore(score),
+    ...outputsOfDistances(1.5, 2.5),
+  ]);
   for (const [overlap, momentMap, map50, mistakes] of [
     [0.275, 0, 0, 1],
     [0.475, 0.4, 0, 1],
@@ -115,7 +116,11 @@ const posed = (left: number, sureness = 1): LabelledBox => ({
 
 /** Each place guesses all points of its object at its own middle. */
 function judgedPoints(scores: readonly number[], ...truths: LabelledBox[]) {
-  const outputs = scores.flatMap((score) => [logit(score), ...ownPlace, ...names.flatMap(() => [0, 0, -30, 0, 0])]);
+  const outputs = scores.flatMap((score) => [
+    outputOfScore(score),
+    ...ownPlace,
+    ...names.flatMap(() => [0, 0, -30, 0, 0]),
+  ]);
   return evaluated(points, { ...twoPlaces, outputs: 20, skeleton }, [{ label: squashed(...truths), outputs }]);
 }
 
@@ -151,9 +156,9 @@ test('outlines are judged by the pixels that they share', () => {
   const cells = (inside: number): number[] =>
     Array.from({ length: 16 }, (_, cell) => {
       const [x, y] = [((cell % 4) + 0.5) / 4, (Math.floor(cell / 4) + 0.5) / 4];
-      return [inside, ...far(x, y, 1 - x, 1 - y)];
+      return [inside, ...outputsOfDistances(x, y, 1 - x, 1 - y)];
     }).flat();
-  const outputs = [logit(0.9), ...ownPlace, ...cells(8), logit(0), ...ownPlace, ...cells(-8)];
+  const outputs = [outputOfScore(0.9), ...ownPlace, ...cells(8), outputOfScore(0), ...ownPlace, ...cells(-8)];
   const edges = [0, 0, 32, 16] as const;
   const truth = { label: 0, isIgnored: false, edges, outline: outlineWithin(edges, 16, (_x, y) => y < 10) };
   const { metrics, problem } = evaluated(outlines, { ...twoPlaces, outputs: 85 }, [
@@ -172,7 +177,9 @@ test('a class without objects is no part of the mean, and a box just above the s
     boxes: [{ label: 1, isIgnored: false, edges: [0, 0, 20, 10] }],
   };
   const network = { outputs: 6, grid: { height: 1, width: 1 }, scale };
-  const { metrics, details } = evaluated(boxes, network, [{ label, outputs: [logit(0), logit(0.401), ...ownPlace] }]);
+  const { metrics, details } = evaluated(boxes, network, [
+    { label, outputs: [outputOfScore(0), outputOfScore(0.401), ...ownPlace] },
+  ]);
   const { worstMistakes, tables: [table] = [] } = details(['cat', 'dog']);
   assertNear([metrics.map, metrics.map50, worstMistakes?.length], [1, 1, 0]);
   assert.deepEqual(table, {
