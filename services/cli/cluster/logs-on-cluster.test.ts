@@ -7,12 +7,12 @@ import { logsCommand } from '../commands/logs.ts';
 import type { TimedLine } from '../logs/log-files.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { playedKubectl, workspaceAnswers } from '../testing/played-kubectl.ts';
-import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
+import { type Answers, LastWords, playedKubectl, workspaceAnswers } from '../testing/played-kubectl.ts';
 import { withoutPauses } from '../testing/scripted-processes.ts';
 import { type ClusterObject, resource } from './cluster-job.ts';
 import { printPodLogs } from './logs-on-cluster.ts';
 import { followPodLogs, podsOf, readPodLogs } from './pod-logs.ts';
+import { aPlayedCluster } from './testing/played-cluster.ts';
 
 const job = 'get finetunejobs.thaw.dev digits';
 const pod = (role: string, name: string, restartCount = 0) => ({
@@ -25,21 +25,18 @@ const line = (time: string, name: string, msg: string): string => {
   const at = `2026-01-05T12:00:${time}Z`;
   return `${at} ${JSON.stringify({ level: 30, time: at, name, msg })}\n`;
 };
-const pods: Script = {
-  [`${job} --watch`]: { stdout: { type: 'ADDED', object: aFineTuneJob() }, stays: true },
-  [job]: { stdout: aFineTuneJob() },
-  'get pods': {
-    stdout: { items: [pod('coordinator', 'digits-0123a-coordinator-5d-abc'), pod('trainer', trainer, 1)] },
-  },
-  'logs pod/digits-0123a-coordinator': { stdout: line('01.000', 'coordinator', 'ready') },
-  [`logs pod/${trainer} --container=trainer --timestamps --previous`]: {
-    stdout: '2026-01-05T12:00:00.500000000Z Segmentation fault\n',
-  },
-  [`logs pod/${trainer}`]: { stdout: line('00.900', `${trainer}/comms`, 'directive') },
+const pods: Answers = {
+  [`${job} --watch`]: { type: 'ADDED', object: aFineTuneJob() },
+  [job]: aFineTuneJob(),
+  'get pods': { items: [pod('coordinator', 'digits-0123a-coordinator-5d-abc'), pod('trainer', trainer, 1)] },
+  'logs pod/digits-0123a-coordinator': new LastWords(line('01.000', 'coordinator', 'ready')),
+  [`logs pod/${trainer} --container=trainer --timestamps --previous`]:
+    '2026-01-05T12:00:00.500000000Z Segmentation fault\n',
+  [`logs pod/${trainer}`]: new LastWords(line('00.900', `${trainer}/comms`, 'directive')),
 };
 
-async function logs(context: TestContext, script: Script, ...args: readonly string[]) {
-  const { world } = await scriptedCluster(context, script);
+async function logs(context: TestContext, script: Answers, ...args: readonly string[]) {
+  const { world } = await aPlayedCluster(context, script);
   await logsCommand(world)
     .exitOverride()
     .parseAsync(['digits', '--kube', ...args], { from: 'user' });
@@ -68,7 +65,7 @@ it('shows one trainer, and says which there are', async (context) => {
 
 it('follows pods until the job is over', async (context) => {
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
-  const script = { ...pods, [`${job} --watch`]: { stdout: { type: 'MODIFIED', object: over }, stays: true } };
+  const script = { ...pods, [`${job} --watch`]: { type: 'MODIFIED', object: over } };
   assert.match(await logs(context, script, '--follow'), /coordinator +info +ready/);
 });
 
@@ -77,8 +74,8 @@ it('leaves out what the node says of a container that is gone', async (context) 
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
   const script = {
     ...pods,
-    [`${job} --watch`]: { stdout: { type: 'MODIFIED', object: over }, stays: true },
-    'logs pod/digits-0123a-coordinator': { stdout: `${gone}\n${line('01.000', 'coordinator', 'ready')}${gone}` },
+    [`${job} --watch`]: { type: 'MODIFIED', object: over },
+    'logs pod/digits-0123a-coordinator': new LastWords(`${gone}\n${line('01.000', 'coordinator', 'ready')}${gone}`),
   };
   for (const flags of [[], ['--follow']]) {
     const said = await logs(context, script, ...flags);
@@ -89,9 +86,9 @@ it('leaves out what the node says of a container that is gone', async (context) 
 });
 
 it('shows lines of a job that goes on as they come, until its reader has seen enough', async (context) => {
-  const coordinator = { stdout: line('01.000', 'coordinator', 'ready'), stays: true };
+  const coordinator = line('01.000', 'coordinator', 'ready');
   const script = { ...pods, 'logs pod/digits-0123a-coordinator': coordinator };
-  const { world } = await scriptedCluster(context, script);
+  const { world } = await aPlayedCluster(context, script);
   const followed = logsCommand(world).exitOverride().parseAsync(['digits', '--kube', '--follow'], { from: 'user' });
   while (!/coordinator +info +ready/.test(world.written())) await new Promise((resolve) => setTimeout(resolve, 5));
   process.emit('SIGINT');

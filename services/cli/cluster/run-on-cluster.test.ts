@@ -1,5 +1,5 @@
 // A job on a cluster as `thaw run` shows it: the view's server is the real one, over real gRPC; only kubectl is
-// scripted.
+// played.
 
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
@@ -16,12 +16,14 @@ import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { runCommand } from '../commands/run.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
+import { type Answers, LastWords } from '../testing/played-kubectl.ts';
+import { scriptedCluster } from '../testing/scripted-kubectl.ts';
 import { scriptedPrograms } from '../testing/scripted-processes.ts';
 import type { RunView } from '../view/run-view.ts';
 import { playRun } from '../view/testing/played-run.ts';
+import type { World } from '../world.ts';
 import { trainOnCluster } from './run-on-cluster.ts';
-import { playCluster } from './testing/played-cluster.ts';
+import { aPlayedCluster, playCluster } from './testing/played-cluster.ts';
 
 const { updates, report } = playRun();
 const lines = updates.flatMap(({ update }) => update.events);
@@ -39,27 +41,29 @@ async function aCoordinator(context: TestContext, count: number, isEnd: boolean)
   return server;
 }
 
-const forwards = ({ port }: GrpcServer) => ({ stdout: `Forwarding from 127.0.0.1:${port} -> 7001\n`, stays: true });
+const forwards = ({ port }: GrpcServer) => `Forwarding from 127.0.0.1:${port} -> 7001\n`;
 const event = (object: FineTuneJob) => ({ type: 'ADDED', object });
 const pod = { metadata: { name: 'digits-0123a-coordinator-x' }, status: { phase: 'Running' } };
 const job = 'finetunejobs.thaw.dev';
 
-async function aCluster(context: TestContext, script: Script) {
-  const cluster = await scriptedCluster(context, {
-    [`get ${job} digits --watch`]: { stdout: event(aFineTuneJob()), stays: true },
-    [`get ${job} digits`]: { stdout: '' },
-    apply: { stdout: aFineTuneJob() },
-    'get pods': { stdout: { items: [pod] } },
-    exec: { stdout: JSON.stringify(report) },
-    ...script,
+async function aCluster(context: TestContext, answers: Answers) {
+  const cluster = await aPlayedCluster(context, {
+    [`get ${job} digits --watch`]: event(aFineTuneJob()),
+    [`get ${job} digits`]: '',
+    apply: aFineTuneJob(),
+    'get pods': { items: [pod] },
+    exec: JSON.stringify(report),
+    ...answers,
   });
-  const file = path.join(cluster.folder, 'digits.yaml');
-  await writeFile(file, aTinyJob({ metadata: { name: 'digits' } }));
-  const run = (...args: readonly string[]) =>
-    runCommand(cluster.world)
+  return { ...cluster, run: await runOfDigits(cluster.world) };
+}
+
+async function runOfDigits(world: World) {
+  await writeFile(path.join(world.cwd, 'digits.yaml'), aTinyJob({ metadata: { name: 'digits' } }));
+  return (...args: readonly string[]) =>
+    runCommand(world)
       .exitOverride()
       .parseAsync(['digits.yaml', '--kube', ...args], { from: 'user' });
-  return { ...cluster, run };
 }
 
 it('shows every event once, though another coordinator takes over, and how it ended', async (context) => {
@@ -79,7 +83,7 @@ it('shows every event once, though another coordinator takes over, and how it en
   );
   assert.equal(end.predictCommand, 'thaw results digits -n team && thaw predict out/digits FILE…');
   assert.equal(world.status(), 0);
-  const applied = (await calls()).find(({ args }) => args.includes('apply'));
+  const applied = calls.find(({ args }) => args.includes('apply'));
   const { spec } = JSON.parse(applied?.input ?? '') as FineTuneJob;
   assert.deepEqual(
     [spec.trainers.replicas, spec.snapshot],
@@ -90,7 +94,15 @@ it('shows every event once, though another coordinator takes over, and how it en
 
 it('leaves a job that goes on, and nothing of its own, on Ctrl-C', async (context) => {
   const coordinator = await aCoordinator(context, 5, false);
-  const { world, run, calls } = await aCluster(context, { 'port-forward': forwards(coordinator) });
+  // These calls are real processes, which could be left behind.
+  const { world, calls } = await scriptedCluster(context, {
+    [`get ${job} digits --watch`]: { stdout: event(aFineTuneJob()), stays: true },
+    [`get ${job} digits`]: { stdout: '' },
+    apply: { stdout: aFineTuneJob() },
+    'get pods': { stdout: { items: [pod] } },
+    'port-forward': { stdout: forwards(coordinator), stays: true },
+  });
+  const run = await runOfDigits(world);
   const ran = run('--context', 'test');
   while (!world.complaints().includes('trainers')) await new Promise((resolve) => setTimeout(resolve, 5));
   process.emit('SIGINT');
@@ -120,9 +132,9 @@ it('says why a job does not begin, and why it failed', async (context) => {
     JSON.stringify(event(aFineTuneJob({ conditions: [failed], status: { startTime: undefined } as object }))),
   ];
   const { world, run } = await aCluster(context, {
-    'get pods': { stdout: { items: [] } },
-    [`get ${job} digits --watch`]: [{ stdout: `${events[0]}\n` }, { stdout: `${events[1]}\n`, stays: true }],
-    [`get ${job} digits`]: [{ stdout: '' }, { stdout: aFineTuneJob({ conditions: [waiting] }) }],
+    'get pods': { items: [] },
+    [`get ${job} digits --watch`]: [new LastWords(`${events[0]}\n`), `${events[1]}\n`],
+    [`get ${job} digits`]: ['', aFineTuneJob({ conditions: [waiting] })],
   });
   await run();
   assert.match(world.complaints(), /Unschedulable: 0\/3 nodes are free\n/);
@@ -135,7 +147,7 @@ it('says why a job does not begin, and why it failed', async (context) => {
 
 it('keeps what a job of that name has left, unless it is told to begin anew', async (context) => {
   const over = aFineTuneJob({ conditions: [{ type: 'Complete', reason: 'Trained' }] });
-  const { world, run, calls } = await aCluster(context, { [`get ${job} digits`]: { stdout: over } });
+  const { world, run, calls } = await aCluster(context, { [`get ${job} digits`]: over });
   Object.assign(world, { command: './thaw' });
   await run();
   assert.match(
@@ -143,7 +155,7 @@ it('keeps what a job of that name has left, unless it is told to begin anew', as
     /^error \[OutputConflict\] the cluster has a job digits that is over \(Trained\); `\.\/thaw results digits` /,
   );
   assert.deepEqual(
-    (await calls()).map(({ args }) => args[0]),
+    calls.map(({ args }) => args[0]),
     ['get'],
   );
 });

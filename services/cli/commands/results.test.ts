@@ -10,7 +10,6 @@ import { playCluster } from '../cluster/testing/played-cluster.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { type Answers, workspaceAnswers } from '../testing/played-kubectl.ts';
-import { scriptedAnswers } from '../testing/scripted-processes.ts';
 import { besideOwnRun, resultsCommand } from './results.ts';
 
 test('a result of a cluster is copied beside a run of this machine, and in place of an earlier copy', async (context) => {
@@ -28,7 +27,7 @@ test('a result of a cluster is copied beside a run of this machine, and in place
 
 test('a job that still trains has no result, and no pod is started to look for one', async (context) => {
   const cwd = await temporaryFolder(context);
-  const calls = scriptedAnswers(context, { 'get finetunejobs': aFineTuneJob() });
+  const calls = playCluster(context, { 'get finetunejobs': aFineTuneJob() });
   const copying = resultsCommand(capturedWorld({ cwd, cacheDirectory: cwd })).parseAsync(['digits', '-n', 'team'], {
     from: 'user',
   });
@@ -58,7 +57,7 @@ async function aCluster(context: TestContext, stored: Readonly<Record<string, st
     await command.parseAsync(args, { from: 'user' });
     return world.written();
   };
-  const claims = () => calls.flatMap((call) => /^get persistentvolumeclaims (\S+)/.exec(call)?.[1] ?? []);
+  const claims = () => calls.flatMap(({ asked }) => /^get persistentvolumeclaims (\S+)/.exec(asked)?.[1] ?? []);
   return { cwd, results, claims };
 }
 

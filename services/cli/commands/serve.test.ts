@@ -6,9 +6,10 @@ import { after, it, type TestContext } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
+import { playCluster } from '../cluster/testing/played-cluster.ts';
 import type { Result } from '../results/open-result.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { type ModelScript, scriptedAnswers, scriptedModels, withoutPauses } from '../testing/scripted-processes.ts';
+import { type ModelScript, scriptedModels, withoutPauses } from '../testing/scripted-processes.ts';
 import { writeTextResult } from '../testing/text-results.ts';
 import { howToAsk, serveCommand } from './serve.ts';
 
@@ -136,7 +137,7 @@ const cluster = {
 };
 
 it('hands the pods of a cluster the options that were given, and no defaults', async (context) => {
-  scriptedAnswers(context, cluster);
+  playCluster(context, cluster);
   const commandOf = async (...args: string[]): Promise<string[]> => {
     const world = aWorld();
     await serveCommand(world).parseAsync(['digits', '--kube', ...args], { from: 'user' });

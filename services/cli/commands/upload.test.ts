@@ -1,8 +1,8 @@
-// Files on their way to a workspace and back: what runs in the pod is the real program, started here in the place of a
-// pod.
+// Files on their way to a workspace and back. The pod's server is the real one: for one test of each direction as the
+// program behind a kubectl on PATH, for the others inside this process.
 
 import assert from 'node:assert/strict';
-import { mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -13,10 +13,11 @@ import { stringify } from 'yaml';
 import { compiledProgram } from '../../../test/support/compiled-program.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { aPlayedCluster, playCluster } from '../cluster/testing/played-cluster.ts';
 import { filesBelow } from '../cluster/workspace/files-below.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
+import { type Answers, workspaceAnswers } from '../testing/played-kubectl.ts';
 import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
-import { scriptedAnswers } from '../testing/scripted-processes.ts';
 import { resultsCommand } from './results.ts';
 import { uploadCommand } from './upload.ts';
 
@@ -24,7 +25,16 @@ const running = { metadata: { name: 'pod' }, status: { containerStatuses: [{ sta
 const program = await compiledProgram('cli');
 const claim = { metadata: { namespace: 'team' } };
 
-async function aCluster(context: TestContext, script: Script = {}) {
+async function aCluster(context: TestContext, answers: Answers = {}) {
+  const root = await temporaryFolder(context);
+  return {
+    ...(await aPlayedCluster(context, { ...workspaceAnswers, 'get finetunejobs': '', ...answers }, root)),
+    root,
+  };
+}
+
+async function aClusterOfPrograms(context: TestContext, script: Script) {
+  const root = await temporaryFolder(context);
   const cluster = await scriptedCluster(context, {
     'get persistentvolumeclaims': { stdout: claim },
     'get configmap thaw-operator': { stdout: { data: { image: 'thaw:7', workspaceSize: '5Gi' } } },
@@ -32,20 +42,16 @@ async function aCluster(context: TestContext, script: Script = {}) {
     'get pod': { stdout: running },
     'get finetunejobs': { stdout: '' },
     delete: {},
+    exec: { runs: [process.execPath, program, 'workspace', 'serve', root] },
     ...script,
   });
-  const root = path.join(cluster.folder, 'workspace');
-  await mkdir(root);
-  const runs = [process.execPath, program, 'workspace', 'serve', root];
-  const file = path.join(cluster.folder, 'bin', 'script.json');
-  await writeFile(file, JSON.stringify({ ...JSON.parse(await readFile(file, 'utf8')), exec: { runs } }));
   const verbs = async () =>
     (await cluster.calls()).map(({ args }) => args.filter((one) => !one.startsWith('-')).join(' '));
   return { ...cluster, root, verbs };
 }
 
 it('uploads what a job names, then only what has changed, and takes its pod away', async (context) => {
-  const { world, folder, root, calls, verbs } = await aCluster(context, {
+  const { world, folder, root, calls, verbs } = await aClusterOfPrograms(context, {
     'get persistentvolumeclaims': [{ stdout: '' }, { stdout: claim }],
   });
   await writeTinyJob(path.join(folder, 'jobs'));
@@ -75,7 +81,7 @@ it('uploads what a job names, then only what has changed, and takes its pod away
 it('brings a model of the hub along, and wakes the job that waits', async (context) => {
   const running = { type: 'Running', status: 'False', reason: 'NotUploaded', message: 'no images' };
   const waiting = { metadata: { uid: 'u1' }, status: { conditions: [running] } };
-  const { world, folder, root, calls } = await aCluster(context, { 'get finetunejobs': { stdout: waiting } });
+  const { world, folder, root, calls } = await aCluster(context, { 'get finetunejobs': waiting });
   const hub = await smallHub({ 'config.json': Buffer.from('{}'), 'model.safetensors': Buffer.alloc(2000) });
   await writeTinyJob(folder, { changes: { spec: { model: { source: 'hf:owner/net' } } } });
   const upload = (endpoint: string) =>
@@ -87,9 +93,7 @@ it('brings a model of the hub along, and wakes the job that waits', async (conte
   assert.match(world.written(), /^hf:owner\/net: 4 of 4 files sent, .*\ntiny: .* in pvc\/thaw; the job begins now$/m);
   const there = { cacheDirectory: path.join(root, 'cache'), hub: { endpoint: hub.endpoint }, asking: { triesMax: 1 } };
   assert.ok(await (await openSnapshot('hf:owner/net', there)).fetch('model.safetensors'));
-  const woken = (await calls()).find(({ args }) =>
-    args.includes('--selector=thaw.dev/job-uid=u1,thaw.dev/role=coordinator'),
-  );
+  const woken = calls.find(({ args }) => args.includes('--selector=thaw.dev/job-uid=u1,thaw.dev/role=coordinator'));
   assert.deepEqual(woken?.args.slice(0, 2), ['delete', 'pods']);
 });
 
@@ -108,7 +112,7 @@ it('says which pictures there would change the result', async (context) => {
 });
 
 it('lists what jobs have left, and copies one result without what only its run needed', async (context) => {
-  const { world, folder, root } = await aCluster(context, {
+  const { world, folder, root } = await aClusterOfPrograms(context, {
     'get finetunejobs': [{ stdout: { items: [] } }, { stdout: '' }],
   });
   const out = path.join(root, 'jobs', 'team', 'digits');
@@ -146,8 +150,8 @@ it('lists what jobs have left, and copies one result without what only its run n
 
 it('deletes one result, but not while its job or a server of it is there', async (context) => {
   const { world, root } = await aCluster(context, {
-    'get finetunejobs': [{ stdout: 'finetunejob.thaw.dev/digits' }, { stdout: '' }],
-    'get deployments/digits-serve': [{ stdout: 'deployment.apps/digits-serve' }, { stdout: '' }],
+    'get finetunejobs': ['finetunejob.thaw.dev/digits', ''],
+    'get deployments/digits-serve': ['deployment.apps/digits-serve', ''],
   });
   const jobs = path.join(root, 'jobs', 'team');
   for (const name of ['digits', 'digits.1', 'digits-2']) {
@@ -166,7 +170,7 @@ it('deletes one result, but not while its job or a server of it is there', async
 });
 
 it('keeps the served run of a job that repeats for as long as its name leads to it', async (context) => {
-  const { world, root } = await aCluster(context, { 'get deployments': { stdout: '' } });
+  const { world, root } = await aCluster(context, { 'get deployments': '' });
   const [jobs, run] = [path.join(root, 'jobs', 'team'), 'films-300131-020000'];
   await writeMark(path.join(jobs, run), {
     uid: '01TEST',
@@ -204,7 +208,7 @@ it("leaves a model to the cluster that it cannot get itself, also that of a swee
   const hub = await smallHub({});
   hub.refusal = 404;
   context.after(() => hub.close());
-  const calls = scriptedAnswers(context, {});
+  const calls = playCluster(context, {});
   const job = { task: 'imageClassification', model: 'hf:owner/net', data: 's3://bucket/pets' };
   const spec = { job, parameters: { 'train.l2': { values: [0, 0.1] } } };
   const sweep = { apiVersion: 'thaw.dev/v1alpha1', kind: 'FineTuneSweep', metadata: { name: 'decay' }, spec };

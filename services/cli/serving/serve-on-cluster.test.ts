@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import * as client from '@kubernetes/client-node';
 import { besideWorkspace } from '@thaw/common/cluster/restricted-pod.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { parseAllDocuments } from 'yaml';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { aPlayedCluster, playCluster } from '../cluster/testing/played-cluster.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { scriptedCluster } from '../testing/scripted-kubectl.ts';
-import { scriptedAnswers } from '../testing/scripted-processes.ts';
 import { type ServeOnCluster, serveOnCluster } from './serve-on-cluster.ts';
 
 const settings = {
@@ -17,17 +17,15 @@ const settings = {
   imagePullSecrets: 'pull',
   architecture: 'amd64',
 };
-const denied = { code: 1, stderr: 'Error from server (NotFound)' };
+const denied = new ThawError('ClusterFailed', 'Error from server (NotFound)');
 const script = {
   'get finetunejobs.thaw.dev digits': {
-    stdout: {
-      metadata: { name: 'digits', namespace: 'team' },
-      spec: { workspace: { pvc: 'results' } },
-      status: { conditions: [{ type: 'Complete', status: 'True' }] },
-    },
+    metadata: { name: 'digits', namespace: 'team' },
+    spec: { workspace: { pvc: 'results' } },
+    status: { conditions: [{ type: 'Complete', status: 'True' }] },
   },
-  'get persistentvolumeclaims results': { stdout: { metadata: { namespace: 'team' } } },
-  'get configmap thaw-operator': { stdout: { metadata: { namespace: 'thaw-system' }, data: settings } },
+  'get persistentvolumeclaims results': { metadata: { namespace: 'team' } },
+  'get configmap thaw-operator': { metadata: { namespace: 'thaw-system' }, data: settings },
   'get --raw': denied,
 };
 
@@ -56,7 +54,7 @@ function faults(value: unknown, type: string, path: string): string[] {
 }
 
 test('prints a Deployment and a Service for the result of a job, as Kubernetes takes them', async (context) => {
-  const { world, calls } = await scriptedCluster(context, script);
+  const { world, calls } = await aPlayedCluster(context, script);
   await serveOnCluster(world, 'digits', { namespace: 'team', arguments: ['--engine', 'wasm'] });
   const [deployment, service, ...others] = parseAllDocuments(world.written()).map((document) => document.toJS());
   assert.deepEqual(others, []);
@@ -72,13 +70,13 @@ test('prints a Deployment and a Service for the result of a job, as Kubernetes t
   assert.equal(spec?.template.spec?.volumes?.[0]?.persistentVolumeClaim?.claimName, 'results');
   assert.deepEqual(service.spec.selector, spec?.selector.matchLabels);
   assert.ok(
-    (await calls()).every(({ args }) => args.includes('get')),
+    calls.every(({ args }) => args.includes('get')),
     'nothing is changed',
   );
 });
 
 test('a served model shows where its workspace is in use, and lets go of it before a new pod starts', async (context) => {
-  const { world } = await scriptedCluster(context, script);
+  const { world } = await aPlayedCluster(context, script);
   await serveOnCluster(world, 'digits', { arguments: [] });
   const [printed] = parseAllDocuments(world.written());
   const { spec }: client.V1Deployment = printed?.toJS() ?? {};
@@ -90,8 +88,8 @@ test('a served model shows where its workspace is in use, and lets go of it befo
 });
 
 test('names a job that has no result yet', async (context) => {
-  const running = { stdout: { metadata: { name: 'digits', namespace: 'team' }, spec: {}, status: { conditions: [] } } };
-  const { world } = await scriptedCluster(context, { ...script, 'get finetunejobs.thaw.dev digits': running });
+  const running = { metadata: { name: 'digits', namespace: 'team' }, spec: {}, status: { conditions: [] } };
+  const { world } = await aPlayedCluster(context, { ...script, 'get finetunejobs.thaw.dev digits': running });
   await assert.rejects(serveOnCluster(world, 'digits', { arguments: [] }), {
     code: 'SourceNotFound',
     message: /^digits has no result on the cluster; `.*status digits --kube` says how it stands$/,
@@ -108,7 +106,7 @@ async function servedRepeating(context: TestContext, repeat: object, options: Pa
     pid: null,
     state: 'Succeeded',
   });
-  scriptedAnswers(context, {
+  playCluster(context, {
     'get finetunejobs.thaw.dev digits': { metadata: {}, spec: { repeat: {} }, status: { conditions: [], repeat } },
     'get persistentvolumeclaims thaw': { metadata: { namespace: 'team' } },
     'get persistentvolumeclaims': '',

@@ -5,34 +5,34 @@ import { it, type TestContext } from 'node:test';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Command } from 'commander';
+import { aPlayedCluster } from '../cluster/testing/played-cluster.ts';
 import { statusCommand } from '../commands/status.ts';
 import { cancelCommand, resumeCommand, scaleCommand, suspendCommand } from '../commands/steer.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { type Answers, playedKubectl } from '../testing/played-kubectl.ts';
-import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
 import { paint } from '../view/styled-line.ts';
 import type { World } from '../world.ts';
 import { clusterRun } from './cluster-run.ts';
 
 const resource = 'finetunejobs.thaw.dev';
 
-async function ask(context: TestContext, command: (world: World) => Command, args: readonly string[], script: Script) {
-  const { world, calls } = await scriptedCluster(context, script);
+async function ask(context: TestContext, command: (world: World) => Command, args: readonly string[], script: Answers) {
+  const { world, calls } = await aPlayedCluster(context, script);
   const parsing = command(world)
     .exitOverride()
     .parseAsync([...args, '--kube'], { from: 'user' });
   await parsing;
-  const asked = (await calls()).map((call) => call.args.join(' '));
+  const asked = calls.map((call) => call.args.join(' '));
   return { said: world.written(), complaints: world.complaints(), status: world.status(), asked };
 }
 
 /** Becomes `then` when it is watched. */
-const becomes = (now: FineTuneJob, then: FineTuneJob): Script => ({
-  [`get ${resource} digits --watch`]: { stdout: { type: 'MODIFIED', object: then }, stays: true },
-  [`get ${resource} digits`]: { stdout: now },
-  'patch ': { stdout: now },
-  'scale ': {},
+const becomes = (now: FineTuneJob, then: FineTuneJob): Answers => ({
+  [`get ${resource} digits --watch`]: { type: 'MODIFIED', object: then },
+  [`get ${resource} digits`]: now,
+  'patch ': now,
+  'scale ': '',
 });
 const training = aFineTuneJob();
 const suspended = aFineTuneJob({
@@ -59,7 +59,7 @@ interface Case {
   readonly what: string;
   readonly command: (world: World) => Command;
   readonly args: readonly string[];
-  readonly script: Script;
+  readonly script: Answers;
   readonly said: string;
   readonly asked?: string;
 }
@@ -181,7 +181,7 @@ const refusals: readonly (Pick<Case, 'what' | 'args' | 'script'> & {
   {
     what: 'a name that is nearly one',
     args: ['digist', '2'],
-    script: { [`get ${resource} digist`]: {}, [`get ${resource} --output=name`]: { stdout: `${resource}/digits\n` } },
+    script: { [`get ${resource} digist`]: '', [`get ${resource} --output=name`]: `${resource}/digits\n` },
     code: 'NotRunning',
     message: /^found no FineTuneJob digist there; is digits meant\?$/,
   },

@@ -13,6 +13,7 @@ import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import type { Command } from 'commander';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { aPlayedCluster, playCluster } from '../cluster/testing/played-cluster.ts';
 import { logsCommand } from '../commands/logs.ts';
 import { resultsCommand } from '../commands/results.ts';
 import { statusCommand } from '../commands/status.ts';
@@ -20,9 +21,8 @@ import { cancelCommand, resumeCommand, scaleCommand, suspendCommand } from '../c
 import { type SweepRecord, writeSweepRecord } from '../sweep/sweep-folder.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
-import { playedKubectl } from '../testing/played-kubectl.ts';
-import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
-import { scriptedAnswers, withoutPauses } from '../testing/scripted-processes.ts';
+import { type Answers, playedKubectl } from '../testing/played-kubectl.ts';
+import { withoutPauses } from '../testing/scripted-processes.ts';
 import type { World } from '../world.ts';
 import { untilEnded } from './cancel-on-cluster.ts';
 import { localSweep } from './local-sweep.ts';
@@ -82,18 +82,18 @@ function aClusterSweep(
 }
 
 /** A cluster with a sweep, which becomes `then` when it is watched. */
-const cluster = (now: FineTuneSweep, then = now): Script => ({
-  'get finetunejobs.thaw.dev rates': {},
-  [`get ${resource} rates --watch`]: { stdout: { type: 'MODIFIED', object: then }, stays: true },
-  [`get ${resource} rates`]: { stdout: now },
-  patch: { stdout: now },
+const cluster = (now: FineTuneSweep, then = now): Answers => ({
+  'get finetunejobs.thaw.dev rates': '',
+  [`get ${resource} rates --watch`]: { type: 'MODIFIED', object: then },
+  [`get ${resource} rates`]: now,
+  patch: now,
 });
 
 it('says how far a sweep is', async (context) => {
   const here = await aLocalSweep(context, process.pid);
   const lines = ['rates training', ...progress, ''].join('\n');
   assert.equal(await run(here.world, statusCommand, 'rates.yaml'), `${lines}output      out/rates\n`);
-  const { world } = await scriptedCluster(context, cluster(aClusterSweep('Running')));
+  const { world } = await aPlayedCluster(context, cluster(aClusterSweep('Running')));
   assert.equal(await run(world, statusCommand, 'rates', '--kube'), lines);
 });
 
@@ -130,13 +130,13 @@ it('shows the logs of all trials, each with its number', async (context) => {
   const script = {
     ...cluster(aClusterSweep('Running')),
     'get pods --selector=thaw.dev/job in (rates-1),thaw.dev/role': {
-      stdout: { items: [pod('coordinator', 'abcde'), pod('trainer', 'x8z2q')] },
+      items: [pod('coordinator', 'abcde'), pod('trainer', 'x8z2q')],
     },
-    'logs pod/rates-1-0123a-trainer': { stdout: '2026-01-05T12:00:00.500Z ready\n' },
-    'logs pod/rates-1-0123a-coordinator': { stdout: `2026-01-05T12:00:00.600Z ${own}\n` },
+    'logs pod/rates-1-0123a-trainer': '2026-01-05T12:00:00.500Z ready\n',
+    'logs pod/rates-1-0123a-coordinator': `2026-01-05T12:00:00.600Z ${own}\n`,
   };
   for (const flags of [[], ['--trainer', '1']]) {
-    const { world: there } = await scriptedCluster(context, script);
+    const { world: there } = await aPlayedCluster(context, script);
     assert.match(
       await run(there, logsCommand, 'rates', '--kube', ...flags),
       /12:00:00\.500 1\/trainer-x8z2q +\w+ +ready\n12:00:00\.600 1\/coordinator +info +ready\n$/,
@@ -145,7 +145,7 @@ it('shows the logs of all trials, each with its number', async (context) => {
 });
 
 it('suspends and resumes a sweep on a cluster', async (context) => {
-  const suspended = await scriptedCluster(context, cluster(aClusterSweep('Running'), aClusterSweep('Suspended')));
+  const suspended = await aPlayedCluster(context, cluster(aClusterSweep('Running'), aClusterSweep('Suspended')));
   assert.equal(
     await run(suspended.world, suspendCommand, 'rates', '--kube'),
     'rates: suspended; `thaw resume rates --kube` goes on\n',
@@ -153,7 +153,7 @@ it('suspends and resumes a sweep on a cluster', async (context) => {
   const going = aClusterSweep('Suspended');
   const [condition] = going.status?.conditions ?? [];
   const then = aClusterSweep('Running', { conditions: condition ? [{ ...condition, status: 'False' }] : [] });
-  const resumed = await scriptedCluster(context, cluster(going, then));
+  const resumed = await aPlayedCluster(context, cluster(going, then));
   assert.equal(await run(resumed.world, resumeCommand, 'rates', '--kube'), 'rates: goes on\n');
 });
 
@@ -175,30 +175,30 @@ it('cancels a sweep', async (context) => {
 describe('a sweep that is cancelled on a cluster', () => {
   const trials = 'get finetunejobs.thaw.dev --selector=thaw.dev/sweep=rates';
   const ended = aFineTuneJob({ conditions: [{ type: 'Failed', reason: 'Cancelled' }] });
-  const ending = (then: FineTuneSweep): Script => ({
-    ...{ [trials]: [{ stdout: { items: [aFineTuneJob(), ended] } }, { stdout: { items: [ended, ended] } }] },
-    [`get ${resource} rates --ignore`]: [{ stdout: aClusterSweep('Running') }, { stdout: then }],
+  const ending = (then: FineTuneSweep): Answers => ({
+    [trials]: [{ items: [aFineTuneJob(), ended] }, { items: [ended, ended] }],
+    [`get ${resource} rates --ignore`]: [aClusterSweep('Running'), then],
     ...cluster(aClusterSweep('Running'), then),
   });
 
   it('is waited for until its trials are over, so that their results are there', async (context) => {
-    const { world, calls } = await scriptedCluster(context, ending(aClusterSweep('Failed')));
+    const { world, calls } = await aPlayedCluster(context, ending(aClusterSweep('Failed')));
     assert.equal(
       await run(world, cancelCommand, 'rates', '--kube'),
       'rates: cancelled; `thaw results rates-2` fetches its logs and events\n',
     );
-    const asked = (await calls()).filter(({ args }) => args.join(' ').startsWith(trials));
+    const asked = calls.filter(({ args }) => args.join(' ').startsWith(trials));
     assert.equal(asked.length, 2);
   });
 
   it('has no result before a trial was compared', async (context) => {
     const { best: _best, ...status } = aClusterSweep('Failed').status as FineTuneSweepStatus;
-    const { world } = await scriptedCluster(context, ending({ ...aClusterSweep('Failed'), status }));
+    const { world } = await aPlayedCluster(context, ending({ ...aClusterSweep('Failed'), status }));
     assert.equal(await run(world, cancelCommand, 'rates', '--kube'), 'rates: cancelled; no trial was compared\n');
   });
 
   it('is only suspended by an earlier operator, which is said with a remedy', async (context) => {
-    const { world } = await scriptedCluster(context, ending(aClusterSweep('Suspended')));
+    const { world } = await aPlayedCluster(context, ending(aClusterSweep('Suspended')));
     await assert.rejects(run(world, cancelCommand, 'rates', '--kube'), {
       code: 'NotSupported',
       message:
@@ -209,7 +209,7 @@ describe('a sweep that is cancelled on a cluster', () => {
 
 it('says that nothing is known before an operator has seen the sweep', async (context) => {
   const { status: _status, ...unseen } = aClusterSweep('Running');
-  const { world } = await scriptedCluster(context, cluster(unseen, aClusterSweep('Failed')));
+  const { world } = await aPlayedCluster(context, cluster(unseen, aClusterSweep('Failed')));
   const [first] = (await run(world, statusCommand, 'rates', '--kube', '--watch')).split('\n');
   assert.equal(first, 'rates pending');
 });
@@ -252,13 +252,13 @@ it('shows the logs of one trainer or one trial, and refuses a name that has none
 });
 
 it('leads from the name or the file of a sweep on a cluster to the result of its best trial', async (context) => {
-  const trial = { 'get finetunejobs.thaw.dev rates-2': { stdout: aFineTuneJob({ status: { state: 'Training' } }) } };
-  const { world, folder } = await scriptedCluster(context, { ...trial, ...cluster(aClusterSweep('Failed')) });
+  const trial = { 'get finetunejobs.thaw.dev rates-2': aFineTuneJob({ status: { state: 'Training' } }) };
+  const { world, folder } = await aPlayedCluster(context, { ...trial, ...cluster(aClusterSweep('Failed')) });
   await writeFiles(folder, { 'rates.yaml': file });
   for (const name of ['rates', 'rates.yaml']) {
     await assert.rejects(run(world, resultsCommand, name), { message: /^rates-2 has no result yet;/ });
   }
-  const going = await scriptedCluster(context, cluster(aClusterSweep('Running')));
+  const going = await aPlayedCluster(context, cluster(aClusterSweep('Running')));
   await assert.rejects(run(going.world, resultsCommand, 'rates'), { message: /^the sweep rates has no result;/ });
 });
 
@@ -298,7 +298,7 @@ it('watches a sweep on this machine until it is over, and says how it goes on', 
 
 it('takes the file of a sweep for the sweep, also where a job of the cluster has its name', async (context) => {
   const { world } = await aLocalSweep(context, null);
-  scriptedAnswers(context, { 'get finetunejobs': aFineTuneJob(), [`get ${resource} rates`]: aClusterSweep('Running') });
+  playCluster(context, { 'get finetunejobs': aFineTuneJob(), [`get ${resource} rates`]: aClusterSweep('Running') });
   await assert.rejects(run(world, scaleCommand, 'rates.yaml', '2', '--kube'), { message: /^rates is a sweep;/ });
 });
 

@@ -1,20 +1,21 @@
-// A sweep on its way to a cluster; only kubectl is scripted.
+// A sweep on its way to a cluster; only kubectl is played.
 
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { aPlayedCluster } from '../cluster/testing/played-cluster.ts';
 import { runCommand } from '../commands/run.ts';
-import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
-import { scriptedAnswers, scriptedPrograms } from '../testing/scripted-processes.ts';
+import type { Answers } from '../testing/played-kubectl.ts';
+import { scriptedPrograms } from '../testing/scripted-processes.ts';
 
 const file = 'kind: FineTuneSweep\nspec:\n  job: tiny.yaml\n  parameters: {train.seed: {values: [1, 2]}}\n';
 const resource = 'get finetunesweeps.thaw.dev rates';
 const over = { status: { conditions: [{ type: 'Complete', status: 'True', reason: 'Chosen' }] } };
 
-async function aCluster(context: TestContext, script: Script = {}) {
-  const cluster = await scriptedCluster(context, { [resource]: { stdout: '' }, apply: { stdout: {} }, ...script });
+async function aCluster(context: TestContext, answers: Answers = {}) {
+  const cluster = await aPlayedCluster(context, { [resource]: '', apply: {}, ...answers });
   await writeFile(path.join(cluster.folder, 'tiny.yaml'), aTinyJob());
   await writeFile(path.join(cluster.folder, 'rates.yaml'), file);
   const run = (...args: readonly string[]) =>
@@ -27,7 +28,7 @@ async function aCluster(context: TestContext, script: Script = {}) {
 it('a cluster gets the sweep with the job that its file names, and without defaults', async (context) => {
   const { run, calls, world } = await aCluster(context);
   await run('-n', 'team', '--trainers', '2');
-  const applied = (await calls()).find(({ args }) => args.includes('apply'));
+  const applied = calls.find(({ args }) => args.includes('apply'));
   const { apiVersion, metadata, spec } = JSON.parse(applied?.input ?? '{}');
   assert.deepEqual([apiVersion, metadata, spec.failuresMax], ['thaw.dev/v1alpha1', { name: 'rates' }, undefined]);
   assert.deepEqual([spec.job.task, spec.job.trainers.replicas], ['imageClassification', 2]);
@@ -36,18 +37,17 @@ it('a cluster gets the sweep with the job that its file names, and without defau
 });
 
 it('a sweep that is over is replaced only when its user says so', async (context) => {
-  const { run, calls, world } = await aCluster(context, { [resource]: { stdout: over }, delete: {} });
+  const { run, calls, world } = await aCluster(context, { [resource]: over, delete: '' });
   await run();
   assert.match(world.complaints(), /OutputConflict.*--overwrite/);
   assert.equal(world.status(), 1);
   await run('--overwrite');
-  const verbs = (await calls()).map(({ args }) => args[0]);
+  const verbs = calls.map(({ args }) => args[0]);
   assert.deepEqual(verbs.slice(-2), ['delete', 'apply']);
 });
 
 it('a program is told the name of the sweep, and how it is watched', async (context) => {
   const { run, world } = await aCluster(context);
-  scriptedAnswers(context, { [resource]: '', apply: {} });
   await run('--json');
   const watchCommand = 'thaw status rates --kube --watch';
   assert.deepEqual(JSON.parse(world.written()), { kind: 'sweepApplied', name: 'rates', watchCommand });

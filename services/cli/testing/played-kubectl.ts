@@ -1,5 +1,8 @@
 // A kubectl inside the test's own process, for tests of what is made of its answers. Its `exec` into a workspace's pod
 // leads to the real server, on a folder of the test.
+//
+// Use it for code that is handed a `Kubectl`. For whole commands, which start kubectl by themselves,
+// cluster/testing/played-cluster.ts gives the same answers. Only a test about a real process needs scripted-kubectl.ts.
 
 import path from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -8,8 +11,17 @@ import type { Kubectl, Started } from '../cluster/kubectl.ts';
 import { openChannel } from '../cluster/workspace/channel.ts';
 import { serveWorkspace } from '../cluster/workspace/serve-workspace.ts';
 
+/** What a started call prints before it ends by itself, as a watch does that the API server closes. */
+export class LastWords {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+}
+
 /** What kubectl prints, or the error with which it ends. */
-type Answer = string | object | ThawError;
+type Answer = string | object | LastWords | ThawError;
 
 /** Answers by the beginning of the arguments. A list has those for the first call, the second and so on. */
 export type Answers = Readonly<Record<string, Answer | readonly Answer[]>>;
@@ -20,10 +32,13 @@ export interface PlayedKubectl {
   readonly calls: readonly string[];
 }
 
-/** A call that is started prints its answer and stays, unless that is an error. `workspace`: the folder that pods mount. */
+/**
+ * A call that is started prints its answer and stays, unless that is an error or its last words. `workspace`: the
+ * folder that pods mount.
+ */
 export function playedKubectl(answers: Answers, workspace?: string): PlayedKubectl {
   const calls: string[] = [];
-  const answerTo = (words: readonly string[]): string | ThawError => {
+  const answerTo = (words: readonly string[]): string | LastWords | ThawError => {
     const args = words.join(' ');
     const key = Object.keys(answers).find((start) => args.startsWith(start));
     const turn = calls.filter((call) => call.startsWith(key ?? '')).length;
@@ -31,14 +46,15 @@ export function playedKubectl(answers: Answers, workspace?: string): PlayedKubec
     if (key === undefined) return new ThawError('ClusterFailed', `the test has no answer for ${args}`);
     const all = [answers[key]].flat();
     const answer = all[Math.min(turn, all.length - 1)];
-    return typeof answer === 'string' || answer instanceof ThawError ? answer : `${JSON.stringify(answer)}\n`;
+    if (typeof answer === 'string' || answer instanceof LastWords || answer instanceof ThawError) return answer;
+    return `${JSON.stringify(answer)}\n`;
   };
   const kubectl: Kubectl = {
     flags: ' -n team',
     async run(words) {
       const answer = answerTo(words);
       if (answer instanceof ThawError) throw answer;
-      return answer;
+      return answer instanceof LastWords ? answer.text : answer;
     },
     start(words) {
       const { started, end } = aCall();
@@ -47,7 +63,10 @@ export function playedKubectl(answers: Answers, workspace?: string): PlayedKubec
         const place = { root: workspace, cacheDirectory: path.join(workspace, 'cache') };
         void serveWorkspace(openChannel(started.input, started.output), place).then(started.stop);
       } else if (answer instanceof ThawError) end(answer);
-      else started.output.write(answer);
+      else if (answer instanceof LastWords) {
+        started.output.write(answer.text);
+        end(null);
+      } else started.output.write(answer);
       return started;
     },
     close: () => undefined,

@@ -1,5 +1,9 @@
-// A kubectl for tests of text in and text out: it answers as the test says and records its calls. There is no cluster
+// A kubectl that is a real program on PATH: it answers as the test says and records its calls. There is no cluster
 // behind it, and a test that has it on PATH cannot reach the real one.
+//
+// Each call starts Node. So use it only where the process is what is tested: that it is found, gets its arguments
+// without a shell, is gone after a command, or pipes to `thaw workspace serve`. All other tests take played-kubectl.ts,
+// or for whole commands cluster/testing/played-cluster.ts.
 
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -9,8 +13,6 @@ import { type CapturedWorld, capturedWorld } from './captured-world.ts';
 
 export interface ScriptedAnswer {
   readonly stdout?: string | object;
-  readonly stderr?: string;
-  readonly code?: number;
   /** Whether the call goes on after its answer, until it is ended. */
   readonly stays?: boolean;
   /** A program with its arguments that answers, as `kubectl exec` would start it in a pod. */
@@ -52,10 +54,8 @@ if (key === undefined) {
 }
 const answers = [script[key]].flat();
 const turn = before.filter((call) => bare(call.args).startsWith(key)).length;
-const { stdout = '', stderr = '', code = 0, stays = false, runs } = answers[Math.min(turn, answers.length - 1)];
-process.stderr.write(stderr);
+const { stdout = '', stays = false, runs } = answers[Math.min(turn, answers.length - 1)];
 process.stdout.write(typeof stdout === 'string' ? stdout : JSON.stringify(stdout) + '\\n');
-process.exitCode = code;
 if (stays) setInterval(() => undefined, 1000);
 if (runs) {
   const child = require('node:child_process').spawn(runs[0], runs.slice(1), { stdio: 'inherit' });

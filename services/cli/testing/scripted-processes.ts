@@ -66,17 +66,6 @@ export function scriptedPrograms(
   return all;
 }
 
-/** Plays kubectl, which answers by the beginning of its arguments: with a text, with JSON, or with an error. */
-export function scriptedAnswers(context: TestContext, answers: Readonly<Record<string, string | object>>) {
-  return scriptedPrograms(context, ({ args, child }) => {
-    const asked = args.filter((one) => !/^--(namespace|context)=/.test(one)).join(' ');
-    const [, answer = new Error(`the test has no answer for: ${asked}`)] =
-      Object.entries(answers).find(([start]) => asked.startsWith(start)) ?? [];
-    if (answer instanceof Error) return child.end(1, { stderr: answer.message });
-    return child.end(0, { stdout: typeof answer === 'string' ? answer : JSON.stringify(answer) });
-  });
-}
-
 const replyKinds = {
   ...{ describe: 'described', open: 'opened', openVectors: 'opened', prepare: 'prepared', predict: 'predicted' },
   ...{ embed: 'embedded', evaluate: 'evaluated', generate: 'generated', likeliest: 'listed' },

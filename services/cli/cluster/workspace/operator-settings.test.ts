@@ -1,34 +1,33 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { playedKubectl } from '../../testing/played-kubectl.ts';
-import { scriptedCluster } from '../../testing/scripted-kubectl.ts';
-import { createKubectl } from '../kubectl.ts';
+import { kubectlError } from '../kubectl-error.ts';
 import { readSettings } from './operator-settings.ts';
 
-const denied = { code: 1, stderr: 'Error from server (NotFound): configmaps "thaw-operator" not found' };
+const denied = kubectlError('Error from server (NotFound): configmaps "thaw-operator" not found', 'exit code 1');
 const settingsIn = (namespace: string) => ({ metadata: { namespace }, data: { image: `${namespace}/thaw:7` } });
 
-it('takes the image of the only operator, wherever it is, and asks for one where there are several', async (context) => {
+it('takes the image of the only operator, wherever it is, and asks for one where there are several', async () => {
   const image = async (...namespaces: readonly string[]): Promise<string> => {
-    const { world } = await scriptedCluster(context, {
+    const { kubectl } = playedKubectl({
       'get configmap thaw-operator': denied,
-      'get configmaps': { stdout: { items: namespaces.map(settingsIn) } },
+      'get configmaps': { items: namespaces.map(settingsIn) },
       'get --raw': denied,
     });
-    return (await readSettings(createKubectl(world, {}))).image;
+    return (await readSettings(kubectl)).image;
   };
   assert.equal(await image('ops'), 'ops/thaw:7');
   await assert.rejects(image('ops', 'lab'), { code: 'SetupMissing', message: /expected one, or --image IMAGE$/ });
 });
 
-it('takes the processor of the images from the installation, not from this machine', async (context) => {
+it('takes the processor of the images from the installation, not from this machine', async () => {
   const architecture = async (data: object | null): Promise<string | null> => {
-    const { world } = await scriptedCluster(context, {
-      'get configmap thaw-operator': data ? { stdout: { data } } : denied,
+    const { kubectl } = playedKubectl({
+      'get configmap thaw-operator': data ? { data } : denied,
       'get configmaps': denied,
       'get --raw': denied,
     });
-    return (await readSettings(createKubectl(world, {}), 'thaw:7')).architecture;
+    return (await readSettings(kubectl, 'thaw:7')).architecture;
   };
   assert.equal(await architecture({ image: 'thaw:7' }), null);
   assert.equal(await architecture({ image: 'thaw:7', architecture: 'arm64' }), 'arm64');

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
-import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { capturedWorld } from '../../testing/captured-world.ts';
-import { type Script, type ScriptedCall, scriptedCluster } from '../../testing/scripted-kubectl.ts';
-import { scriptedAnswers } from '../../testing/scripted-processes.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { aPlayedCluster } from '../../cluster/testing/played-cluster.ts';
+import type { Answers } from '../../testing/played-kubectl.ts';
 import { k8sCommand } from './k8s.ts';
 
 const revision = (number: string) => ({ 'deployment.kubernetes.io/revision': number });
@@ -49,52 +49,50 @@ const ofCluster = [
   named('ClusterRole', 'thaw-jobs-edit'),
 ];
 const yaml = (...objects: readonly object[]) => objects.map((one) => JSON.stringify(one)).join('\n---\n');
-const list = (...items: readonly object[]) => ({ stdout: { kind: 'List', items } });
+const list = (...items: readonly object[]) => ({ kind: 'List', items });
 const everything = [named('Namespace', 'thaw-system'), ...ofCluster, binding('thaw-system'), operator()];
 
-const script: Script = {
-  kustomize: { stdout: yaml(...everything) },
-  apply: {},
-  'api-resources': { stdout: 'finetunejobs.thaw.dev\n' },
-  'get namespace': { stdout: 'namespace/thaw-system\n' },
-  'get deployment thaw-operator': { stdout: operator() },
+const script: Answers = {
+  kustomize: yaml(...everything),
+  apply: '',
+  'api-resources': 'finetunejobs.thaw.dev\n',
+  'get namespace': 'namespace/thaw-system\n',
+  'get deployment thaw-operator': operator(),
   'get deployments': list(operator()),
   'get --filename=-': list(binding('thaw-system'), operator()),
   'get finetunejobs.thaw.dev': list({ metadata: { name: 'digits', namespace: 'team' } }),
-  delete: {},
+  delete: '',
 };
 
-async function withCluster(context: TestContext, changes: Script = {}) {
-  const cluster = await scriptedCluster(context, { ...script, ...changes });
+async function withCluster(context: TestContext, changes: Answers = {}) {
+  const cluster = await aPlayedCluster(context, { ...script, ...changes });
   await mkdir(path.join(cluster.folder, 'ours'));
   await writeFile(path.join(cluster.folder, 'ours', 'kustomization.yaml'), '');
   const run = (...args: readonly string[]) =>
     k8sCommand(cluster.world).exitOverride().parseAsync(args, { from: 'user' });
-  const handed = async (what: string): Promise<string[]> => {
-    const calls = (await cluster.calls()).filter(({ args }) => args.includes(what));
+  const handed = (what: string): string[] => {
+    const calls = cluster.calls.filter(({ args }) => args.includes(what));
     return calls.flatMap(({ input }) => (input === '' ? [] : idsIn(input)));
   };
   return { ...cluster, run, handed };
 }
 
-/** Runs a command against the usual cluster with other answers, without a process for each call. */
-async function answered(context: TestContext, changes: Readonly<Record<string, string | object>>, ...args: string[]) {
-  const cwd = await temporaryFolder(context);
-  await writeFiles(cwd, { 'kustomization.yaml': '' });
-  const usual = Object.entries(script).map(([start, answer]) => [start, ('stdout' in answer && answer.stdout) || '']);
-  const calls = scriptedAnswers(context, { ...Object.fromEntries(usual), ...changes });
-  const world = capturedWorld({ cwd, cacheDirectory: cwd });
+/** Runs a command against the usual cluster with other answers. */
+async function answered(context: TestContext, changes: Answers, ...args: string[]) {
+  const { folder, world, calls } = await aPlayedCluster(context, { ...script, ...changes });
+  await writeFiles(folder, { 'kustomization.yaml': '' });
   await k8sCommand(world).parseAsync([...args, '--overlay', '.'], { from: 'user' });
   const inputsOf = (verb: string): string[] =>
-    calls.filter((call) => call.args.includes(verb)).flatMap(({ child }) => child.stdin.read()?.toString() ?? []);
+    calls.filter((call) => call.args.includes(verb)).flatMap(({ input }) => (input === '' ? [] : input));
   const inputs = { applied: inputsOf('apply'), removed: inputsOf('delete') };
   const deletions = calls.map((call) => call.args).filter(([verb]) => verb === 'delete');
   return { world, inputs, applied: inputs.applied.flatMap(idsIn), removed: inputs.removed.flatMap(idsIn), deletions };
 }
 
-const forbidden = new Error('Error from server (Forbidden): namespaces is forbidden: User "team"');
+const complaint = (stderr: string) => new ThawError('ClusterFailed', stderr);
+const forbidden = complaint('Error from server (Forbidden): namespaces is forbidden: User "team"');
 
-function idsIn(input: ScriptedCall['input']): string[] {
+function idsIn(input: string): string[] {
   const { items } = JSON.parse(input) as { items: readonly { kind: string; metadata: { name: string } }[] };
   return items.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
 }
@@ -112,7 +110,7 @@ it('installs an overlay, and leaves a namespace that is there as it is', async (
   const { run, handed, world } = await withCluster(context);
   await run('install', '--overlay', 'ours');
   assert.equal(world.written(), 'thaw-operator runs in thaw-system, from registry/thaw:7\nnext: thaw run JOB --kube\n');
-  assert.deepEqual(await handed('apply'), [...definition, ...own]);
+  assert.deepEqual(handed('apply'), [...definition, ...own]);
   await assert.rejects(run('install', '--overlay', 'nowhere'), {
     code: 'SourceNotFound',
     message: /^found no kustomization\.yaml in nowhere;/,
@@ -121,7 +119,7 @@ it('installs an overlay, and leaves a namespace that is there as it is', async (
 
 it('warns of another operator that serves all namespaces as well', async (context) => {
   const ofTeam = operator({ namespace: 'team', env: [{ name: 'THAW_ONLY_NAMESPACE' }] });
-  const others = { 'get deployments': list(operator(), operator({ namespace: 'ops' }), ofTeam).stdout };
+  const others = { 'get deployments': list(operator(), operator({ namespace: 'ops' }), ofTeam) };
   const { world } = await answered(context, others, 'install');
   assert.match(
     world.complaints(),
@@ -130,13 +128,13 @@ it('warns of another operator that serves all namespaces as well', async (contex
 });
 
 it('makes a namespace where there is none, also for an overlay without one', async (context) => {
-  const { run, handed } = await withCluster(context, { 'get namespace': {} });
+  const { run, handed } = await withCluster(context, { 'get namespace': '' });
   await run('install', '--overlay', 'ours');
-  assert.equal((await handed('apply'))[0], 'Namespace thaw-system');
-  const ofTeam = { 'get namespace': {}, kustomize: { stdout: yaml(operator({ namespace: 'team' })) } };
+  assert.equal(handed('apply')[0], 'Namespace thaw-system');
+  const ofTeam = { 'get namespace': '', kustomize: yaml(operator({ namespace: 'team' })) };
   const team = await withCluster(context, ofTeam);
   await team.run('install', '--overlay', 'ours');
-  assert.deepEqual(await team.handed('apply'), ['Namespace team', 'Deployment thaw-operator']);
+  assert.deepEqual(team.handed('apply'), ['Namespace team', 'Deployment thaw-operator']);
 });
 
 it('waits for the new pods of an update, and tells their troubles alone', async (context) => {
@@ -149,28 +147,28 @@ it('waits for the new pods of an update, and tells their troubles alone', async 
   });
   const { run, world, calls } = await withCluster(context, {
     'get deployment thaw-operator': [
-      { stdout: operator({ status: { replicas: 2, updatedReplicas: 1, availableReplicas: 1 } }) },
-      { stdout: operator() },
+      operator({ status: { replicas: 2, updatedReplicas: 1, availableReplicas: 1 } }),
+      operator(),
     ],
     'get replicasets': list(set('1'), set('2')),
     'get pods': list(pod('ImagePullBackOff')),
   });
   await run('install', '--overlay', 'ours');
   assert.equal(world.complaints(), 'thaw-operator: ImagePullBackOff: no such image\n');
-  const asked = (await calls()).find(({ args }) => args.includes('pods'));
+  const asked = calls.find(({ args }) => args.includes('pods'));
   assert.ok(asked?.args.includes('--selector=app=thaw-operator,pod-template-hash=hash2'), asked?.args.join(' '));
 });
 
 it('refuses images that nobody has pushed, with the commands that push them, before anything is changed', async (context) => {
   const { run, handed } = await withCluster(context, {
-    kustomize: { stdout: yaml(...ofCluster, operator({ image: 'thaw' })) },
+    kustomize: yaml(...ofCluster, operator({ image: 'thaw' })),
   });
   await assert.rejects(run('install', '--overlay', 'ours'), {
     code: 'SetupMissing',
     message:
       /"thaw" is a placeholder; expected `thaw k8s images build` and `thaw k8s images push REGISTRY` before .*--overlay .*overlays.dev$/,
   });
-  assert.deepEqual(await handed('apply'), []);
+  assert.deepEqual(handed('apply'), []);
 });
 
 it("leaves another operator's rights alone when one is installed elsewhere", async (context) => {
@@ -199,7 +197,7 @@ it('takes the operator away, and leaves namespaces, jobs, and what the cluster k
 it('takes no rights from an operator elsewhere, which has them under the same name', async (context) => {
   const changes = {
     kustomize: yaml(...ofCluster, binding('ops'), operator({ namespace: 'ops' })),
-    'get --filename=-': list(binding('thaw-system'), operator({ namespace: 'ops' })).stdout,
+    'get --filename=-': list(binding('thaw-system'), operator({ namespace: 'ops' })),
   };
   const { removed } = await answered(context, changes, 'uninstall', '-n', 'ops');
   assert.deepEqual(removed, ['Deployment thaw-operator', 'Lease thaw-operator']);
@@ -216,8 +214,8 @@ it('ends with --jobs those that it serves, and removes the definition only as th
       ),
     });
     await run('uninstall', '--overlay', 'ours', '--jobs');
-    const jobs = (await calls()).filter(({ args }) => args[0] === 'delete' && args[1] === 'finetunejobs.thaw.dev');
-    return { jobs: jobs.map(({ args }) => args[3]), objects: await handed('delete') };
+    const jobs = calls.filter(({ args }) => args[0] === 'delete' && args[1] === 'finetunejobs.thaw.dev');
+    return { jobs: jobs.map(({ args }) => args[3]), objects: handed('delete') };
   };
   const key = 'Secret thaw-operator-key';
   assert.deepEqual(await gone([]), { jobs: ['--all-namespaces'], objects: [...goes, ...definition, key] });
@@ -229,7 +227,7 @@ it('ends with --jobs those that it serves, and removes the definition only as th
 
 it('ends with --jobs no other jobs than those of its namespace, where it serves that alone', async (context) => {
   const ofTeam = operator({ namespace: 'team', env: [{ name: 'THAW_ONLY_NAMESPACE' }] });
-  const changes = { kustomize: yaml(ofTeam), 'get --filename=-': list(ofTeam).stdout };
+  const changes = { kustomize: yaml(ofTeam), 'get --filename=-': list(ofTeam) };
   const { deletions } = await answered(context, changes, 'uninstall', '--jobs');
   assert.deepEqual(
     deletions.map((args) => args[3]),
@@ -238,13 +236,13 @@ it('ends with --jobs no other jobs than those of its namespace, where it serves 
 });
 
 it('removes the definition alone once nobody needs it', async (context) => {
-  const only = { kustomize: { stdout: yaml(...ofCluster) } };
+  const only = { kustomize: yaml(...ofCluster) };
   const used = await withCluster(context, only);
   await assert.rejects(used.run('uninstall', '--overlay', 'ours'), { message: /^an operator in thaw-system needs/ });
   const held = await withCluster(context, { ...only, 'get deployments': list() });
   await assert.rejects(held.run('uninstall', '--overlay', 'ours'), { message: /^1 FineTuneJob would go .*--jobs/ });
   await held.run('uninstall', '--overlay', 'ours', '--jobs');
-  assert.deepEqual(await held.handed('delete'), definition);
+  assert.deepEqual(held.handed('delete'), definition);
 });
 
 const placesOf = (input: string): string[] =>
@@ -260,7 +258,7 @@ for (const [what, installed, args, given, taken] of [
   ['a star gives the list up', ofList, ['--for', '*'], ['ClusterRoleBinding everywhere'], ['RoleBinding a', 'RoleBinding b']],
 ] as const) {
   it(what, async (context) => {
-    const { inputs } = await answered(context, { 'get --filename=-': list(installed).stdout }, 'install', ...args);
+    const { inputs } = await answered(context, { 'get --filename=-': list(installed) }, 'install', ...args);
     assert.deepEqual([inputs.applied.flatMap(placesOf), inputs.removed.flatMap(placesOf)], [given, taken]);
   });
 } // biome-ignore format: a case a line
@@ -271,7 +269,7 @@ it('a list with something else than names is refused before anything is applied'
     cluster.run('install', '--overlay', 'ours', '--for', 'a b'),
     /--for: found "a b"; expected namespaces/,
   );
-  assert.ok((await cluster.calls()).every(({ args }) => !args.includes('apply')));
+  assert.ok(cluster.calls.every(({ args }) => !args.includes('apply')));
 });
 
 it('makes no namespace for a user who may not look at any', async (context) => {
@@ -282,7 +280,7 @@ it('makes no namespace for a user who may not look at any', async (context) => {
 it('names the namespaces of its list, and those of them that another operator serves too', async (context) => {
   const listing = (namespace: string, value: string) =>
     operator({ namespace, env: [{ name: 'THAW_ONLY_NAMESPACE', value }] });
-  const others = { 'get deployments': list(listing('ops', 'b,c'), listing('far', 'd')).stdout };
+  const others = { 'get deployments': list(listing('ops', 'b,c'), listing('far', 'd')) };
   const { world } = await answered(context, others, 'install', '--for', 'a,b');
   assert.match(world.written(), /^thaw-operator runs in thaw-system, from registry\/thaw:7, for a, b\n/);
   assert.match(world.complaints(), /^warning: an operator in ops serves b, too; .*\n$/);
@@ -305,7 +303,7 @@ for (const [what, changes, args, message] of [
   ],
   [
     "to blame a team's rights for another failure",
-    { kustomize: yaml(operator()), 'api-resources': '', apply: new Error('error: etcd is down') },
+    { kustomize: yaml(operator()), 'api-resources': '', apply: complaint('error: etcd is down') },
     [],
     /etcd is down/,
   ],
@@ -317,7 +315,7 @@ for (const [what, changes, args, message] of [
   ],
   [
     'to guess where a namespace cannot be read',
-    { 'get namespace': new Error('error: etcd is down') },
+    { 'get namespace': complaint('error: etcd is down') },
     [],
     /etcd is down/,
   ],
@@ -351,8 +349,8 @@ it('installs an operator for a list where there was none, with all its other obj
 });
 
 const kinds = { 'api-resources': 'finetunejobs.thaw.dev\nfinetunesweeps.thaw.dev\n' };
-const noKinds = { 'api-resources': '', 'get finetunejobs.thaw.dev': new Error('no such kind') };
-const definitionAlone = { kustomize: yaml(...ofCluster), 'get deployments': list().stdout };
+const noKinds = { 'api-resources': '', 'get finetunejobs.thaw.dev': complaint('no such kind') };
+const definitionAlone = { kustomize: yaml(...ofCluster), 'get deployments': list() };
 const objects = '--ignore-not-found';
 const isGone = /^the operator is gone; results stay in their PersistentVolumeClaims\n/;
 
@@ -362,7 +360,7 @@ for (const [what, changes, args, removed, said] of [
   ['an operator without counting jobs that the cluster does not know', noKinds, [], [objects], isGone],
   ["a team's operator without counting the jobs of others", { kustomize: yaml(operator()) }, [], [objects], isGone],
   ['nothing where no operator is', { 'get --filename=-': '\n' }, [], [], /^there is no operator to take away\n$/],
-  ['a definition without jobs', { ...definitionAlone, 'get finetunejobs.thaw.dev': list().stdout }, [], [objects], /^the cluster does not know/],
+  ['a definition without jobs', { ...definitionAlone, 'get finetunejobs.thaw.dev': list() }, [], [objects], /^the cluster does not know/],
   ['the roles of a definition that is gone', { ...definitionAlone, ...noKinds }, [], [objects], /^the cluster does not know/],
 ] as const) {
   it(`takes away ${what}`, async (context) => {
