@@ -121,11 +121,13 @@ it('looks again where keys could not be renewed at once', async (context) => {
   };
   const asked = async (): Promise<number> => (await readFile(log)).length;
   await withHome(context, { config: `[default]\ncredential_process = sh -c "printf . >> ${log}; cat ${program}"\n` });
+  // On a slow machine the first keys would expire before they are found.
+  context.mock.timers.enable({ apis: ['Date'], now: Date.now() });
   await say('ASIAFIRST', 200);
   const finding = keyFinder(process.env);
   assert.equal((await finding()).keys?.accessKeyId, 'ASIAFIRST');
   await rm(program);
-  await delay(200);
+  context.mock.timers.tick(201);
   const before = await asked();
   const renewed = Promise.all([finding(), finding()]);
   while ((await asked()) === before) await delay(10);

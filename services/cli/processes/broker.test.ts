@@ -11,7 +11,7 @@ import { after, before, it, type TestContext } from 'node:test';
 import { userName } from '@thaw/common/network/broker-config.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { natsServerPath } from '../../setup/locations.mjs';
-import { type BrokerOptions, startBroker } from './broker.ts';
+import { type BrokerOptions, startBroker, withFewThreads } from './broker.ts';
 import { startChild } from './child.ts';
 import { pretendMachine } from './testing/pretended-machine.ts';
 import { playedBrokerPort, playProcesses } from './testing/run-processes.ts';
@@ -106,6 +106,10 @@ for (const [host, threads] of [
     assert.equal(started[0]?.env.GOMAXPROCS, threads);
   });
 }
+
+it('leaves a broker the number of threads that the user has set', () => {
+  assert.equal(withFewThreads({ GOMAXPROCS: '77' }).GOMAXPROCS, '77');
+});
 
 const shell = (script: string) =>
   startChild({ name: 'nats-server', command: '/bin/sh', args: ['-c', script], env: {} });

@@ -78,6 +78,7 @@ test('texts that cannot be read are named, and left out as far as the job allows
   const said = plan.warnings?.join() ?? '';
   for (const one of [/^3 texts are left out: /, /blanks alone/, /a web page/, /not UTF-8.*windows-1252/])
     assert.match(said, one);
+  await assert.rejects(prepared(folder), { code: 'DataInvalid' }, 'rows that a laxer job has cut are not taken');
   const named = await prepared(folder, { maxBadSamples: 0.9, encoding: 'windows-1252' });
   assert.match(named.plan.warnings?.join() ?? '', /^2 texts are left out: /);
 });

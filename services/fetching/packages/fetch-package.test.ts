@@ -11,7 +11,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { zipBytes } from '../../../test/support/fixtures/zip-bytes.ts';
 import { programsOnPath } from '../../setup/testing/shell-programs.ts';
 import { unpackArchive, withPackage } from './fetch-package.ts';
-import type { PinnedPackage } from './package-pins.ts';
+import { type PinnedPackage, scikitImagePackage, scikitLearnPackage } from './package-pins.ts';
 
 const wheel = zipBytes([{ name: 'lesions/models/one.onnx', content: 'weights', deflate: true }]);
 const pin: PinnedPackage = {
@@ -99,3 +99,8 @@ for (const [registry, call] of [
     assert.match((await calls())[0] ?? '', call);
   });
 }
+
+test('packages that have a file for each machine name the one that is pinned', () => {
+  for (const { name, chosenBy = [] } of [scikitImagePackage, scikitLearnPackage])
+    assert.match(chosenBy.join(' '), /--python-version \S+ --platform \S+/, name);
+});

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
@@ -27,3 +28,12 @@ for (const isBrief of [false, true]) {
     assert.equal(backend.refCount(weights.dataId), 0);
   });
 }
+
+it('lets signals through again once a graph has run', { skip }, async () => {
+  await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
+  const program = compileGraphs(tensorflowBackend())<number>((feed) => [feed((given) => tf.scalar(given))]);
+  program.run(1);
+  program.dispose();
+  const [, blocked] = /^SigBlk:\s+(\w+)$/m.exec(readFileSync('/proc/thread-self/status', 'latin1')) ?? [];
+  assert.equal(BigInt(`0x${blocked}`), 0n);
+});
