@@ -20,8 +20,8 @@ MARKED = (
     "{% if loop.first and message.role != 'system' %}"
     "<|im_start|>system\nYou are a helpful AI assistant named SmolLM, trained by Hugging Face<|im_end|>\n{% endif %}"
     "<|im_start|>{{ message.role + '\\n' }}{% if message.role == 'assistant' %}"
-    "{% generation %}{{ message.content }}<|im_end|>{% endgeneration %}"
-    "{% else %}{{ message.content }}<|im_end|>{% endif %}{{ '\\n' }}{% endfor %}"
+    "{% generation %}{{ message.content }}<|im_end|>{{ '\\n' }}{% endgeneration %}"
+    "{% else %}{{ message.content }}<|im_end|>{{ '\\n' }}{% endif %}{% endfor %}"
 )
 
 
