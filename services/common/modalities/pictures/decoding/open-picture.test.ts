@@ -78,7 +78,6 @@ const refused: readonly (readonly [what: string, bytes: Buffer, reason: RegExp])
   ['compression LZMA', tiff({ values: grey, compression: 34_925 }), /LZMA/],
   ['compression ZSTD', tiff({ values: grey, compression: 50_000 }), /ZSTD/],
   ['half of its pixels', tiff({ values: grey }).subarray(0, 384), /Read error/],
-  ['floating point below 1', tiff({ values: Float32Array.from(ramp, (share) => share * 0.9) }), /below 1.*black/],
   ['floating point up to 1', tiff({ values: Float32Array.from(ramp) }), /from 0 to 1, and white is 255.*black/],
   [
     'floating point up to 65535',

@@ -36,15 +36,10 @@ export async function requireRange(bytes: Uint8Array): Promise<void> {
   // The last channel says how opaque a place is.
   const colours = hasAlpha ? channels.slice(0, -1) : channels;
   const [least, most] = [Math.min(...colours.map(({ min }) => min)), Math.max(...colours.map(({ max }) => max))];
-  // sharp cuts both to whole numbers, so fractions show in the mean alone.
-  const areFractions = white > 1 && most === 0 && colours.some(({ mean }) => mean > 0);
-  const isDark = areFractions || (most > 0 && most < white * shareMin);
+  const isDark = most > 0 && most < white * shareMin;
   const isBeyond = most > white * shareMax || least < white * (1 - shareMax);
   if (!isDark && !isBeyond) return;
-  const range = areFractions
-    ? 'lie below 1'
-    : `go from ${Number(least.toPrecision(6))} to ${Number(most.toPrecision(6))}`;
-  const found = `its values ${range}, and white is ${white}`;
+  const found = `its values go from ${Number(least.toPrecision(6))} to ${Number(most.toPrecision(6))}, and white is ${white}`;
   const remedy = 'scale all pictures by the same factor and save them with 8 or 16 bits';
   throw new BadSample(`${found}: it would be ${isDark ? 'black' : 'cut off'}; ${remedy}`);
 }
