@@ -2,7 +2,7 @@
 // manifest, and the size of each stage. It starts nothing and writes nothing, so `thaw plan` and `thaw validate` use it
 // too. Every problem that a user can cause is found here, with its place in the file.
 
-import { blockSizeOf } from '@thaw/common/data/block-size.ts';
+import { microBatchMaxOf } from '@thaw/common/data/block-size.ts';
 import { learnedParts } from '@thaw/common/data/learned-parts.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { unpackRegions } from '@thaw/common/data/regions.ts';
@@ -142,7 +142,7 @@ function factsOf(
     adaptedLayers: usualAdaptedLayers(trunk),
     dropout: source.dropout,
     blocks: rankableBlocks(trunk).length,
-    blockSize: blockSizeOf(trunk),
+    microBatchMax: microBatchMaxOf(trunk),
     format,
     samples,
   };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Layer } from '../model/graph.ts';
-import { blockSizeOf } from './block-size.ts';
+import { blockSizeOf, microBatchMaxOf } from './block-size.ts';
 
 const layer = (kind: string, outputShape: readonly number[]): Layer => {
   return { path: kind, kind, config: {}, inputs: [], weights: [], outputShape };
@@ -28,4 +28,13 @@ test('blocks of clips have about a thousand patches, and two clips at least', ()
     [32, 8, 2, 2, 2],
   );
   assert.equal(sizeFor('backbone/picture', 196), 32, 'a network for pictures keeps its blocks where it sees clips');
+});
+
+test('a step has no more clips than a block, and as many texts as its task wants', () => {
+  const clip = { ...layer('InputLayer', [8, 112, 112, 3]), path: 'backbone/clip' };
+  assert.equal(microBatchMaxOf({ layers: [clip, layer('Attention', [196, 1024])] }), 8);
+  assert.equal(
+    microBatchMaxOf({ layers: [layer('Embedding', [512, 768]), layer('Attention', [512, 768])] }),
+    undefined,
+  );
 });

@@ -211,14 +211,14 @@ test("a step has the task's usual number of samples, and a stage that names noth
 });
 
 test('a step has no more samples than a block of the network, unless the job says so', () => {
-  for (const [task, train, blockSize, microBatch] of [
-    ['imageClassification', '{}', 32, 16],
+  for (const [task, train, microBatchMax, microBatch] of [
+    ['imageClassification', '{}', undefined, 16],
     ['videoClassification', '{}', 2, 2],
     ['videoClassification', '{microBatch: 8}', 2, 8],
-    ['languageModeling', '{}', 8, 2],
+    ['actionDetection', '{}', 8, 2],
   ] as const) {
     const { spec } = parseJobFile(`task: ${task}\nmodel: hf:a/b\ndata: c\ntrain: ${train}`, 'job.yaml').job;
-    assert.equal(resolveStages(spec, { blocks: 6, blockSize })[0]?.microBatch, microBatch);
+    assert.equal(resolveStages(spec, { blocks: 6, microBatchMax })[0]?.microBatch, microBatch);
   }
 });
 

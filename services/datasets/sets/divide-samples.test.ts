@@ -231,3 +231,14 @@ test('numbers get a missing set as samples without classes, but not in a run tha
   assert.deepEqual(counted('test'), [72, 8, 40]);
   assert.deepEqual(counted('validation', 3), [120, 0, 0]);
 });
+
+test('half of the validation videos test the model, also where each shows an action of its own', () => {
+  const list = samples(6, (i) => {
+    const boxes = [{ label: i % 2, edges: [0, 0, 1, 1], isIgnored: false }] as const;
+    const regions = packRegions({ kind: 'boxes', width: 1, height: 1, boxes });
+    return { label: `${i}`, set: i < 4 ? 'train' : 'validation', regions };
+  });
+  list.regionNames = ['dive', 'fall'];
+  for (const labels of ['moments', 'tags'] as const)
+    assert.deepEqual(countsOf(divideSamples(list, { split, of: anySample, labels }).sets), [4, 1, 1]);
+});

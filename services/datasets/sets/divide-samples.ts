@@ -101,21 +101,27 @@ function withMissingSet(
   const { from, share, said } = takenFrom[set];
   const grouped = groups ? regrouped(listed, groups) : listed;
   const places = [...given.keys()].filter((place) => given[place] === from);
-  const hasNoClass = !isReadBy(3, dataRules) && ['moments', 'tags', 'numbers'].includes(labels);
-  const divided =
-    hasNoClass || labels === 'moments' ? toDivide(grouped, { labels, names: listed.regionNames }) : grouped;
+  const divided = toDivide(grouped, { labels: dividedAs(labels, from, dataRules), names: listed.regionNames });
   const part = places.map((place) => divided.at(place) as ToDivide);
-  // Samples that show several classes are moved into the training set where it lacks one, so the rest stands in for it.
-  const rest = hasNoClass ? 'train' : from;
-  const shares = { train: 0, validation: 0, test: 0, [rest]: 1 - share, [set]: share };
+  const shares = { train: 0, validation: 0, test: 0, [from]: 1 - share, [set]: share };
   const taken = splitSamples(
     part,
     { ...shares, isStable: split.kind === 'hash' ? split.isStable : undefined },
     dataRules,
   );
   const sets = [...given];
-  for (const [i, place] of places.entries()) sets[place] = taken[i] === rest ? from : (taken[i] as SplitName);
+  for (const [i, place] of places.entries()) sets[place] = taken[i] as SplitName;
   return { sets, warnings: [`there is no ${set} set: ${said}`] };
+}
+
+/**
+ * The kind of labels by which a missing set is taken from another. Validation samples that show several classes are
+ * divided as if they had none: spreading classes would move some of them into training.
+ */
+function dividedAs(labels: Objective['labels'], from: SplitName, dataRules?: EarlierRules): Objective['labels'] {
+  if (isReadBy(3, dataRules)) return labels === 'moments' ? labels : 'classes';
+  if (labels === 'moments' || labels === 'tags') return from === 'train' ? labels : 'numbers';
+  return labels === 'numbers' ? labels : 'classes';
 }
 
 /**

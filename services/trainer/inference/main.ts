@@ -2,15 +2,16 @@
 // test, and computes frozen features and vectors. It is a process of its own, because the TensorFlow library writes to
 // stderr as it likes and takes down the process that loads it when it dies.
 
+import { writeSync } from 'node:fs';
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
 import type { OpenFile } from '@thaw/common/tensors/large-tensor.ts';
 import { requireUnchanged } from '@thaw/common/tensors/safetensors-file.ts';
 import { describeEngine } from './describe-engine.ts';
 import { frozenFeatures } from './frozen-features.ts';
 import { mappedWeights } from './mapped-weights.ts';
 import { measureTimes } from './measure-times.ts';
-import type { FromInference, Notice, Reply, Request, ToInference } from './messages.ts';
+import type { FromInference, InferenceModel, Notice, Reply, Request, ToInference } from './messages.ts';
 import { type ModelRunner, openModel } from './model-runner.ts';
 import { runRangeTest } from './range-test.ts';
 import { asReceived } from './sent-weights.ts';
@@ -33,11 +34,23 @@ function withWeights<Given>(given: Given): Given & { readonly weights: Weights }
 /** The files in which weights of the open model lie. */
 let mappedFiles: readonly OpenFile[] = [];
 
-/** A model that nothing trains, with its weights. */
-function withMapped<Model extends { readonly graph: Graph }>(model: Model): Model & { readonly weights: Weights } {
-  const mapped = mappedWeights(model.graph, withWeights(model).weights);
+/** A model that nothing trains, with its weights. Only TensorFlow computes with weights where they lie. */
+function withMapped<Model extends Pick<InferenceModel, 'graph' | 'engine'>>(given: Model) {
+  const model = withWeights(given);
+  if (model.engine !== 'tensorflow') return model;
+  const mapped = mappedWeights(model.graph, model.weights);
   mappedFiles = mapped.files;
   return { ...model, weights: mapped.weights };
+}
+
+/** Ends the process where its model is no longer the one that it has opened, so that a server says that it is lost. */
+function endIfChanged(): void {
+  try {
+    mappedFiles.forEach(requireUnchanged);
+  } catch (thrown) {
+    writeSync(process.stderr.fd, `\n${toThawError(thrown).message}\n`);
+    process.exit(1);
+  }
 }
 
 function opened(): ModelRunner {
@@ -46,7 +59,7 @@ function opened(): ModelRunner {
 }
 
 async function answer(request: Request, tell: (notice: Notice) => void): Promise<Reply> {
-  mappedFiles.forEach(requireUnchanged);
+  endIfChanged();
   switch (request.kind) {
     case 'describe':
       return { kind: 'described', description: await describeEngine(request.engine) };

@@ -98,7 +98,7 @@ export const trainSchema = z
       .max(4096)
       .optional()
       .describe(
-        'Samples that one shard gives to one step; a step uses shards x microBatch. Default: 16; 8 for texts of 128 tokens or more, down to 2 for networks made for clips, 2 or 4 where answers have places, and 2 for language and chat models.',
+        'Samples that one shard gives to one step; a step uses shards x microBatch. Default: 16; down to 2 for networks made for clips, by the number of their patches; 2 or 4 where answers have places, and 2 for language and chat models.',
       ),
     loss: lossSchema.optional(),
     optimizer: optimizerSchema
