@@ -2,4 +2,9 @@
 
 export const notRun: Readonly<Record<string, readonly string[]>> = {
   'runs the tests, as .ci/run does': ['npm test'],
+  "needs kind, minikube or k3s, and their nodes' images": [
+    'kind load docker-image localhost/thaw:dev localhost/thaw-trainer:dev',
+    'for image in thaw thaw-trainer; do minikube image load localhost/$image:dev; done',
+    'docker save localhost/thaw:dev localhost/thaw-trainer:dev | sudo k3s ctr images import -',
+  ],
 };
