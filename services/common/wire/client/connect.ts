@@ -52,7 +52,7 @@ const openAccess: ClientAccess = { certificates: null, token: null };
 
 let loaded: ThawProto | undefined;
 
-/** The services, which take a twentieth of a second to load. */
+/** The services, which are loaded at the first call. */
 export function thawProto(): ThawProto {
   loaded ??= loadThawProto();
   return loaded;
