@@ -26,6 +26,7 @@ import { networkEnvironment } from '@thaw/common/network/network-environment.ts'
 import { heedNetwork } from '@thaw/common/network/outside-fetch.ts';
 import type { JobEnd } from '@thaw/common/results/phase.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { leadsOut } from '@thaw/common/system/leads-out.ts';
 import { createLogger, type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
 import { ulid } from 'ulid';
 import { stageBytesDefault } from './adapters/kept-stages/kept-stages.ts';
@@ -231,7 +232,7 @@ async function readJobFile(jobFile: string, sources: string | null, set?: readon
 /** The job file's path, relative to the current folder where it lies below it, as its user typed it. */
 function asTyped(file: string): string {
   const relative = path.relative(process.cwd(), file);
-  return relative.startsWith('..') ? file : relative;
+  return leadsOut(relative) ? file : relative;
 }
 
 function say(line: object): void {

@@ -6,6 +6,7 @@ import { accessSync, constants, existsSync, statfsSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { cacheDirectory } from './cache-folder.mjs';
+import { leadsOut } from './leads-out.mjs';
 
 /** What each error code means, and what to do about it. */
 const meanings = {
@@ -110,7 +111,7 @@ function settingOf(file, syscall, env) {
 
 /** @param {string} file @param {string} folder */
 function isWithin(file, folder) {
-  return !path.relative(folder, file).startsWith('..');
+  return !leadsOut(path.relative(folder, file));
 }
 
 /** The first full one of the folders that Thaw writes into; null where none is full. @param {NodeJS.ProcessEnv} env */

@@ -24,6 +24,7 @@ describe('a folder that cannot be written is named, with what leads elsewhere', 
       /at \/home\/me\/\.cache: permission.* THAW_CACHE or XDG/,
     ],
     ['the output folder', failed('ENOSPC', 'write', '/data/out/report.html'), /no space is left.* --out$/],
+    ['a name in it that begins with two dots', failed('EACCES', 'open', '/data/out/..data/a'), / --out$/],
     ['the temporary folder', failed('EACCES', 'mkdtemp', '/tmp/thaw-video-AbCdEf'), /permission denied.* TMPDIR/],
     [
       'another one',

@@ -5,8 +5,8 @@ import path from 'node:path';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
+import { leadsOut } from '@thaw/common/system/leads-out.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
-import { leadsOut } from '../leads-out.ts';
 import type { World } from '../world.ts';
 
 /** Folder of the result. A relative path starts at the current folder, like every output of a command. */

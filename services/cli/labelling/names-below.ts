@@ -1,6 +1,7 @@
 // Names copies of files in a new folder: as they are called below the folder that all of them have in common.
 
 import path from 'node:path';
+import { leadsOut } from '@thaw/common/system/leads-out.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { NamedFile } from '../results/list-files.ts';
 
@@ -28,7 +29,6 @@ export function namesBelow(files: readonly NamedFile[]): string[] {
 
 function commonFolder([first = '', ...others]: readonly string[]): string {
   let folder = path.dirname(first);
-  for (const file of others)
-    while (path.relative(folder, file).startsWith(`..${path.sep}`)) folder = path.dirname(folder);
+  for (const file of others) while (leadsOut(path.relative(folder, file))) folder = path.dirname(folder);
   return folder;
 }

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { ThawError } from '../errors/thaw-error.ts';
 import type { ParsedJob } from '../job/parse.ts';
 import type { FieldPath } from '../job/problem.ts';
+import { leadsOut } from '../system/leads-out.ts';
 import { workspaceCache } from './names.ts';
 
 export interface JobSource {
@@ -56,8 +57,7 @@ export function isOfCluster({ location }: JobSource): boolean {
 
 function requireBelow(location: string, where: string): void {
   const normal = path.posix.normalize(location);
-  const isBelow = !path.posix.isAbsolute(normal) && normal !== '..' && !normal.startsWith('../');
-  if (isBelow) return;
+  if (!leadsOut(normal)) return;
   const name = path.posix.basename(normal).replace('..', 'data');
   const remedy = `\`ln -s ${normal} ${name}\` beside the job file and file:${name} are good for both`;
   throw new ThawError(

@@ -25,10 +25,19 @@ it('trainers see one folder of the workspace, where features are shared', () => 
   assert.deepEqual(sharing('file:cache/team', 'ReadWriteOnce', 'own'), { mount, isBeside: false });
 });
 
+it('a folder whose name begins with two dots is in the workspace', () => {
+  assert.deepEqual(sharing('file:..data').mount, {
+    name: 'features',
+    mountPath: '/workspace/..data',
+    subPath: '..data',
+  });
+});
+
 it('all of the workspace, what leads out of it and volumes of their own are not mounted for trainers', () => {
   for (const shared of [
     'file:.',
     'file:a/..',
+    'file:..',
     'file:../other',
     'file:/mnt/features',
     'file:/',

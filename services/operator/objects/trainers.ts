@@ -7,6 +7,7 @@ import { defaultClaim, ports, workspaceFolder } from '@thaw/common/cluster/names
 import { besideWorkspace, workspaceLabel } from '@thaw/common/cluster/restricted-pod.ts';
 import { claimOf } from '@thaw/common/cluster/result-place.ts';
 import { trainerMemory } from '@thaw/common/system/glibc-memory.ts';
+import { leadsOut } from '@thaw/common/system/leads-out.ts';
 import { coordinatorAddress } from './coordinator.ts';
 import { certificateKeys, credentialKeys, credentialsName } from './credentials.ts';
 import { deployment } from './deployment.ts';
@@ -71,7 +72,7 @@ function sharedFeatures(job: FineTuneJob): readonly Volume[] {
   const { shared } = job.spec.trainers.cache ?? {};
   if (!shared?.startsWith('file:')) return [];
   const subPath = path.posix.normalize(shared.slice('file:'.length)).replace(/\/$/, '');
-  if (subPath === '' || subPath === '.' || subPath.startsWith('/') || subPath.startsWith('..')) return [];
+  if (subPath === '' || subPath === '.' || leadsOut(subPath)) return [];
   const source = { persistentVolumeClaim: { claimName: claimOf(job) } };
   return [{ name: 'features', mountPath: `${workspaceFolder}/${subPath}`, subPath, source }];
 }

@@ -5,6 +5,7 @@ import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { JobSource } from '@thaw/common/cluster/job-sources.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { leadsOut } from '@thaw/common/system/leads-out.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { findData } from '@thaw/datasets/formats/formats.ts';
 import { ListedPlace } from '@thaw/datasets/formats/listed-place.ts';
@@ -14,7 +15,6 @@ import { layersModelFiles } from '@thaw/networks/keras/layers-model-file.ts';
 import { isOnnxSource, onnxFilesAt } from '@thaw/networks/onnx/reading/onnx-places.ts';
 import { peftFileNames } from '@thaw/networks/peft/peft-adapters.ts';
 import { folderFiles } from '@thaw/networks/sources/open-folder.ts';
-import { leadsOut } from '../../leads-out.ts';
 import { localDigests } from './local-digests.ts';
 import type { FileToSend } from './send-files.ts';
 

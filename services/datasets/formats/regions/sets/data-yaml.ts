@@ -6,6 +6,7 @@ import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { leadsOut } from '@thaw/common/system/leads-out.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { parse } from 'yaml';
 import { z } from 'zod';
@@ -125,8 +126,7 @@ async function firstOf(candidates: readonly string[]): Promise<Omit<SetPlace, 's
 }
 
 function isWithin(place: string, folder: string): boolean {
-  const inside = path.relative(folder, place);
-  return inside !== '..' && !inside.startsWith(`..${path.sep}`) && !path.isAbsolute(inside);
+  return !leadsOut(path.relative(folder, place));
 }
 
 function commonFolder(one: string, other: string): string {
