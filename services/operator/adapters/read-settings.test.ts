@@ -52,6 +52,36 @@ test('on OpenShift the cluster chooses the users of pods, unless the ConfigMap s
   assert.deepEqual([await usersWith({}), await usersWith({ podUsers: 'thaw' })], ['cluster', 'thaw']);
 });
 
+/** An API server with a ConfigMap that says this, which fails when it is asked for the API of OpenShift. */
+function failingWith(failure: Error, said: Record<string, string> = {}): KubernetesApi {
+  const get = async (path: string): Promise<unknown> => {
+    if (path === '/apis/security.openshift.io') throw failure;
+    return { data: { image: 'a', trainerImage: 'b', ...said } };
+  };
+  return { get } as Partial<KubernetesApi> as KubernetesApi;
+}
+
+test('a cluster that cannot answer is not taken for one that is no OpenShift', async () => {
+  for (const failure of [
+    new ApiRefusal(503, 'ServiceUnavailable', 'the server is currently unable to handle the request'),
+    new ApiRefusal(429, 'TooManyRequests', 'try again later'),
+    new Error('socket hang up'),
+  ]) {
+    await assert.rejects(readSettings(failingWith(failure), place), (thrown) => thrown === failure);
+  }
+});
+
+test('an operator that may not ask for the API of OpenShift needs podUsers in its ConfigMap', async () => {
+  const forbidden = new ApiRefusal(403, 'Forbidden', 'forbidden');
+  await assert.rejects(readSettings(failingWith(forbidden), place), {
+    code: 'SetupMissing',
+    message:
+      'cannot find out whether this cluster chooses the users of pods (forbidden); ' +
+      'expected the right to ask, or podUsers in the ConfigMap thaw-operator: cluster on OpenShift, else thaw',
+  });
+  assert.equal((await readSettings(failingWith(forbidden, { podUsers: 'thaw' }), place)).podUsers, 'thaw');
+});
+
 test('a value that cannot be used is refused by its name', async () => {
   const data = { image: 'thaw:1', trainerImage: 'thaw-trainer:1', workspaceAccess: 'Everybody' };
   await assert.rejects(
