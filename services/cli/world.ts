@@ -1,5 +1,5 @@
-// The surroundings of a command. main.ts finds them out once for every command: nothing else in the command line reads
-// the environment or ends the process.
+// The surroundings of a command. main.ts and program/ find them out once for every command: nothing else in the command
+// line reads the environment or ends the process.
 
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';

@@ -1,58 +1,24 @@
 // The operator process: makes the pods that train every FineTuneJob of a cluster, and keeps its status up to date. It
 // reads the environment. Several may run, but one works at a time. SIGTERM ends it at once, and jobs go on without it.
 
-import os from 'node:os';
 import { KubeConfig } from '@kubernetes/client-node/dist/config.js';
-import { onlyNamespaces, servedNamespaces } from '@thaw/common/cluster/operator-reach.ts';
-import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
-import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
+import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics-server.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import { createLogger, logLevelOf } from '@thaw/common/system/logger.ts';
+import { createLogger } from '@thaw/common/system/logger.ts';
 import { kubernetesApi } from './adapters/kubernetes-api.ts';
-import { type HeldLease, takeLease } from './adapters/lease.ts';
+import { takeLease } from './adapters/lease.ts';
 import { readKey } from './adapters/read-key.ts';
-import { readSettings, type SettingsPlace } from './adapters/read-settings.ts';
+import { readSettings } from './adapters/read-settings.ts';
 import { requestBudget } from './adapters/request-budget.ts';
 import { operatorMetrics } from './metrics.ts';
+import { readEnvironment } from './program/environment.ts';
+import { endWhenAsked } from './program/signals.ts';
 import { type Operator, runOperator } from './runtime/operator.ts';
 
-interface Environment {
-  readonly settings: SettingsPlace;
-  /** The namespaces whose jobs are served; null serves all. */
-  readonly namespaces: readonly string[] | null;
-  /** Name that tells this process from other operators. */
-  readonly identity: string;
-  /** Address where metrics are served, as host:port. */
-  readonly metrics: string;
-}
-
-function readEnvironment(env: NodeJS.ProcessEnv): Environment {
-  const required = (name: string, what: string): string => {
-    const value = env[name];
-    if (!value) throw new ThawError('SetupMissing', `${name} is not set; expected ${what}`);
-    return value;
-  };
-  return {
-    settings: {
-      namespace: required('THAW_NAMESPACE', 'the namespace of this operator'),
-      given: {
-        image: env.THAW_IMAGE,
-        trainerImage: env.THAW_TRAINER_IMAGE,
-        storageClass: env.THAW_STORAGE_CLASS,
-        workspaceSize: env.THAW_WORKSPACE_SIZE,
-        workspaceAccess: env.THAW_WORKSPACE_ACCESS,
-      },
-    },
-    namespaces: servedNamespaces(env[onlyNamespaces]),
-    identity: env.THAW_POD_NAME || `${os.hostname()}-${process.pid}`,
-    metrics: metricsListen(env),
-  };
-}
-
 async function main(): Promise<void> {
-  const { settings: place, namespaces, identity, metrics } = readEnvironment(process.env);
-  const log = createLogger({ name: 'operator', level: logLevelOf(process.env.THAW_LOG_LEVEL) });
+  const { settings: place, namespaces, identity, metrics, logLevel } = readEnvironment(process.env);
+  const log = createLogger({ name: 'operator', level: logLevel });
   const config = new KubeConfig();
   config.loadFromDefault();
   const budget = requestBudget(() => systemClock.monotonic());
@@ -61,8 +27,6 @@ async function main(): Promise<void> {
   // Reads settings and key once at the start, so that whoever installs the operator hears at once what cannot be used.
   await settings();
   await readKey(api, place.namespace);
-  const ending = new AbortController();
-  const { signal } = ending;
   let operators: readonly Operator[] = [];
   const registry = createRegistry();
   operatorMetrics(registry, {
@@ -71,17 +35,9 @@ async function main(): Promise<void> {
     requests: () => budget.taken,
   });
   await startMetricsServer({ registry, listen: metrics });
-  let lease: HeldLease | null = null;
-  const end = async (reason: string, status: number): Promise<void> => {
-    log.info({ reason }, 'the operator ends');
-    ending.abort();
-    if (lease && status === 0) await lease.release();
-    process.exit(status);
-  };
-  // The handlers are there even while another operator is at work: the first process of a container ignores a signal
-  // without one.
-  for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => void end(name, 0));
-  lease = await takeLease({ api, namespace: place.namespace, name: 'thaw-operator', identity, log, signal });
+  const { signal, hold, endWithoutLease } = endWhenAsked(process, log);
+  const lease = await takeLease({ api, namespace: place.namespace, name: 'thaw-operator', identity, log, signal });
+  hold(lease);
   log.info({ identity, namespaces }, 'this operator is at work');
   // The key may have been replaced while this operator waited for another one.
   const key = await readKey(api, place.namespace);
@@ -89,7 +45,7 @@ async function main(): Promise<void> {
   const common = { api, settings, key, ownNamespace: place.namespace, clock: systemClock, log, signal };
   operators = (namespaces ?? [null]).map((onlyNamespace) => runOperator({ ...common, onlyNamespace }));
   await lease.lost;
-  await end('another operator may begin', 1);
+  await endWithoutLease();
 }
 
 main().catch((thrown: unknown) => {

@@ -1,9 +1,9 @@
-// The program of the inference process, run in this one. The test plays its parent.
+// The answers of the inference process, given in this one. The test plays its parent.
 
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import path from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 import type { Weights } from '@thaw/common/model/graph.ts';
 import { upToVector } from '@thaw/common/model/vector-place.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
@@ -15,33 +15,24 @@ import { madeWeights } from '../../../test/support/fixtures/made-network.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { byteTokenizer } from '../../../test/support/fixtures/tiny-texts.ts';
 import { drawnWeights, smallGraph, smallPreprocessing } from '../testing/small-network.ts';
-import type { FromInference, Notice, Request } from './messages.ts';
+import { answerParent } from './answer-parent.ts';
+import { heldWeights } from './held-weights.ts';
+import type { Notice, Request } from './messages.ts';
 import { asSent } from './sent-weights.ts';
 
 const channel = new EventEmitter();
 const notices: (readonly [number, Notice])[] = [];
-const ownSend = Object.getOwnPropertyDescriptor(process, 'send');
-
-before(async () => {
-  const own: EventEmitter = process;
-  const known = ['SIGINT', 'disconnect', 'message'].map((event) => [event, own.listeners(event)] as const);
-  await import('./main.ts');
-  for (const [event, listeners] of known) {
-    for (const added of own.listeners(event).filter((one) => !listeners.includes(one)) as (() => void)[]) {
-      own.off(event, added);
-      channel.on(event, added);
-    }
-  }
-  process.send = (message: FromInference) =>
+const receive = answerParent({
+  send: (message) =>
     message.kind === 'notice'
-      ? notices.push([message.number, message.notice]) > 0
-      : channel.emit(`${message.number}`, message);
+      ? notices.push([message.number, message.notice])
+      : channel.emit(`${message.number}`, message),
+  lost: assert.fail,
 });
-after(() => (ownSend ? Object.defineProperty(process, 'send', ownSend) : Reflect.deleteProperty(process, 'send')));
 
 async function ask(number: number, request: Request, weights: Weights = new Map()) {
-  for (const [name, tensor] of weights) channel.emit('message', { kind: 'weight', name, tensor: asSent(tensor, []) });
-  channel.emit('message', { kind: 'request', number, request });
+  for (const [name, tensor] of weights) receive({ kind: 'weight', name, tensor: asSent(tensor, []) });
+  receive({ kind: 'request', number, request });
   const [answer] = await once(channel, `${number}`);
   return answer.reply ?? answer;
 }
@@ -52,6 +43,23 @@ test('a request that fails is answered under its number, with code and message',
     assert.deepEqual(rest, { number: 7, kind: 'failed', code: 'Internal' });
     assert.match(message, /a model is opened first/);
   }
+});
+
+test('a model whose file was written to is lost before anything is answered', (context) => {
+  const lost = context.mock.fn((reason: string): never => assert.fail(reason));
+  const requireUnchanged = (): never => assert.fail('the model was written to');
+  answerParent(
+    { send() {}, lost },
+    { ...heldWeights(), requireUnchanged },
+  )({
+    kind: 'request',
+    number: 1,
+    request: { kind: 'prepare' },
+  });
+  assert.deepEqual(
+    lost.mock.calls.map((call) => call.arguments),
+    [['the model was written to']],
+  );
 });
 
 test('a network is opened for vectors with the weights that came ahead', async () => {
@@ -80,7 +88,7 @@ test('a stop ends the text that is being written, and not the next one', async (
   await ask(1, { kind: 'open', model }, madeWeights(graph, 'F32'));
   const request = { text: 'a', tokens: 3, seed: 1, temperature: 0, topP: 1 };
   const stopped = ask(2, { kind: 'generate', request });
-  channel.emit('message', { kind: 'stop' });
+  receive({ kind: 'stop' });
   assert.equal((await stopped).written.tokens, 1);
   const { text } = (await ask(3, { kind: 'generate', request })).written;
   const told = [[2, text[0]], ...Array.from(text, (letter) => [3, letter])];

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
+import { s3Environment } from '@thaw/common/environment/s3-environment.ts';
+import { playedProcess } from '@thaw/common/testing/played-process.ts';
+import { processWorld } from './process-world.ts';
+
+const started = { cwd: () => '/here', execArgv: ['--import', 'tsx'], argv: ['node', 'main.ts', 'run'] };
+
+test('the world is that of the process and its environment', () => {
+  const { own } = playedProcess(started);
+  const env = { THAW_COMMAND: './thaw', THAW_CACHE: '/cache', AWS_REGION: 'north', HF_TOKEN: 'hub' };
+  const { underWay, exitWith, stdin, stdout, stderr, ...values } = processWorld(own, env).world;
+  assert.deepEqual(values, {
+    ...{ env, cwd: '/here', command: './thaw', cacheDirectory: '/cache', argv: ['--import', 'tsx', 'main.ts', 'run'] },
+    ...{ s3: s3Environment(env), hub: hubEnvironment(env) },
+  });
+  assert.ok(stdin === own.stdin && stdout === own.stdout && stderr === own.stderr);
+});
+
+test('by default the command is called thaw, and stdin is not opened', () => {
+  const { own } = playedProcess(started);
+  Object.defineProperty(own, 'stdin', { get: () => assert.fail('stdin was opened') });
+  assert.equal(processWorld(own, {}).world.command, 'thaw');
+});
+
+test('the first status other than 0 counts', () => {
+  const { world, status } = processWorld(playedProcess(started).own, {});
+  const statuses = [0, 2, 1, 0].map((wanted) => {
+    world.exitWith(wanted);
+    return status();
+  });
+  assert.deepEqual(statuses, [0, 2, 2, 2]);
+});
+
+test('a process that waits is told that the run is under way, and is then left', async () => {
+  for (const [connected, expected] of [
+    [true, [['underWay'], ['disconnect']]],
+    [false, []],
+  ] as const) {
+    const { own, note, happened } = playedProcess({ ...started, connected, disconnect: () => note('disconnect') });
+    const send = (message: string, sent: () => void): void => {
+      note(message);
+      sent();
+    };
+    processWorld(Object.assign(own, { send }), {}).world.underWay();
+    assert.deepEqual(await happened(), expected);
+  }
+});
+
+test('a working folder that is gone ends the command', async () => {
+  const { own, happened } = playedProcess({ ...started, cwd: () => assert.fail('ENOENT') });
+  processWorld(own, {});
+  const message = 'the working folder is no longer there; expected one that is: `cd` to it and try again';
+  assert.deepEqual(await happened(), [
+    ['stderr', `error [SourceNotFound] ${message}\n`],
+    ['exit', 1],
+  ]);
+});

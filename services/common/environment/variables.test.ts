@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { bytesIn, requiredIn } from './variables.ts';
+
+test('a required variable is taken as it is, and an empty one is missing', () => {
+  assert.equal(requiredIn({ A: ' a', B: 'b' }, 'A', 'a letter'), ' a');
+  for (const env of [{ B: 'b' }, { A: '' }]) {
+    assert.throws(() => requiredIn(env, 'A', 'a letter'), {
+      code: 'SetupMissing',
+      message: 'A is not set; expected a letter',
+    });
+  }
+});
+
+test('bytes are digits, from 0 to the last number that is exact', () => {
+  const texts = [undefined, '', '0', '007', '999999999999999', '9007199254740991'];
+  assert.deepEqual(
+    texts.map((A) => bytesIn({ A }, 'A')),
+    [undefined, undefined, 0, 7, 10 ** 15 - 1, 2 ** 53 - 1],
+  );
+  for (const A of ['9007199254740992', '-1', '+1', '1.0', '1e9', '0x10', ' 1', '1 ', '12 MB', 'abc']) {
+    const message = `A: found "${A}"; expected a whole number of bytes, 0 or more`;
+    assert.throws(() => bytesIn({ A }, 'A'), { code: 'SetupMissing', message });
+  }
+});

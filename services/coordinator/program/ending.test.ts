@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { playedProcess } from '@thaw/common/testing/played-process.ts';
+import { reportEnd, reportError } from './ending.ts';
+
+test('the end of a job is said without the rest of its state, and decides the exit status', async () => {
+  for (const [phase, failure, status, complaints] of [
+    ['Succeeded', null, 0, []],
+    ['Cancelled', null, 130, []],
+    ['Failed', { code: 'BrokerLost', message: 'away' }, 1, [['stderr', 'error [BrokerLost] away\n']]],
+  ] as const) {
+    const { own, happened } = playedProcess();
+    const state = { phase, failure, step: 7 };
+    assert.equal(reportEnd(own, state), status);
+    assert.deepEqual(await happened(), [
+      ['stdout', `${JSON.stringify({ ended: { phase, failure } })}\n`],
+      ...complaints,
+    ]);
+  }
+});
+
+test('an error is told to the launcher and to the user', async () => {
+  for (const [thrown, code, status] of [
+    [new ThawError('JobInvalid', 'why'), 'JobInvalid', 1],
+    [new ThawError('Cancelled', 'why'), 'Cancelled', 130],
+    [new TypeError('why'), 'Internal', 1],
+  ] as const) {
+    const { own, happened } = playedProcess();
+    assert.equal(reportError(own, thrown), status);
+    assert.deepEqual(await happened(), [
+      ['stdout', `{"ready":false,"code":"${code}","message":"why"}\n`],
+      ['stderr', `error [${code}] why\n`],
+    ]);
+  }
+});

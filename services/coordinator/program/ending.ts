@@ -1,0 +1,25 @@
+// How a coordinator ends: what it says last, and its exit status.
+
+import { toThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { JobEnd } from '@thaw/common/results/phase.ts';
+import { say } from './launcher.ts';
+
+export const exitStatus = { succeeded: 0, failed: 1, cancelled: 130 } as const;
+
+type Outputs = Pick<NodeJS.Process, 'stdout' | 'stderr'>;
+
+/** Says how the job has ended. Returns the exit status. */
+export function reportEnd(own: Outputs, { phase, failure }: JobEnd): number {
+  say(own, { ended: { phase, failure } satisfies JobEnd });
+  if (phase === 'Succeeded') return exitStatus.succeeded;
+  if (failure) own.stderr.write(`error [${failure.code}] ${failure.message}\n`);
+  return phase === 'Cancelled' ? exitStatus.cancelled : exitStatus.failed;
+}
+
+/** Says why the job could not be served. Returns the exit status. */
+export function reportError(own: Outputs, thrown: unknown): number {
+  const { code, message } = toThawError(thrown);
+  say(own, { ready: false, code, message });
+  own.stderr.write(`error [${code}] ${message}\n`);
+  return code === 'Cancelled' ? exitStatus.cancelled : exitStatus.failed;
+}

@@ -1,0 +1,111 @@
+// Reads from the environment what a launcher or the operator tells a coordinator.
+
+import path from 'node:path';
+import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
+import { everyAddress } from '@thaw/common/environment/every-address.ts';
+import { type HubEnvironment, hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
+import { type MlflowEnvironment, mlflowEnvironment } from '@thaw/common/environment/mlflow-environment.ts';
+import { type S3Environment, s3Environment } from '@thaw/common/environment/s3-environment.ts';
+import { bytesIn, requiredIn } from '@thaw/common/environment/variables.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { PausePoint } from '@thaw/common/job/job-plan.ts';
+import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
+import { type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
+import { stageBytesDefault } from '../adapters/kept-stages/kept-stages.ts';
+import { pageListen } from '../live/page-listen.ts';
+import type { NatsUrls } from '../run-job.ts';
+
+export interface Environment {
+  /** Path of the job file; null for a run that is resumed with the job file in its output folder. */
+  readonly jobFile: string | null;
+  readonly out: string;
+  /** Addresses of the broker; null when a launcher will send them. */
+  readonly natsUrls: NatsUrls | null;
+  readonly launched: boolean;
+  readonly overrides: {
+    readonly trainers?: number;
+    readonly set?: readonly string[];
+    readonly overwrite?: boolean;
+    /** True trains every stage; a time in milliseconds since 1970 those that were trained before it. */
+    readonly fresh?: boolean | number;
+    readonly resume?: boolean;
+    readonly takeOver?: boolean;
+    readonly pause?: PausePoint;
+    readonly finish?: boolean;
+  };
+  readonly logFile: string | undefined;
+  readonly logLevel: LogLevel | undefined;
+  readonly cacheDirectory: string;
+  readonly s3: S3Environment;
+  readonly hub: HubEnvironment;
+  /** Where runs are shown in MLflow; null where they are not. */
+  readonly mlflow: MlflowEnvironment | null;
+  readonly stageBytes: number;
+  /** host:port that gRPC listens on. */
+  readonly listen: string;
+  /** host:port that metrics are served at. */
+  readonly metricsListen: string;
+  /**
+   * Address on the loopback interface, as host:port, where everybody may see the job's status; null serves it nowhere.
+   */
+  readonly viewListen: string | null;
+  /** Address where the live page is served, as host:port. */
+  readonly pageListen: string;
+  /** Folder of certificates; null connects in the clear. */
+  readonly certificates: string | null;
+  readonly isPlaintextAllowed: boolean;
+  /** True when another process is started whenever this one ends, whatever the reason. */
+  readonly isReplaced: boolean;
+  /** Uid of the job; null makes one. */
+  readonly uid: string | null;
+  /** Token of the job; null makes one. */
+  readonly token: string | null;
+  /** Folder where relative `file:` sources begin; null takes the job file's folder. */
+  readonly sources: string | null;
+  /** Number of trainers that there is room for; undefined where it is unknown. */
+  readonly trainerPlaces: number | undefined;
+}
+
+/** Throws SetupMissing and AccessDenied. `env`: the process environment, read by main.ts only. */
+export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
+  const required = (name: string, what: string): string => requiredIn(env, name, what);
+  const overrides = JSON.parse(env.THAW_JOB_OVERRIDES || '{}') as Environment['overrides'];
+  const isReplaced = env.THAW_REPLACED === '1';
+  const isGiven = env.THAW_JOB_FILE || !(overrides.resume || overrides.takeOver);
+  return {
+    jobFile: isGiven ? path.resolve(required('THAW_JOB_FILE', 'the path of a job file')) : null,
+    out: path.resolve(required('THAW_OUT', 'the path of the output folder')),
+    launched: env.THAW_LAUNCHED === '1',
+    natsUrls: env.THAW_LAUNCHED === '1' ? null : natsUrls(required('THAW_NATS_URL', 'the address of nats-server'), env),
+    overrides,
+    logFile: env.THAW_LOG_FILE,
+    logLevel: logLevelOf(env.THAW_LOG_LEVEL),
+    cacheDirectory: cacheDirectory(env),
+    s3: s3Environment(env),
+    hub: hubEnvironment(env),
+    mlflow: mlflowEnvironment(env),
+    stageBytes: bytesIn(env, 'THAW_STAGE_BYTES') ?? stageBytesDefault,
+    listen: everyAddress(env.THAW_LISTEN || '127.0.0.1:0'),
+    metricsListen: metricsListen(env),
+    viewListen: env.THAW_VIEW_LISTEN || null,
+    pageListen: pageListen(env),
+    certificates: env.THAW_CERTS ? path.resolve(env.THAW_CERTS) : null,
+    isPlaintextAllowed: env.THAW_INSECURE_PLAINTEXT === '1',
+    isReplaced,
+    // Without the job's uid, a result in the folder could be another job's, and would be overwritten.
+    uid: isReplaced ? required('THAW_JOB_UID', "the job's own, as THAW_REPLACED is 1") : env.THAW_JOB_UID || null,
+    token: env.THAW_TOKEN?.trim() || null,
+    sources: env.THAW_SOURCES ? path.resolve(env.THAW_SOURCES) : null,
+    trainerPlaces: trainerPlacesIn(env.THAW_TRAINER_PLACES),
+  };
+}
+
+function natsUrls(coordinator: string, { THAW_TRAINERS_NATS_URL }: NodeJS.ProcessEnv): NatsUrls {
+  return { coordinator, trainer: THAW_TRAINERS_NATS_URL || coordinator };
+}
+
+function trainerPlacesIn(text = ''): number | undefined {
+  if (text === '') return undefined;
+  if (/^[1-9]\d*$/.test(text)) return Number(text);
+  throw new ThawError('SetupMissing', `THAW_TRAINER_PLACES: found "${text}"; expected a whole number from 1 on`);
+}

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { playedProcess } from '@thaw/common/testing/played-process.ts';
+import { readLauncher, say } from './launcher.ts';
+
+test('what is said is one line of JSON', async () => {
+  const { own, happened } = playedProcess();
+  say(own, { warning: 'two\nlines' });
+  assert.deepEqual(await happened(), [['stdout', '{"warning":"two\\nlines"}\n']]);
+});
+
+test('the first line names the broker, and the end of the input says that the launcher is gone', async () => {
+  const { stdin, note, happened } = playedProcess();
+  const { natsUrls, gone } = readLauncher(stdin);
+  void natsUrls.then(note);
+  void gone.then(() => note('gone'));
+  stdin.write('{"natsUrls":{"coordinator":"a",');
+  assert.deepEqual(await happened(), []);
+  stdin.write('"trainer":"b"}}\nno JSON\n');
+  assert.deepEqual(await happened(), [[{ coordinator: 'a', trainer: 'b' }]]);
+  stdin.end();
+  assert.deepEqual(await happened(), [['gone']]);
+});

@@ -1,0 +1,36 @@
+// Serves a job on a cluster, where what it names may be uploaded after the coordinator has started.
+
+import type { JobState } from '../core/state/state.ts';
+import { orNotUploaded, requireUploads } from '../require-uploads.ts';
+import { type ServeOptions, serveJob } from '../serve-job.ts';
+import { untilUploaded, waitingAt } from '../waiting.ts';
+import { say } from './launcher.ts';
+import { leaveToNextOne } from './signals.ts';
+
+interface Serving {
+  readonly serve: typeof serveJob;
+  /** How often a coordinator looks for files that are missing. */
+  readonly lookMilliseconds: number;
+  /** How often it asks a hub that it could not reach. */
+  readonly askMilliseconds: number;
+}
+
+const usual: Serving = { serve: serveJob, lookMilliseconds: 2000, askMilliseconds: 30_000 };
+
+/** Serves the job once all that it names is there. */
+export async function serveOnCluster(
+  own: NodeJS.Process,
+  options: ServeOptions,
+  uid: string,
+  { serve, lookMilliseconds, askMilliseconds } = usual,
+): Promise<JobState> {
+  const { given, takeOver, cacheDirectory, listen, token, secured } = options;
+  leaveToNextOne(own);
+  const access = { job: uid, token, certificates: secured?.certificates ?? null };
+  const waiting = waitingAt({ ...access, listen, say: (wait) => say(own, { waiting: wait.message }) });
+  if (given && !takeOver) await untilUploaded(waiting, lookMilliseconds, () => requireUploads(given, cacheDirectory));
+  await waiting.over();
+  return untilUploaded(waiting, askMilliseconds, () =>
+    serve({ ...options, waiting }).catch((thrown: unknown) => Promise.reject(orNotUploaded(thrown))),
+  );
+}

@@ -1,0 +1,161 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { playedProcess } from '@thaw/common/testing/played-process.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { writeMark } from '../output/output-folder.ts';
+import type { ServeOptions } from '../serve-job.ts';
+import { readEnvironment } from './environment.ts';
+import { serveOptions } from './serve-options.ts';
+
+const onCluster = { THAW_REPLACED: '1', THAW_JOB_UID: 'uid' };
+const overriding = (overrides: object) => ({ THAW_JOB_OVERRIDES: JSON.stringify(overrides) });
+
+/** A coordinator that was started in the folder `here`, with a job file below it. */
+async function aCoordinator(context: TestContext) {
+  const root = await temporaryFolder(context);
+  const at = (name: string): string => path.join(root, name);
+  await writeFiles(root, { 'here/jobs/a.yaml': 'a', 'here/..data/b.yaml': 'b', 'c.yaml': 'c' });
+  const played = playedProcess({ cwd: () => at('here') });
+  const least = { THAW_JOB_FILE: at('here/jobs/a.yaml'), THAW_OUT: at('out'), THAW_NATS_URL: 'nats://a' };
+  const optionsWith = (env: NodeJS.ProcessEnv = {}) => serveOptions(played.own, readEnvironment({ ...least, ...env }));
+  const ways = { stop: (why: string) => played.note('stop', why), cancel: (why: string) => played.note('cancel', why) };
+  return { ...played, root, at, least, optionsWith, ways };
+}
+
+function choicesOf({ overwrite, stagesSince, resume, takeOver, pause, finish, brokerMilliseconds }: ServeOptions) {
+  return { overwrite, stagesSince, resume, takeOver, pause, finish, brokerMilliseconds };
+}
+
+const noChoices = {
+  ...{ overwrite: false, stagesSince: 0, resume: false, takeOver: false },
+  ...{ pause: undefined, finish: undefined, brokerMilliseconds: undefined },
+};
+
+test('the environment is passed on, with the text of the job file and no choices', async (context) => {
+  const { at, least, optionsWith } = await aCoordinator(context);
+  const { jobFile, logFile, logLevel, certificates, ...passed } = readEnvironment(least);
+  const { runToken, reign, ...options } = await optionsWith();
+  const values = Object.fromEntries(Object.entries(options).filter(([, value]) => typeof value !== 'function'));
+  const { brokerMilliseconds, ...choices } = noChoices;
+  const given = { jobText: 'a', fileName: 'jobs/a.yaml', baseDir: at('here/jobs') };
+  assert.deepEqual(values, { ...passed, ...choices, secured: null, given });
+  assert.match(`${runToken} ${reign}`, /^([\da-f]{16}) (?!\1)[\da-f]{16}$/);
+  assert.match(options.newUid(), /^[\dA-Z]{26}$/);
+});
+
+test('each override makes its own choice', async (context) => {
+  const { optionsWith } = await aCoordinator(context);
+  const pause = { stage: 1, epochs: 2 };
+  for (const one of [{ overwrite: true }, { resume: true }, { takeOver: true }, { pause }, { finish: true }]) {
+    assert.deepEqual(choicesOf(await optionsWith(overriding(one))), { ...noChoices, ...one });
+  }
+  const since = async (fresh: boolean | number) => (await optionsWith(overriding({ fresh }))).stagesSince;
+  context.mock.method(Date, 'now', () => 99);
+  assert.deepEqual([await since(false), await since(12), await since(true)], [0, 12, 99]);
+});
+
+test('a job file is named from the current folder where it lies below it, else in full', async (context) => {
+  const { at, root, optionsWith } = await aCoordinator(context);
+  const given = async (env: NodeJS.ProcessEnv) => (await optionsWith(env)).given;
+  assert.deepEqual(await given({ THAW_JOB_FILE: at('c.yaml') }), {
+    jobText: 'c',
+    fileName: at('c.yaml'),
+    baseDir: root,
+  });
+  assert.deepEqual(
+    await given({ THAW_JOB_FILE: at('here/..data/b.yaml'), THAW_SOURCES: '/sources', ...overriding({ set: ['a=1'] }) }),
+    { jobText: 'b', fileName: '..data/b.yaml', baseDir: '/sources', set: ['a=1'] },
+  );
+  assert.equal(await given({ THAW_JOB_FILE: '', ...overriding({ resume: true }) }), null);
+  await assert.rejects(given({ THAW_JOB_FILE: at('none.yaml') }), {
+    code: 'SourceNotFound',
+    message: /^cannot read the job file \/.*\/none\.yaml: Error: ENOENT/,
+  });
+});
+
+test('an address that other machines reach needs certificates, or leave to do without', async (context) => {
+  const { root, optionsWith } = await aCoordinator(context);
+  const open = { THAW_LISTEN: '0.0.0.0:0' };
+  await assert.rejects(optionsWith(open), { code: 'AccessDenied' });
+  assert.equal((await optionsWith({ ...open, THAW_INSECURE_PLAINTEXT: '1' })).secured, null);
+  await writeFiles(root, { 'ca.pem': 'ca', 'coordinator.pem': 'cert', 'coordinator-key.pem': 'key' });
+  const { secured } = await optionsWith({ ...open, THAW_CERTS: root });
+  assert.deepEqual(secured, { folder: root, certificates: { ca: 'ca', cert: 'cert', key: 'key' } });
+});
+
+test('progress is said on stdout, and a signal stops the job', async (context) => {
+  const { own, stdin, optionsWith, ways, happened } = await aCoordinator(context);
+  const options = await optionsWith();
+  options.fetching?.('a model');
+  options.cutting?.('half');
+  options.warn?.('slow');
+  assert.deepEqual(await options.openNats(), { coordinator: 'nats://a', trainer: 'nats://a' });
+  const announcement = { grpcPort: 1, metricsPort: 2, metricsAddress: 'a:2', pageAddress: null, uid: 'uid' };
+  options.ready(announcement);
+  const lines = [
+    { fetching: 'a model' },
+    { cutting: 'half' },
+    { warning: 'slow' },
+    { claimed: true },
+    { ready: true, ...announcement },
+  ];
+  assert.deepEqual(
+    await happened(),
+    lines.map((line) => ['stdout', `${JSON.stringify(line)}\n`]),
+  );
+  options.onEndable(ways);
+  stdin.end();
+  own.emit('SIGINT');
+  assert.deepEqual(await happened(), [['stop', 'SIGINT']]);
+});
+
+test('a launcher answers the claim with the broker, and its end cancels the job', async (context) => {
+  const { stdin, optionsWith, ways, happened } = await aCoordinator(context);
+  const options = await optionsWith({ THAW_LAUNCHED: '1' });
+  options.onEndable(ways);
+  const opened = options.openNats();
+  assert.deepEqual(await happened(), [['stdout', '{"claimed":true}\n']]);
+  stdin.end('{"natsUrls":{"coordinator":"b","trainer":"c"}}\n');
+  assert.deepEqual(await opened, { coordinator: 'b', trainer: 'c' });
+  assert.deepEqual(await happened(), [['cancel', 'the launcher is gone']]);
+});
+
+test('on a cluster the job keeps its uid, waits ten minutes for a broker, and outlives signals', async (context) => {
+  const { own, optionsWith, ways, note, happened } = await aCoordinator(context);
+  const options = await optionsWith(onCluster);
+  assert.deepEqual(choicesOf(options), { ...noChoices, overwrite: true, brokerMilliseconds: 600_000 });
+  assert.equal(options.newUid(), 'uid');
+  assert.ok(options.dismissed);
+  void options.dismissed.then(() => note('dismissed'));
+  options.onEndable(ways);
+  own.emit('SIGTERM');
+  assert.deepEqual(await happened(), []);
+});
+
+test('only on a cluster is a job taken over that has begun in the output folder', async (context) => {
+  const { at, root, optionsWith } = await aCoordinator(context);
+  await writeFiles(root, { [path.relative(root, resultFiles(at('out')).givenJob)]: '{}' });
+  await writeMark(at('out'), { uid: 'uid' } as never);
+  assert.equal((await optionsWith({ THAW_JOB_UID: 'uid' })).takeOver, false);
+  assert.equal((await optionsWith(onCluster)).takeOver, true);
+});
+
+test('the log goes to its file from its level on, and on a cluster to the output folder too', async (context) => {
+  const { at, optionsWith } = await aCoordinator(context);
+  for (const [place, env] of Object.entries({ machine: {}, cluster: onCluster })) {
+    const log = (await optionsWith({ ...env, THAW_LOG_FILE: at('log'), THAW_LOG_LEVEL: 'warn' })).openLog();
+    log.info('unseen');
+    log.warn(place);
+  }
+  const linesOf = async (file: string) =>
+    (await readFile(file, 'utf8'))
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line))
+      .map(({ name, msg }) => `${name} ${msg}`);
+  assert.deepEqual(await linesOf(at('log')), ['coordinator machine', 'coordinator cluster']);
+  assert.deepEqual(await linesOf(path.join(resultFiles(at('out')).logs, 'coordinator.jsonl')), ['coordinator cluster']);
+});

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { playedProcess } from '@thaw/common/testing/played-process.ts';
+import { endWhenAsked, leaveToNextOne } from './signals.ts';
+
+test('the first signal stops the job in good order, and any second one ends the process', async () => {
+  for (const [first, second] of [
+    ['SIGTERM', 'SIGINT'],
+    ['SIGINT', 'SIGINT'],
+    ['SIGINT', 'SIGTERM'],
+  ] as const) {
+    const { own, note, happened } = playedProcess();
+    endWhenAsked(own, { stop: (reason) => note('stop', reason), cancel: assert.fail }, null);
+    own.emit(first);
+    assert.deepEqual(await happened(), [['stop', first]]);
+    own.emit(second);
+    assert.deepEqual(await happened(), [['exit', 130]]);
+  }
+});
+
+test('on a cluster a signal leaves the job to the next coordinator', async () => {
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+    const { own, happened } = playedProcess();
+    leaveToNextOne(own);
+    assert.deepEqual(await happened(), []);
+    own.emit(signal);
+    assert.deepEqual(await happened(), [['exit', 0]]);
+  }
+});

@@ -1,0 +1,39 @@
+// Reads from the environment what an operator's Deployment tells it.
+
+import os from 'node:os';
+import { onlyNamespaces, servedNamespaces } from '@thaw/common/cluster/operator-reach.ts';
+import { requiredIn } from '@thaw/common/environment/variables.ts';
+import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
+import { type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
+import type { SettingsPlace } from '../adapters/read-settings.ts';
+
+export interface Environment {
+  readonly settings: SettingsPlace;
+  /** The namespaces whose jobs are served; null serves all. */
+  readonly namespaces: readonly string[] | null;
+  /** Name that tells this process from other operators. */
+  readonly identity: string;
+  /** Address where metrics are served, as host:port. */
+  readonly metrics: string;
+  readonly logLevel: LogLevel | undefined;
+}
+
+/** Throws SetupMissing. `env`: the process environment, read by main.ts only. */
+export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
+  return {
+    settings: {
+      namespace: requiredIn(env, 'THAW_NAMESPACE', 'the namespace of this operator'),
+      given: {
+        image: env.THAW_IMAGE,
+        trainerImage: env.THAW_TRAINER_IMAGE,
+        storageClass: env.THAW_STORAGE_CLASS,
+        workspaceSize: env.THAW_WORKSPACE_SIZE,
+        workspaceAccess: env.THAW_WORKSPACE_ACCESS,
+      },
+    },
+    namespaces: servedNamespaces(env[onlyNamespaces]),
+    identity: env.THAW_POD_NAME || `${os.hostname()}-${process.pid}`,
+    metrics: metricsListen(env),
+    logLevel: logLevelOf(env.THAW_LOG_LEVEL),
+  };
+}

@@ -1,0 +1,55 @@
+// Makes the options of the parts that the comms thread starts once its trainer was let in: the blob exchange and the
+// collectives.
+
+import { hostOf } from '@thaw/common/environment/address.ts';
+import type { Logger } from '@thaw/common/system/logger.ts';
+import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
+import { reachedAt } from '@thaw/common/wire/client/server-address.ts';
+import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
+import type { CollectiveHostOptions } from '../collective/host.ts';
+import type { TrainerMetrics } from '../metrics.ts';
+import { blobCache } from './blobs/blob-cache.ts';
+import type { BlobExchangeOptions, BlobObserver } from './blobs/blob-exchange.ts';
+import type { CommsOptions } from './messages.ts';
+import { brokerMilliseconds } from './patience.ts';
+
+/** `job`: the uid of the job whose trainers are served. */
+export function exchangeOptions(
+  options: CommsOptions,
+  job: string,
+): Omit<BlobExchangeOptions, 'coordinator' | 'patienceSeconds' | 'observer'> {
+  const { incarnation, name, listen, certificates, token } = options;
+  const cache = blobCache(`${options.cacheDirectory}/blobs`, weightFindings(options));
+  return { incarnation, name, listen, access: { job, certificates, token }, cache };
+}
+
+export function blobObserver(
+  metrics: Pick<TrainerMetrics, 'received' | 'served' | 'peerDropped'>,
+  log: Pick<Logger, 'warn'>,
+): BlobObserver {
+  return {
+    received: (bytes, from) => metrics.received(bytes, from === null ? 'coordinator' : 'trainer'),
+    served: metrics.served,
+    dropped(peer, reason, message) {
+      log.warn({ peer: peer.name, address: peer.address, reason, message }, 'no more of a blob is asked of a trainer');
+      metrics.peerDropped(peer.name, reason);
+    },
+    unreachable: (reason) =>
+      log.warn({ reason }, 'states are sent to the coordinator, which cannot fetch them (THAW_TRAINER_LISTEN)'),
+  };
+}
+
+export function collectiveOptions(
+  options: CommsOptions,
+  welcome: Pick<Welcome__Output, 'natsUrl' | 'uid' | 'runToken'>,
+): Omit<CollectiveHostOptions, 'onWaiting' | 'onRefused'> {
+  return {
+    natsUrl: reachedAt(welcome.natsUrl, hostOf(options.coordinator)),
+    certificates: options.certificates,
+    reconnectMilliseconds: brokerMilliseconds(options),
+    uid: welcome.uid,
+    runToken: welcome.runToken,
+    incarnation: options.incarnation,
+    name: options.name,
+  };
+}

@@ -1,0 +1,83 @@
+// Requests that reach a coordinator's blobs are tested with the whole thread, in worker.test.ts.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { BlobExchange } from './blobs/blob-exchange.ts';
+import type { CommsRequests } from './messages.ts';
+import { answer, commsRequests, type RequestMeans } from './requests.ts';
+
+const patience = { patienceSeconds: 10 };
+
+function requestsWith(given: Partial<RequestMeans>) {
+  const events: unknown[][] = [];
+  const noting =
+    (name: string) =>
+    (...values: unknown[]) =>
+      void events.push([name, ...values]);
+  const means = {
+    session: { send: noting('send'), takesPart: () => true },
+    metrics: { fetched: noting('fetched'), received: noting('received'), sampleFetched: noting('sample') },
+    ...{ bucket: {}, exchange: () => null, patience: () => patience },
+    ...given,
+  };
+  return { requests: commsRequests(means as RequestMeans), events };
+}
+
+/** What is told in answer to a request, and the buffers that are moved with it. */
+function answered(requests: CommsRequests, name: keyof CommsRequests, ...given: unknown[]): Promise<unknown[]> {
+  return new Promise((resolve) =>
+    answer(requests, { kind: 'request', id: 4, name, given }, (...told) => resolve(told)),
+  );
+}
+
+test('the request to leave goes to the coordinator', async () => {
+  const { requests, events } = requestsWith({});
+  assert.deepEqual(await answered(requests, 'askToLeave', 'SIGTERM'), [{ kind: 'answered', id: 4, value: true }, []]);
+  assert.deepEqual(events, [['send', { leaving: { reason: 'SIGTERM' } }]]);
+});
+
+test('files of blobs and states are refused until the trainer was let in', async () => {
+  for (const [name, what] of [
+    ['fetchFile', 'a blob is fetched'],
+    ['store', 'a state is stored'],
+  ] as const) {
+    const message = `invariant broken: ${what} once this trainer was let in`;
+    assert.deepEqual(await answered(requestsWith({}).requests, name), [
+      { kind: 'refused', id: 4, code: 'Internal', message },
+    ]);
+  }
+});
+
+test('the time that the file of a blob takes is counted in seconds', async (context) => {
+  let now = 1000;
+  context.mock.method(performance, 'now', () => now);
+  const fetch = async (digest: string): Promise<string> => {
+    now += 2500;
+    return `/blobs/${digest}`;
+  };
+  const { requests, events } = requestsWith({ exchange: async () => ({ fetch }) as BlobExchange });
+  assert.deepEqual([await requests.fetchFile('a'), events], ['/blobs/a', [['fetched', 2.5]]]);
+});
+
+test('samples that could be read are counted, and their bytes are moved', async () => {
+  const wanted = { dataDigest: 'data', set: 'train', rows: [3, 0] };
+  const bytes = Uint8Array.of(1, 2, 3);
+  const value = [bytes, { code: 'SourceNotFound', message: 'gone' }] as const;
+  const { requests, events } = requestsWith({
+    async readSamples(...given) {
+      assert.deepEqual(given, [wanted, patience]);
+      return value;
+    },
+  });
+  assert.deepEqual(await answered(requests, 'fetchSamples', wanted), [
+    { kind: 'answered', id: 4, value },
+    [bytes.buffer],
+  ]);
+  assert.deepEqual(events, [['sample', 3]]);
+});
+
+test('shared features are asked of the bucket', () => {
+  const bucket = { list: async () => [], read: async () => [], write: async () => undefined };
+  const { listFeatures: list, readFeatures: read, writeFeatures: write } = requestsWith({ bucket }).requests;
+  assert.deepEqual({ list, read, write }, bucket);
+});

@@ -1,0 +1,87 @@
+// Carries out what the compute thread asks of the comms thread, counts it in the metrics, and answers.
+
+import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { digestInSlices, fetchBlob, keepBlob, type Patience } from '@thaw/common/wire/client/blob-client.ts';
+import type { FetchedSample, WantedSamples } from '@thaw/common/wire/client/sample-client.ts';
+import type { BlobsClient } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
+import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
+import type { TrainerMetrics } from '../metrics.ts';
+import type { BlobExchange } from './blobs/blob-exchange.ts';
+import { buffersAmong, type CommsRequests, type FromComms, type ToComms } from './messages.ts';
+import type { Session } from './session.ts';
+
+export interface RequestMeans {
+  readonly session: Pick<Session, 'send' | 'takesPart'>;
+  readonly blobs: BlobsClient;
+  /** Gives the blob exchange; null until this trainer was let in. */
+  readonly exchange: () => Promise<BlobExchange> | null;
+  readonly readSamples: (wanted: WantedSamples, patience: Patience) => Promise<readonly FetchedSample[]>;
+  readonly bucket: BucketFiles;
+  readonly patience: () => Patience;
+  readonly metrics: Pick<TrainerMetrics, 'fetched' | 'received' | 'sampleFetched'>;
+}
+
+export function commsRequests(means: RequestMeans): CommsRequests {
+  const { session, blobs, exchange, readSamples, bucket, patience, metrics } = means;
+
+  async function fetchFile(digest: string): Promise<string> {
+    const opening = exchange();
+    invariant(opening !== null, 'a blob is fetched once this trainer was let in');
+    const start = performance.now();
+    const file = await (await opening).fetch(digest);
+    metrics.fetched((performance.now() - start) / 1000);
+    return file;
+  }
+
+  async function store(bytes: Uint8Array) {
+    const opening = exchange();
+    invariant(opening !== null, 'a state is stored once this trainer was let in');
+    return (await opening).store(bytes);
+  }
+
+  async function fetch(digest: string): Promise<Uint8Array<ArrayBuffer>> {
+    const start = performance.now();
+    const bytes = await fetchBlob(blobs, digest, patience());
+    metrics.received(bytes.length, 'coordinator');
+    metrics.fetched((performance.now() - start) / 1000);
+    return bytes;
+  }
+
+  async function fetchSamples(wanted: WantedSamples): Promise<readonly FetchedSample[]> {
+    const found = await readSamples(wanted, patience());
+    for (const sample of found) if (sample instanceof Uint8Array) metrics.sampleFetched(sample.length);
+    return found;
+  }
+
+  return {
+    async askToLeave(reason) {
+      session.send({ leaving: { reason } });
+      return session.takesPart();
+    },
+    fetch,
+    fetchFile,
+    fetchSamples,
+    store,
+    keep: (digest) => keepBlob(blobs, digest, patience()),
+    digest: digestInSlices,
+    listFeatures: bucket.list,
+    readFeatures: bucket.read,
+    writeFeatures: bucket.write,
+  };
+}
+
+/** Answers a request with its result, or with why there is none. */
+export function answer(
+  requests: CommsRequests,
+  { id, name, given }: Extract<ToComms, { kind: 'request' }>,
+  tell: (message: FromComms, transfer?: ArrayBuffer[]) => void,
+): void {
+  const work = requests[name] as (...given: readonly unknown[]) => Promise<unknown>;
+  work(...given).then(
+    (value) => tell({ kind: 'answered', id, value }, buffersAmong([value])),
+    (thrown: unknown) => {
+      const { code, message } = toThawError(thrown);
+      tell({ kind: 'refused', id, code, message });
+    },
+  );
+}

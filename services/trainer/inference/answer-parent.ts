@@ -1,0 +1,93 @@
+// Answers the messages that the inference process gets from its parent, with the one model that it holds.
+
+import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
+import { describeEngine } from './describe-engine.ts';
+import { frozenFeatures } from './frozen-features.ts';
+import { heldWeights } from './held-weights.ts';
+import { measureTimes } from './measure-times.ts';
+import type { FromInference, Notice, Reply, Request, ToInference } from './messages.ts';
+import { type ModelRunner, openModel } from './model-runner.ts';
+import { runRangeTest } from './range-test.ts';
+import { asReceived } from './sent-weights.ts';
+import { openVectors, type VectorRunner } from './vector-runner.ts';
+
+export interface Parent {
+  send(message: FromInference): void;
+  /** Ends the process, because its model is no longer the one that it has opened: a server then says that it is lost. */
+  lost(reason: string): never;
+}
+
+/** Returns the function that takes the parent's messages. */
+export function answerParent({ send, lost }: Parent, held = heldWeights()): (message: ToInference) => void {
+  const { withWeights, withMapped } = held;
+  let runner: ModelRunner | null = null;
+  let vectors: VectorRunner | null = null;
+  /** Whether nobody wants the text that is being written any more. */
+  let isStopped = false;
+
+  function endIfChanged(): void {
+    try {
+      held.requireUnchanged();
+    } catch (thrown) {
+      lost(toThawError(thrown).message);
+    }
+  }
+
+  function opened(): ModelRunner {
+    invariant(runner !== null, 'a model is opened first');
+    return runner;
+  }
+
+  async function answer(request: Request, tell: (notice: Notice) => void): Promise<Reply> {
+    endIfChanged();
+    switch (request.kind) {
+      case 'describe':
+        return { kind: 'described', description: await describeEngine(request.engine) };
+      case 'open':
+        runner = await openModel(withMapped(request.model));
+        return { kind: 'opened', engineClass: runner.engineClass };
+      case 'predict':
+        return { kind: 'predicted', predictions: await opened().predict(request.samples, request.isSoon, tell) };
+      case 'openVectors':
+        vectors = await openVectors(withMapped(request.model));
+        return { kind: 'opened', engineClass: vectors.engineClass };
+      case 'embed':
+        invariant(vectors !== null, 'a model is opened first');
+        return { kind: 'embedded', embedded: await vectors.embed(request.samples) };
+      case 'prepare':
+        return { kind: 'prepared', samplesAtOnce: await opened().prepare() };
+      case 'evaluate':
+        return { kind: 'evaluated', evaluated: await opened().evaluate(request.samples, tell) };
+      case 'generate':
+        isStopped = false;
+        return { kind: 'generated', written: await opened().generate(request.request, tell, () => isStopped) };
+      case 'likeliest':
+        return { kind: 'listed', likeliest: opened().likeliest(request.written) };
+      case 'measure':
+        return { kind: 'measured', times: await measureTimes(withWeights(request.job)) };
+      case 'computeFeatures':
+        return { kind: 'featuresComputed', features: await frozenFeatures(withWeights(request.subject), tell) };
+      case 'testRange':
+        return { kind: 'rangeTested', result: await runRangeTest(withWeights(request.subject), tell) };
+    }
+  }
+
+  return (message) => {
+    if (message.kind === 'weight') {
+      held.add(message.name, asReceived(message.tensor));
+      return;
+    }
+    if (message.kind === 'stop') {
+      isStopped = true;
+      return;
+    }
+    const { number, request } = message;
+    answer(request, (notice) => send({ number, kind: 'notice', notice })).then(
+      (reply) => send({ number, kind: 'reply', reply }),
+      (thrown: unknown) => {
+        const { code, message } = toThawError(thrown);
+        send({ number, kind: 'failed', code, message });
+      },
+    );
+  };
+}

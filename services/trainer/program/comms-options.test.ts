@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { commsOptions } from './comms-options.ts';
+import { readEnvironment } from './environment.ts';
+
+const read = (env: NodeJS.ProcessEnv) => readEnvironment({ THAW_COORDINATOR: 'a:1', ...env });
+
+test('the comms thread gets the environment, and a cluster counts as a launcher', async () => {
+  for (const [env, launched] of [
+    [{}, false],
+    [{ THAW_LAUNCHED: '1' }, true],
+    [{ THAW_REPLACED: '1' }, true],
+  ] as const) {
+    assert.deepEqual(await commsOptions(read(env), 'ab'), { ...read(env), launched, incarnation: 'ab' });
+  }
+});
+
+test('an address that other machines reach needs certificates, or leave to do without', async (context) => {
+  const certificatesWith = async (env: NodeJS.ProcessEnv) =>
+    (await commsOptions(read({ THAW_TRAINER_LISTEN: '0.0.0.0:0', ...env }), 'ab')).certificates;
+  await assert.rejects(certificatesWith({}), { code: 'AccessDenied' });
+  assert.equal(await certificatesWith({ THAW_INSECURE_PLAINTEXT: '1' }), null);
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { 'ca.pem': 'ca', 'trainer.pem': 'cert', 'trainer-key.pem': 'key' });
+  assert.deepEqual(await certificatesWith({ THAW_CERTS: folder }), { ca: 'ca', cert: 'cert', key: 'key' });
+});

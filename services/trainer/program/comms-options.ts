@@ -1,0 +1,13 @@
+// Makes the options of the comms thread from a trainer's environment.
+
+import { readCertificates } from '@thaw/common/certificates/read-certificates.ts';
+import { requireSafeListening } from '@thaw/common/environment/listening.ts';
+import type { StartComms } from '../comms/comms-link.ts';
+import type { Environment } from './environment.ts';
+
+/** Throws SetupMissing for certificates that are not there, and AccessDenied for an address that needs some. */
+export async function commsOptions(environment: Environment, incarnation: string): Promise<Parameters<StartComms>[0]> {
+  const certificates = await readCertificates(environment.certificates, 'trainer');
+  requireSafeListening({ ...environment, hasCertificates: certificates !== null });
+  return { ...environment, launched: environment.launched || environment.isReplaced, certificates, incarnation };
+}

@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict';
+import os from 'node:os';
+import { test } from 'node:test';
+import { everyAddress } from '@thaw/common/environment/every-address.ts';
+import { readEnvironment } from './environment.ts';
+
+const least = { THAW_COORDINATOR: 'a:1', XDG_CACHE_HOME: '/xdg' };
+const all = {
+  ...{ THAW_COORDINATOR: 'a:1', THAW_TRAINER_LISTEN: '[::]:2', THAW_METRICS_LISTEN: 'c:3', HTTPS_PROXY: 'd:4' },
+  ...{ THAW_TRAINER_NAME: 'trainer-1', THAW_LOG_FILE: 'log.jsonl', THAW_LOG_LEVEL: 'debug' },
+  ...{ THAW_CACHE: '/cache', THAW_CERTS: 'certs', THAW_DATA: 'data', THAW_TOKEN: ' token\n' },
+  ...{ THAW_GRACE_SECONDS: '999999', THAW_FEATURE_BYTES: '5', THAW_DISK_BYTES: '6' },
+  ...{ THAW_TEST_FLIP_BIT: 'trainer-1@40', THAW_TEST_RUN: '1' },
+};
+const switches = {
+  THAW_LAUNCHED: 'launched',
+  THAW_GUEST: 'isGuest',
+  THAW_REPLACED: 'isReplaced',
+  THAW_INSECURE_PLAINTEXT: 'isPlaintextAllowed',
+};
+const off = { launched: false, isGuest: false, isReplaced: false, isPlaintextAllowed: false };
+const direct = { httpProxy: '', httpsProxy: '', noProxy: '', certificateFiles: [] };
+const read = (env: NodeJS.ProcessEnv) => readEnvironment({ ...least, ...env });
+
+test('by default a trainer is named after its process, listens on loopback alone, and has 30 s to leave', () => {
+  const { featureBytes, ...found } = read({});
+  assert.deepEqual(found, {
+    ...{ coordinator: 'a:1', listen: '127.0.0.1:0', metricsListen: '127.0.0.1:0', network: direct },
+    ...{ name: `trainer-${process.pid}`, logFile: undefined, logLevel: undefined },
+    ...{ cacheDirectory: '/xdg/thaw', certificates: null, dataFolder: null, token: null },
+    ...{ graceSeconds: 30, diskBytes: undefined, flipBitAfter: null, ...off },
+  });
+});
+
+test('every variable is read', () => {
+  assert.deepEqual(readEnvironment(all), {
+    ...{ coordinator: 'a:1', listen: everyAddress('[::]:2'), metricsListen: 'c:3' },
+    ...{ network: { ...direct, httpsProxy: 'd:4' }, name: 'trainer-1', logFile: 'log.jsonl', logLevel: 'debug' },
+    ...{ cacheDirectory: '/cache', certificates: 'certs', dataFolder: 'data', token: 'token' },
+    ...{ graceSeconds: 999_999, featureBytes: 5, diskBytes: 6, flipBitAfter: 40, ...off },
+  });
+});
+
+test('each switch is turned on by 1 alone', () => {
+  for (const [name, field] of Object.entries(switches)) {
+    assert.deepEqual(read({ [name]: '1' }), { ...read({}), [field]: true });
+    assert.deepEqual(read({ [name]: 'true' }), read({}));
+  }
+});
+
+test('an empty variable counts as none, but 0 is a number', () => {
+  const empty = Object.fromEntries(Object.keys(all).map((name) => [name, '']));
+  const env = { ...empty, ...least, THAW_TRAINER_NAME: undefined, THAW_LOG_FILE: undefined, THAW_TOKEN: ' \n' };
+  assert.deepEqual(readEnvironment(env), read({}));
+  const zeros = read({ THAW_GRACE_SECONDS: '0', THAW_FEATURE_BYTES: '0', THAW_DISK_BYTES: '0' });
+  assert.deepEqual(zeros, { ...read({}), graceSeconds: 0, featureBytes: 0, diskBytes: 0 });
+});
+
+test("features get a quarter of the machine's memory, or of a lower limit", (context) => {
+  let limit = 0;
+  context.mock.method(os, 'totalmem', () => 8000);
+  context.mock.method(process, 'constrainedMemory', () => limit);
+  for (const [given, bytes] of [
+    [0, 2000],
+    [4000, 1000],
+    [2 ** 63, 2000],
+  ] as const) {
+    limit = given;
+    assert.equal(read({}).featureBytes, bytes);
+  }
+});
+
+test('what is missing or cannot be used is refused by its name', () => {
+  const seconds = ['1000000', '-1', '1.5', '30s'].map(
+    (text) =>
+      [
+        { THAW_GRACE_SECONDS: text },
+        `THAW_GRACE_SECONDS: found "${text}"; expected a whole number of seconds, 0 or more`,
+      ] as const,
+  );
+  for (const [env, message] of [
+    [{ THAW_COORDINATOR: '' }, 'THAW_COORDINATOR is not set; expected the host:port of a coordinator'],
+    [{ THAW_FEATURE_BYTES: '1e9' }, 'THAW_FEATURE_BYTES: found "1e9"; expected a whole number of bytes, 0 or more'],
+    [{ THAW_DISK_BYTES: '-1' }, 'THAW_DISK_BYTES: found "-1"; expected a whole number of bytes, 0 or more'],
+    [{ THAW_LOG_LEVEL: 'loud' }, /^THAW_LOG_LEVEL: found "loud"/],
+    [{ THAW_METRICS_LISTEN: '9400' }, /^THAW_METRICS_LISTEN: found "9400"/],
+    [{ THAW_TEST_FLIP_BIT: 'a@1' }, /^THAW_TEST_FLIP_BIT: found "a@1"/],
+    ...seconds,
+  ] as const) {
+    assert.throws(() => read(env), { code: 'SetupMissing', message });
+  }
+});

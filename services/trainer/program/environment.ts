@@ -1,0 +1,86 @@
+// Reads from the environment what a launcher or the operator tells a trainer.
+
+import os from 'node:os';
+import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
+import { everyAddress } from '@thaw/common/environment/every-address.ts';
+import { bytesIn, requiredIn } from '@thaw/common/environment/variables.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
+import { type NetworkEnvironment, networkEnvironment } from '@thaw/common/network/network-environment.ts';
+import { type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
+import { flipBitAfter } from '../train/state/flipped-bit.ts';
+
+/** Share of the memory that this process may use, kept for boundary features unless THAW_FEATURE_BYTES says else. */
+const featureMemoryShare = 0.25;
+
+/** Seconds between SIGTERM and SIGKILL, as Kubernetes has it (terminationGracePeriodSeconds). */
+const graceSecondsDefault = 30;
+
+export interface Environment {
+  readonly coordinator: string;
+  /** Whether the process that started this one ends it by closing stdin. */
+  readonly launched: boolean;
+  readonly name: string;
+  readonly logFile: string | undefined;
+  readonly logLevel: LogLevel | undefined;
+  readonly cacheDirectory: string;
+  readonly featureBytes: number;
+  /** Bytes of disk for the cache; undefined: as much as there is room for. */
+  readonly diskBytes: number | undefined;
+  readonly graceSeconds: number;
+  /** Folder of certificates; null: connections are not encrypted. */
+  readonly certificates: string | null;
+  /** The job's token; null where none is asked for. */
+  readonly token: string | null;
+  /** The step after which a bit of the weights flips, for tests; null otherwise. */
+  readonly flipBitAfter: number | null;
+  /** Address, host:port, at which blobs are served to other trainers. */
+  readonly listen: string;
+  /** Address, host:port, at which metrics are served. */
+  readonly metricsListen: string;
+  readonly isPlaintextAllowed: boolean;
+  readonly isGuest: boolean;
+  /** Where the job's data lies on this machine; null: where the coordinator says. */
+  readonly dataFolder: string | null;
+  /** How servers outside are reached. */
+  readonly network: NetworkEnvironment;
+  /** Whether another process is started when this one ends, whatever the reason. */
+  readonly isReplaced: boolean;
+}
+
+/** Throws SetupMissing. `env`: the process environment, read by main.ts only. */
+export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
+  const coordinator = requiredIn(env, 'THAW_COORDINATOR', 'the host:port of a coordinator');
+  const memory = process.constrainedMemory();
+  const available = memory && memory < os.totalmem() ? memory : os.totalmem();
+  const name = env.THAW_TRAINER_NAME ?? `trainer-${process.pid}`;
+  return {
+    coordinator,
+    launched: env.THAW_LAUNCHED === '1',
+    name,
+    logFile: env.THAW_LOG_FILE,
+    logLevel: logLevelOf(env.THAW_LOG_LEVEL),
+    cacheDirectory: cacheDirectory(env),
+    certificates: env.THAW_CERTS || null,
+    token: env.THAW_TOKEN?.trim() || null,
+    flipBitAfter: flipBitAfter(env, name),
+    graceSeconds: env.THAW_GRACE_SECONDS ? secondsIn(env.THAW_GRACE_SECONDS) : graceSecondsDefault,
+    featureBytes: bytesIn(env, 'THAW_FEATURE_BYTES') ?? available * featureMemoryShare,
+    diskBytes: bytesIn(env, 'THAW_DISK_BYTES'),
+    listen: everyAddress(env.THAW_TRAINER_LISTEN || '127.0.0.1:0'),
+    metricsListen: metricsListen(env),
+    isPlaintextAllowed: env.THAW_INSECURE_PLAINTEXT === '1',
+    isGuest: env.THAW_GUEST === '1',
+    dataFolder: env.THAW_DATA || null,
+    network: networkEnvironment(env),
+    isReplaced: env.THAW_REPLACED === '1',
+  };
+}
+
+function secondsIn(text: string): number {
+  if (/^\d{1,6}$/.test(text)) return Number(text);
+  throw new ThawError(
+    'SetupMissing',
+    `THAW_GRACE_SECONDS: found "${text}"; expected a whole number of seconds, 0 or more`,
+  );
+}

@@ -1,0 +1,3 @@
+// The statuses with which a trainer ends. `asked` is that of one which left without being let go.
+
+export const exitStatus = { finished: 0, failed: 1, asked: 143 } as const;

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { test } from 'node:test';
+import { playedProcess } from '@thaw/common/testing/played-process.ts';
+import { playedTrainerProcess } from '../testing/played-trainer-process.ts';
+import { leaveEarly, leaveWhenAsked } from './signals.ts';
+
+const alone = { launched: false, graceSeconds: 30 };
+const leaving = (reason: string) => [['send', { goodbye: { appliedStep: 7, reason } }], ['closed'], ['exit', 143]];
+
+test('SIGTERM ends a trainer at once only while it starts on a cluster', async () => {
+  for (const [isReplaced, hasStarted, expected] of [
+    [true, false, [['exit', 143]]],
+    [true, true, []],
+    [false, false, []],
+  ] as const) {
+    const { own, happened } = playedProcess();
+    const started = leaveEarly(own, { isReplaced });
+    if (hasStarted) started();
+    own.emit('SIGTERM');
+    assert.deepEqual(await happened(), expected);
+  }
+});
+
+test('the first signal asks the coordinator, and any second one ends the process', async (context) => {
+  for (const [first, second] of [
+    ['SIGTERM', 'SIGINT'],
+    ['SIGINT', 'SIGINT'],
+    ['SIGINT', 'SIGTERM'],
+  ] as const) {
+    const { own, link, happened } = playedTrainerProcess(context);
+    const wasAsked = leaveWhenAsked(own, link, alone);
+    assert.equal(wasAsked(), false);
+    own.emit(first);
+    assert.deepEqual([await happened(), wasAsked()], [[['ask', first]], true]);
+    own.emit(second);
+    assert.deepEqual(await happened(), [['exit', 143]]);
+  }
+});
+
+test('a trainer that is not let go leaves 5 s before it would be killed, or after half its time', async (context) => {
+  for (const [graceSeconds, seconds] of [
+    [30, 25],
+    [11, 6],
+    [9, 4.5],
+    [1, 0.5],
+  ] as const) {
+    const { own, link, happened, within } = playedTrainerProcess(context);
+    leaveWhenAsked(own, link, { ...alone, graceSeconds });
+    own.emit('SIGTERM');
+    await happened();
+    assert.deepEqual(await within(seconds * 1000 - 1), []);
+    assert.deepEqual(await within(1), leaving(`SIGTERM, not let go within ${seconds} s`));
+  }
+});
+
+test('a trainer that nobody hears leaves by itself', async (context) => {
+  for (const isHeard of [async () => false, () => Promise.reject(new Error('the comms thread ended'))]) {
+    const { own, link, happened } = playedTrainerProcess(context, isHeard);
+    leaveWhenAsked(own, link, alone);
+    own.emit('SIGINT');
+    assert.deepEqual(await happened(), [['ask', 'SIGINT'], ...leaving('SIGINT')]);
+  }
+});
+
+test('the end of stdin means that the launcher is gone, where there is one', async (context) => {
+  for (const [launched, expected] of [
+    [true, leaving('the launcher is gone')],
+    [false, []],
+  ] as const) {
+    const { own, stdin, link, happened } = playedTrainerProcess(context);
+    leaveWhenAsked(own, link, { ...alone, launched });
+    assert.deepEqual([await happened(), stdin.readableFlowing], [[], launched || null]);
+    await once(stdin.destroy(), 'close');
+    assert.deepEqual(await happened(), expected);
+  }
+});
+
+test('a launcher that has gone during the start is noticed, and goodbye is said once', async (context) => {
+  const { own, stdin, link, happened } = playedTrainerProcess(context, async () => false);
+  await once(stdin.destroy(), 'close');
+  const close = () => new Promise<void>(() => undefined);
+  leaveWhenAsked(own, { ...link, close }, { ...alone, launched: true });
+  own.emit('SIGTERM');
+  assert.deepEqual(await happened(), [leaving('the launcher is gone')[0], ['ask', 'SIGTERM']]);
+});
