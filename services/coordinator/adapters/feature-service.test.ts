@@ -60,6 +60,8 @@ it('lists the packs of a level, signs for an hour an address to read or write ea
 });
 
 it('a job without a bucket has no features there', async (context) => {
-  const { list } = await aClient(context);
-  await assert.rejects(list(level), { code: status.NOT_FOUND, details: /the job shares none there/ });
+  const { list, locate } = await aClient(context);
+  const refusal = { code: status.NOT_FOUND, details: /the job shares none there/ };
+  await assert.rejects(list(level), refusal);
+  await assert.rejects(locate({ level, name }), refusal);
 });

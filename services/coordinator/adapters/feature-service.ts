@@ -29,7 +29,7 @@ export function createFeatureService(bucket: BucketRoot | undefined): FeaturesHa
       }
     },
     Locate({ request }, reply) {
-      addressOf(requireBucket(bucket), request).then(
+      addressOf(bucket, request).then(
         (url) => reply(null, { url }),
         (thrown: unknown) => reply(errorStatus(thrown)),
       );
@@ -37,7 +37,11 @@ export function createFeatureService(bucket: BucketRoot | undefined): FeaturesHa
   };
 }
 
-async function addressOf(root: BucketRoot, { level, name, isWritten }: FeaturePlace__Output): Promise<string> {
+async function addressOf(
+  bucket: BucketRoot | undefined,
+  { level, name, isWritten }: FeaturePlace__Output,
+): Promise<string> {
+  const root = requireBucket(bucket);
   if (!/^[0-9a-f]{64}\.pack$/.test(name)) throw unknown(`a file "${name}"`, `DIGEST${packEnding}`);
   const { url } = root.fileAt(folderOf(level) + name);
   const { server } = root.bucket;
