@@ -78,8 +78,13 @@ test('a head of timm for other classes is passed over, and a file without adapte
   await assert.rejects(readPeftAdapters('file:.', options), { code: 'ModelInvalid', message: /found no lora_A/ });
 });
 
-test('PEFT is told that a chat model writes texts, so that AutoPeftModelForCausalLM opens it', async (context) => {
+test('PEFT is told the task, by which it chooses the class that opens the model', async (context) => {
   const out = await temporaryFolder(context);
-  await writeForPeft(out, { ...network, job: { ...job, task: 'chat' } }, plain, network.weights);
-  assert.equal(JSON.parse(await readFile(resultFiles(out).adapterConfig, 'utf8')).task_type, 'CAUSAL_LM');
+  for (const [task, type] of [
+    ['chat', 'CAUSAL_LM'],
+    ['questionAnswering', 'QUESTION_ANS'],
+  ] as const) {
+    await writeForPeft(out, { ...network, job: { ...job, task } }, plain, network.weights);
+    assert.equal(JSON.parse(await readFile(resultFiles(out).adapterConfig, 'utf8')).task_type, type);
+  }
 });

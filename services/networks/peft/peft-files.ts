@@ -87,6 +87,7 @@ const taskTypes: Partial<Record<ResolvedJob['task'], string>> = {
   chat: 'CAUSAL_LM',
   textClassification: 'SEQ_CLS',
   tokenClassification: 'TOKEN_CLS',
+  questionAnswering: 'QUESTION_ANS',
 };
 
 function sourceOf({ job, pretrained }: Network): object {
