@@ -2,6 +2,18 @@
 // code do.
 
 /**
+ * How the module of a process begins. Node loads all suites at once and would run the first as soon as it is loaded, while
+ * others still change the process at their top level, as by opening an engine. So each waits until all are loaded.
+ */
+const opening = `import { suite as ofNode } from 'node:test';
+const loading = [];
+const suite = (name, load) => ofNode(name, () => {
+  const own = load();
+  loading.push(own);
+  return own.finally(() => Promise.allSettled(loading));
+});`;
+
+/**
  * Tests below `test/` start programs and load engines: each file has a process of its own. Those beside the code share
  * one by package. In it each file is a suite, so that its hooks are run for its own tests alone.
  * @param {readonly { readonly in: string, readonly out: string }[]} tests sources, and the names under which they were compiled
@@ -12,7 +24,7 @@ export function testProcesses(tests) {
   const processes = new Map();
   for (const { in: source, out } of tests) {
     const shared = source.startsWith('test/') ? source : source.split('/').slice(0, 2).join('/');
-    const suites = processes.get(shared) ?? ["import { suite } from 'node:test';"];
+    const suites = processes.get(shared) ?? [opening];
     suites.push(`suite('${source}', () => import('./${out}.mjs'));`);
     processes.set(shared, suites);
   }

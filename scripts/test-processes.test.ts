@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import path from 'node:path';
 import { test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../test/support/fixtures/temporary-folder.ts';
 import { testProcesses } from './test-processes.mjs';
 
 test('tests of a package share a process, those below test/ have one for each file', () => {
@@ -17,4 +19,25 @@ test('tests of a package share a process, those below test/ have one for each fi
     ),
     [sources.slice(0, 2), ['services/b/z.test.ts'], ['test/e2e/v.test.ts'], ['test/e2e/w.test.ts']],
   );
+});
+
+test('no suite is ready to run while another file of its process is still loading', async (context) => {
+  const folder = await temporaryFolder(context);
+  const [text = ''] = testProcesses(
+    ['quick', 'slow'].map((out) => ({ in: `services/a/${out}.test.ts`, out })),
+  ).values();
+  await writeFiles(folder, {
+    'process.mjs': text.replace('node:test', './runner.mjs'),
+    'runner.mjs': `export const [events, ready] = [[], []];
+      export const suite = (name, load) => ready.push(load().then(() => events.push('ready')));`,
+    'quick.mjs': '',
+    'slow.mjs': `import { events } from './runner.mjs';
+      await import('./quick.mjs');
+      await new Promise(setImmediate);
+      events.push('loaded');`,
+  });
+  await import(path.join(folder, 'process.mjs'));
+  const { events, ready } = await import(path.join(folder, 'runner.mjs'));
+  await Promise.all(ready);
+  assert.deepEqual(events, ['loaded', 'ready', 'ready']);
 });
