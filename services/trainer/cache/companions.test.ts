@@ -6,6 +6,7 @@ import type { StageProgram } from '../engine/engine.ts';
 import { companionsOf } from './companions.ts';
 import type { SampleRef } from './level.ts';
 import { programSource } from './program-source.ts';
+import type { StoreFit } from './store-fit.ts';
 
 const blockSize = 4;
 const samples = 23;
@@ -25,9 +26,9 @@ const program = {
   },
 } as unknown as StageProgram;
 
-function aTrainer(memoryBytes: number) {
+function aTrainer(memoryBytes: number, onFull: (fit: StoreFit) => void = () => undefined) {
   return programSource({
-    ...{ program, blockSize, memoryBytes, companions: companionsOf({ manifest, shards }, blockSize) },
+    ...{ program, blockSize, memoryBytes, onFull, companions: companionsOf({ manifest, shards }, blockSize) },
     board: progressBoard(newBoardBuffer()),
     checkpoint: async () => {},
     loadBlock: async (refs) => {
@@ -73,4 +74,15 @@ test('a block is a run of a shard or of another set, and another dealing has ano
     { manifest: { ...manifest, digest: 'another set' }, shards },
   ];
   for (const other of others) assert.notEqual(companionsOf(other, blockSize).key, key);
+});
+
+test('a fill has room for the companions of its samples, and says only of a full memory that it is full', async () => {
+  const heldWith = async (rows: number): Promise<number[]> => {
+    const said: number[] = [];
+    const source = aTrainer(rows * Float32Array.BYTES_PER_ELEMENT, ({ held }) => said.push(held));
+    await source.fill(refsTo('validation', [1, 6, 11]));
+    return said;
+  };
+  assert.deepEqual(await heldWith(3 * blockSize), []);
+  assert.deepEqual(await heldWith(2 * blockSize), [2]);
 });

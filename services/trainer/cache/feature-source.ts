@@ -134,7 +134,9 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
     await findRowsOfOthers(all, options);
     const passes = ways.at(-1)?.passes ?? [];
     const demanded = [...(level ? [level] : []), ...passes, ...(inputLevel ? [inputLevel] : [])];
-    const demands = demanded.map((wanted) => ({ level: wanted, refs: all }));
+    // The companions of a sample are stored with it, and would take the room of samples that come after it.
+    const stored = level && companions ? wholeBlocks(refs, companions, options).flatMap(({ wanted }) => wanted) : all;
+    const demands = demanded.map((wanted) => ({ level: wanted, refs: stored }));
     store.allot(demands, isForOthers);
     const filled = level ?? inputLevel;
     if (!filled) return;
