@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
+import { createHash, type Hash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
@@ -33,3 +33,18 @@ for (const [what, begun, listed, requests] of [
     );
   });
 }
+
+test('a large file is hashed once when it is fetched, and not again when it is found', async (context) => {
+  const large = Buffer.alloc(2 ** 22 + 1);
+  const listed = { name, bytes: large.length, sha256: createHash('sha256').update(large).digest('hex'), blob };
+  const { endpoint, commit, close } = await smallHub({ [name]: large });
+  context.after(close);
+  const hub = await openHub({ repository, revision: commit }, { endpoint });
+  const place = { hub, repository, commit, cacheDirectory: await temporaryFolder(context) };
+  const { mock } = context.mock.method(Object.getPrototypeOf(createHash('sha256')) as Hash, 'update');
+  for (const run of ['first', 'second']) {
+    assert.equal((await fetchHubFile(listed, place)).sha256, listed.sha256);
+    const hashed = mock.calls.reduce((sum, { arguments: [piece] }) => sum + piece.length, 0);
+    assert.equal(Math.floor(hashed / large.length), 1, `after the ${run} run`);
+  }
+});

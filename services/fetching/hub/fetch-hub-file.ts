@@ -5,7 +5,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { constants, copyFile, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { knownDigestOf } from '@thaw/common/data/digest-of-file.ts';
+import { keepDigestOf, knownDigestOf } from '@thaw/common/data/digest-of-file.ts';
 import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -76,7 +76,7 @@ export async function fetchHubFile(listed: ListedFile, place: HubFilePlace): Pro
     }
     await rename(part, file);
     // The new name has changed the file's look, by which the next run finds its digest.
-    await listedDigest(file, listed, findings);
+    if (sha256 !== null) await keepDigestOf(file, `sha256:${sha256}`, findings);
     return { name, file, sha256: found };
   } catch (thrown) {
     await rename(part, leftover).catch(() => undefined);
