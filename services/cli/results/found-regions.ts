@@ -93,11 +93,17 @@ const fitting: Readonly<Record<keyof RegionOptions, readonly Objective['labels']
 
 function requireFitting(options: RegionOptions, task: TaskName): void {
   for (const option of ['draw', 'masks', 'score'] as const) {
-    const fits = (name: TaskName): boolean => fitting[option].includes(objectiveOf(name).labels);
-    if (options[option] === undefined || fits(task)) continue;
-    const expected = `expected one of ${new Intl.ListFormat('en', { type: 'disjunction' }).format(taskNames.filter(fits))}`;
-    throw new ThawError('ModelInvalid', `--${option}: found a model of ${task}; ${expected}`);
+    const problem = options[option] === undefined ? null : whyUnfitting(option, task);
+    if (problem !== null) throw new ThawError('ModelInvalid', `--${option}: ${problem}`);
   }
+}
+
+/** Why an option is not for a model of this task; null where it is. */
+export function whyUnfitting(option: keyof RegionOptions, task: TaskName): string | null {
+  const fits = (name: TaskName): boolean => fitting[option].includes(objectiveOf(name).labels);
+  if (fits(task)) return null;
+  const tasks = new Intl.ListFormat('en', { type: 'disjunction' }).format(taskNames.filter(fits));
+  return `found a model of ${task}; expected one of ${tasks}`;
 }
 
 /** Makes a file name for each picture; the second picture of the same name gets a number. */

@@ -5,7 +5,10 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
+import { pixelPresets } from '@thaw/common/modalities/pictures/settings.ts';
+import type { Seen } from '@thaw/common/objectives/objective.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { objectiveOf } from '@thaw/common/tasks.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import type { Result } from '../results/open-result.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
@@ -95,4 +98,19 @@ test('a video is a file for as long as it is answered, and counts as waiting', a
     [[false, 'frames', 1]],
   );
   assert.equal(own.waiting(), 0);
+});
+
+test('pictures that are answered together have each their own lowest score', async (context) => {
+  const predicted = { kind: 'predicted', outputs: new Float32Array() } as const;
+  scriptedModels(context, { predict: ({ samples }) => ({ predictions: samples.map(() => predicted) }) });
+  context.mock.method(objectiveOf('objectDetection').answers, 'answer', (...given: unknown[]) => ({
+    fields: { from: (given.at(-1) as Seen).scoreMin },
+  }));
+  const preprocessing = { ...pixelPresets.unit, width: 4, height: 4, resize: 'squash' };
+  const result = { task: 'objectDetection', graph: { layers: [] }, weights: new Map(), preprocessing } as never;
+  const own = await openAnswerQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
+  context.after(() => own.close());
+  const picture = { name: 'a.png', bytes };
+  const answers = await own.ask([{ ...picture, score: 0.25 }, picture, { ...picture, score: 0 }]);
+  assert.deepEqual(answers, [{ from: 0.25 }, { from: undefined }, { from: 0 }]);
 });

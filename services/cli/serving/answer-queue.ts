@@ -107,8 +107,19 @@ async function answersOf(sent: readonly SentSample[], work: Work): Promise<Serve
   return inFolderOfTheirOwn(sent, async (files, place) => {
     const { preprocessing, ...asked } = await askedRows(files, result, place);
     const regions = await foundRegions({ ...result, preprocessing }, {}, place);
-    return inOrder(sent, { ...asked, regions }, work);
+    return inOrder(sent, { ...asked, regions: regions && withScores(regions, sent) }, work);
   });
+}
+
+/** Gives each sample the lowest score of its own request: several requests are answered together. */
+function withScores(regions: FoundRegions, sent: readonly SentSample[]): FoundRegions {
+  return {
+    ...regions,
+    seen: async (file, outputs) => ({
+      ...(await regions.seen(file, outputs)),
+      scoreMin: sent[Number(file.name)]?.score,
+    }),
+  };
 }
 
 /** Whether only the network reads a sample, so that it needs no file: places and words are looked up in it again, and videos are opened. */

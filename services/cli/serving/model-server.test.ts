@@ -77,6 +77,26 @@ test('says what is wrong with a request, and with the model', async () => {
   assert.equal((await fetch(`${url}/other`)).status, 404);
 });
 
+test('takes the lowest score of objects from the address, and refuses one that means nothing', async (t) => {
+  const scores: AnswerQueue = { ...lengths, ask: async (samples) => samples.map(({ score = 'usual' }) => ({ score })) };
+  const objects = await start('objectDetection', scores);
+  t.after(() => objects.close());
+  const asked = async (query: string, { address } = objects): Promise<string> => {
+    const response = await fetch(`http://${address}/predict${query}`, { method: 'POST', body: 'abc' });
+    const { score, error } = (await response.json()) as Record<string, unknown>;
+    return `${response.status} ${score ?? error}`;
+  };
+  assert.deepEqual(
+    [await asked(''), await asked('?score=0'), await asked('?score=.25')],
+    ['200 usual', '200 0', '200 0.25'],
+  );
+  assert.equal(await asked('?score=25'), '400 ?score: found "25"; expected a number from 0 to 1');
+  assert.match(
+    await asked('?score=0.5', server),
+    /^400 \?score: found a model of imageClassification; expected one of obj/,
+  );
+});
+
 test('takes texts and questions as JSON', async (t) => {
   const heard: SentSample[] = [];
   const listening: AnswerQueue = {

@@ -1,6 +1,9 @@
 // POST /predict: answers about samples, as `thaw predict --json` does.
 
 import type { IncomingMessage } from 'node:http';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { scoreNumber } from '../commands/options.ts';
+import { whyUnfitting } from '../results/found-regions.ts';
 import type { AnswerQueue } from './answer-queue.ts';
 import { createBodies, sendJson, tooBusy } from './http-answers.ts';
 import type { Route } from './model-server.ts';
@@ -26,7 +29,8 @@ export function predictRoute({ queue, bodyBytesMax, ...asked }: PredictOptions):
       if (queue.waiting() >= waitingMax) throw tooBusy();
       const answer = await bodies.read(request, async (body) => {
         const { samples, isList } = await samplesOf(body, request.headers['content-type'] ?? '', asked);
-        const answers = await queue.ask(samples);
+        const score = scoreOf(request, asked);
+        const answers = await queue.ask(score === null ? samples : samples.map((sample) => ({ ...sample, score })));
         if (isList) return { status: 200, body: answers, samples: samples.length };
         const [one = { error: 'was not answered' }] = answers;
         return { status: 'error' in one ? 422 : 200, body: one, samples: 1 };
@@ -35,4 +39,17 @@ export function predictRoute({ queue, bodyBytesMax, ...asked }: PredictOptions):
       return answer;
     },
   };
+}
+
+/** The number of `?score=`, which means what `--score` does; null without one. Throws DataInvalid. */
+function scoreOf({ url = '' }: IncomingMessage, { task }: AskedModel): number | null {
+  const text = new URL(url, 'http://model').searchParams.get('score');
+  if (text === null) return null;
+  const problem = whyUnfitting('score', task);
+  if (problem !== null) throw new ThawError('DataInvalid', `?score: ${problem}`);
+  try {
+    return scoreNumber(text);
+  } catch (cause) {
+    throw new ThawError('DataInvalid', `?score: ${(cause as Error).message}`, { cause });
+  }
 }

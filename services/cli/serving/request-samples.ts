@@ -8,7 +8,10 @@ import { z } from 'zod';
 import { readBody, type SentBody, type SentFile } from './sent-body.ts';
 
 /** One of them; its name is "sample" where the sender gave it none. */
-export type SentSample = SentFile;
+export interface SentSample extends SentFile {
+  /** The lowest score of what is reported of it; absent for the usual one. */
+  readonly score?: number;
+}
 
 export interface SentSamples {
   readonly samples: readonly SentSample[];
