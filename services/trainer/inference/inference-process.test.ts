@@ -152,3 +152,15 @@ async function children(): Promise<string[]> {
   const text = await readFile(`/proc/self/task/${process.pid}/children`, 'utf8');
   return text.split(' ').filter((pid) => pid !== '');
 }
+
+it('says a warning of its processes on stderr, once for all of them', async (context) => {
+  const processes = scriptedModels(context);
+  const { mock } = context.mock.method(process.stderr, 'write', () => true);
+  const warn = async () => processes.at(-1)?.emit('message', { kind: 'warning', text: 'the weights are copied' });
+  await withInference(aModel(), {}, warn);
+  await withInference(aModel(), {}, warn);
+  assert.deepEqual(
+    mock.calls.map(({ arguments: [text] }) => text),
+    ['warning: the weights are copied\n'],
+  );
+});

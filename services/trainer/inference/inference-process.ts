@@ -35,6 +35,7 @@ import type {
   VectorModel,
   WrittenText,
 } from './messages.ts';
+import { type ProcessWarning, sayWarning } from './process-warnings.ts';
 import { asSent, descriptorsOf } from './sent-weights.ts';
 
 const stderrCharactersMax = 4000;
@@ -203,7 +204,8 @@ function asker(child: ChildProcess): Asker {
   const asked = new Map<number, Asked>();
   let number = 0;
   let stderr = '';
-  child.on('message', (message: FromInference) => {
+  child.on('message', (message: FromInference | ProcessWarning) => {
+    if (message.kind === 'warning') return sayWarning(message);
     const one = asked.get(message.number);
     if (message.kind === 'notice') return one?.tell?.(message.notice);
     asked.delete(message.number);

@@ -72,8 +72,11 @@ test('a mapped matrix has its values in its own order', async (context) => {
   assert.deepEqual([...floatPieces(tensor)], [made.get(name)?.data]);
 });
 
-test('matrices stay as they are where they lie unaligned, or the system maps no files', async (context) => {
-  const refusing = mappedWeights(graph, await ofResult(context), () => assert.fail('mmap answers ENODEV'));
+test('matrices stay as they are where they lie unaligned, or the system maps no files, which is said once', async (context) => {
+  const said: string[] = [];
+  const refuse = () => assert.fail('mmap answers ENODEV');
+  const refusing = mappedWeights(graph, await ofResult(context), refuse, (text) => said.push(text));
+  assert.match(said.join('\n'), /^.*model\.safetensors cannot be mapped to memory: mmap answers ENODEV; .* a copy .*$/);
   assert.deepEqual([mappedIn(refusing.weights), refusing.files], [[], []]);
   const file = path.join(await temporaryFolder(context), 'earlier.safetensors');
   await writeFile(file, writeSafetensors(new Map([...made, ['a', { shape: [1], data: Float32Array.of(1) }]])));

@@ -12,6 +12,7 @@ import {
 } from '@thaw/common/tensors/large-tensor.ts';
 import { engineAlignment } from '@thaw/common/tensors/safetensors.ts';
 import { mappedBytes } from '../engine/mapped-bytes.ts';
+import { warnParent } from './process-warnings.ts';
 
 export interface MappedWeights {
   readonly weights: Weights;
@@ -19,17 +20,26 @@ export interface MappedWeights {
   readonly files: readonly OpenFile[];
 }
 
-/** What cannot be mapped is left as it is, and the engine copies it. */
-export function mappedWeights(graph: Pick<Graph, 'layers'>, given: Weights, map = mappedBytes): MappedWeights {
+/** What cannot be mapped is left as it is, and the engine copies it. A file that the system refuses is warned of. */
+export function mappedWeights(
+  graph: Pick<Graph, 'layers'>,
+  given: Weights,
+  map = mappedBytes,
+  warn = warnParent,
+): MappedWeights {
   const weights = new Map(given);
   const mapped = new Map<number, { readonly file: OpenFile; readonly whole: Uint8Array }>();
+  const refused = new Set<number>();
   for (const name of fedWeights(graph)) {
     const tensor = given.get(name) as Tensor;
     const { type, place, origin } = storedFormOf(tensor) ?? {};
-    if (!type || !place || !isUsable(place, type)) continue;
+    if (!type || !place || !isUsable(place, type) || refused.has(place.file.descriptor)) continue;
     const { file, range, layouts } = place;
-    const whole = mapped.get(file.descriptor)?.whole ?? unlessRefused(() => map(file.descriptor));
-    if (!whole) continue;
+    const whole = mapped.get(file.descriptor)?.whole ?? unlessRefused(file, map, warn);
+    if (!whole) {
+      refused.add(file.descriptor);
+      continue;
+    }
     mapped.set(file.descriptor, { file, whole });
     const form = { type, origin, bytes: whole.subarray(...range), isTransposed: layouts.length > 0 };
     weights.set(
@@ -46,10 +56,16 @@ function isUsable({ range: [begin], layouts }: FilePlace, type: FloatType): bool
 }
 
 /** Null on a file system that maps no files. */
-function unlessRefused(map: () => Uint8Array): Uint8Array | null {
+function unlessRefused(
+  { descriptor, what }: OpenFile,
+  map: typeof mappedBytes,
+  warn: typeof warnParent,
+): Uint8Array | null {
   try {
-    return map();
-  } catch {
+    return map(descriptor);
+  } catch (thrown) {
+    const [reason] = (thrown instanceof Error ? thrown.message : String(thrown)).split('\n');
+    warn(`${what} cannot be mapped to memory: ${reason}; each process that runs the model holds a copy of its weights`);
     return null;
   }
 }
