@@ -71,15 +71,10 @@ test('a cluster that cannot answer is not taken for one that is no OpenShift', a
   }
 });
 
-test('an operator that may not ask for the API of OpenShift needs podUsers in its ConfigMap', async () => {
+test('an operator that may not ask for the API of OpenShift chooses the users, unless its ConfigMap says otherwise', async () => {
   const forbidden = new ApiRefusal(403, 'Forbidden', 'forbidden');
-  await assert.rejects(readSettings(failingWith(forbidden), place), {
-    code: 'SetupMissing',
-    message:
-      'cannot find out whether this cluster chooses the users of pods (forbidden); ' +
-      'expected the right to ask, or podUsers in the ConfigMap thaw-operator: cluster on OpenShift, else thaw',
-  });
-  assert.equal((await readSettings(failingWith(forbidden, { podUsers: 'thaw' }), place)).podUsers, 'thaw');
+  assert.equal((await readSettings(failingWith(forbidden), place)).podUsers, 'thaw');
+  assert.equal((await readSettings(failingWith(forbidden, { podUsers: 'cluster' }), place)).podUsers, 'cluster');
 });
 
 test('a value that cannot be used is refused by its name', async () => {

@@ -3,7 +3,6 @@
 
 import { managerName } from '@thaw/common/cluster/names.ts';
 import { podUsersApi } from '@thaw/common/cluster/restricted-pod.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Settings, type SettingsData, settingsOf } from '../objects/settings.ts';
 import { ApiRefusal, type KubernetesApi } from './kubernetes-api.ts';
 import { pathOf } from './resource-paths.ts';
@@ -15,7 +14,7 @@ export interface SettingsPlace {
   readonly given: SettingsData;
 }
 
-/** Reads the settings. Throws SetupMissing for a value that cannot be used or found out, and ApiRefusal. */
+/** Reads the settings. Throws SetupMissing for a value that cannot be used, and ApiRefusal. */
 export async function readSettings(api: KubernetesApi, { namespace, given }: SettingsPlace): Promise<Settings> {
   const { data = {} } = await api
     .get<{ readonly data?: SettingsData }>(pathOf('ConfigMap', namespace, managerName))
@@ -29,22 +28,15 @@ export async function readSettings(api: KubernetesApi, { namespace, given }: Set
 }
 
 /**
- * Whether the cluster has an API group. Only "not found" means that it has not: pods that are made on a wrong guess are
- * never admitted, whereas a job whose settings cannot be read is tried again.
+ * Whether the cluster has an API group. A failure is no answer: pods that are made on a wrong guess are never admitted,
+ * whereas a job whose settings cannot be read is tried again. A cluster that forbids the question counts as one without.
  */
 function hasApi(api: KubernetesApi, path: string): Promise<boolean> {
   return api.get(path).then(
     () => true,
     (thrown: unknown) => {
-      if (thrown instanceof ApiRefusal && thrown.status === 404) return false;
-      throw thrown instanceof ApiRefusal && thrown.status === 403 ? notAllowed(thrown) : thrown;
+      if (thrown instanceof ApiRefusal && (thrown.status === 404 || thrown.status === 403)) return false;
+      throw thrown;
     },
   );
-}
-
-/** Every authenticated user may ask for API groups, unless the cluster has taken that right away. */
-function notAllowed(cause: ApiRefusal): ThawError {
-  const found = `cannot find out whether this cluster chooses the users of pods (${cause.message})`;
-  const expected = `the right to ask, or podUsers in the ConfigMap ${managerName}: cluster on OpenShift, else thaw`;
-  return new ThawError('SetupMissing', `${found}; expected ${expected}`, { cause });
 }
