@@ -122,6 +122,19 @@ test('values may go a sixteenth beyond their range, and have to fill a sixteenth
   await assert.rejects(between(0, 15), /black/);
 });
 
+test('grey in floating point below 1 is a bad sample, and an even black is none', async () => {
+  const between = (least: number, most: number) =>
+    openPicture(tiff({ values: Float32Array.from(ramp, (share) => least + share * (most - least)) }));
+  for (const [least, most] of [
+    [0, 0.9],
+    [0.001, 0.001],
+    [-0.9, 0.5],
+  ] as const) {
+    await assert.rejects(between(least, most), /its values lie below 1, and white is 255: it would be black; scale/);
+  }
+  await assert.doesNotReject(between(0, 0));
+});
+
 test('colours in floating point have white at 1, and the range is that of all channels together', async () => {
   const upTo = (...colour: number[]) => {
     const values = Float32Array.from(ramp.flatMap((share) => colour.map((level) => share * level)));

@@ -38,8 +38,11 @@ export async function requireRange(bytes: Uint8Array): Promise<void> {
   const [least, most] = [Math.min(...colours.map(({ min }) => min)), Math.max(...colours.map(({ max }) => max))];
   const isDark = most > 0 && most < white * shareMin;
   const isBeyond = most > white * shareMax || least < white * (1 - shareMax);
+  const remedy = 'scale all pictures by the same factor and save them with 8 or 16 bits';
+  // sharp cuts the least and the largest value to whole numbers, so fractions show only in the sum of squares.
+  if (white > 1 && most === 0 && !isBeyond && colours.some(({ squaresSum }) => squaresSum > 0))
+    throw new BadSample(`its values lie below 1, and white is ${white}: it would be black; ${remedy}`);
   if (!isDark && !isBeyond) return;
   const found = `its values go from ${Number(least.toPrecision(6))} to ${Number(most.toPrecision(6))}, and white is ${white}`;
-  const remedy = 'scale all pictures by the same factor and save them with 8 or 16 bits';
   throw new BadSample(`${found}: it would be ${isDark ? 'black' : 'cut off'}; ${remedy}`);
 }
