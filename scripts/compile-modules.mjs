@@ -1,50 +1,88 @@
 // Compiles TypeScript modules, for what runs them more often than it would pay to translate them: tests, benchmarks, simulation.
 
-import { readFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { build } from 'esbuild';
+import { build, stop } from 'esbuild';
 import { repositoryRoot } from '../services/setup/locations.mjs';
 import { leavePackagesOut } from '../services/setup/programs.mjs';
 
 /** Threads start from the file that holds their code, so that is to be no other module's. */
 const threads = ['test/support/collective-thread.ts'];
 
-/** Set-up compiles too, and has the words that are replaced here in its own text. @param {import('esbuild').PluginBuild} build */
+/**
+ * Set-up compiles too. It has the words that are replaced here in its own text, and so has this file.
+ * @param {import('esbuild').PluginBuild} build
+ */
 function leaveSetUpOut(build) {
-  build.onResolve({ filter: /\/setup\/[\w-]+\.mjs$/ }, ({ path: file, resolveDir }) => {
+  build.onResolve({ filter: /\/(setup\/[\w-]+|compile-modules)\.mjs$/ }, ({ path: file, resolveDir }) => {
     return { path: path.resolve(resolveDir, file), external: true };
   });
 }
 
+/** Has the file of each thread imported, where its code would be copied. @param {import('esbuild').PluginBuild} build */
+function leaveThreadsOut(build) {
+  for (const thread of threads) {
+    const name = path.basename(thread, '.ts');
+    build.onResolve({ filter: new RegExp(`/${name}\\.ts$`) }, ({ kind }) => {
+      return kind === 'entry-point' ? undefined : { path: `./${name}.mjs`, external: true };
+    });
+  }
+}
+
 /**
- * As in compiled programs, `import.meta.url` names the source, beside which data lie, and `import.meta.filename` what runs.
+ * Compiles modules that share chunks, and returns what went where.
  * @param {(string | { in: string, out: string })[]} modules
  * @param {string} outdir below the root of the checkout
  * @param {{ found: string, becomes: string, file: string } | null} bug a piece of a source, and what is in its place
  * @returns {Promise<import('esbuild').Metafile>}
  */
 export async function compileModules(modules, outdir, bug = null) {
+  const { metafile } = await build({ ...buildOptions(modules, outdir, bug), splitting: true, metafile: true });
+  return metafile;
+}
+
+/**
+ * Compiles each module to a file that holds all of its sources. Node takes seconds to load the thousand chunks that
+ * the tests of a package would share with others.
+ * @param {string[]} modules
+ * @param {string} outdir below the root of the checkout
+ */
+export async function compileWhole(modules, outdir) {
+  const options = buildOptions(modules, outdir, null);
+  await build({ ...options, plugins: [{ name: 'threads stay', setup: leaveThreadsOut }, ...options.plugins] });
+}
+
+/**
+ * Compiles one module that starts no thread, and leaves no process of the compiler behind.
+ * @param {string} file
+ * @param {string} outdir below the root of the checkout
+ */
+export async function compileScript(file, outdir) {
+  await build({ ...buildOptions([], outdir, null), entryPoints: [file], sourcemap: false }).finally(stop);
+}
+
+/** As in compiled programs, `import.meta.url` names the source, beside which data lie, and `import.meta.filename` what runs. */
+function buildOptions(modules, outdir, bug) {
   const nameSources = (build) =>
-    build.onLoad({ filter: /\.m?[jt]s$/ }, async ({ path: file }) => {
-      const text = await readFile(file, 'utf8');
+    build.onLoad({ filter: /\.m?[jt]s$/ }, ({ path: file }) => {
+      const text = readFileSync(file, 'utf8');
       const isChanged = bug !== null && file === path.join(repositoryRoot, bug.file);
       const contents = (isChanged ? withBug(text, bug) : text)
         .replaceAll('import.meta.url', JSON.stringify(pathToFileURL(file).href))
         .replaceAll('import.meta.dirname', JSON.stringify(path.dirname(file)));
       return { contents, loader: file.endsWith('.ts') ? 'ts' : 'js' };
     });
-  const { metafile } = await build({
+  return {
     ...{ absWorkingDir: repositoryRoot, entryPoints: [...modules, ...threads], outdir, entryNames: '[name]' },
-    ...{ bundle: true, splitting: true, format: 'esm', platform: 'node', target: 'node20' },
-    ...{ outExtension: { '.js': '.mjs' }, sourcemap: true, sourcesContent: false, logLevel: 'error', metafile: true },
+    ...{ bundle: true, format: 'esm', platform: 'node', target: 'node20' },
+    ...{ outExtension: { '.js': '.mjs' }, sourcemap: true, sourcesContent: false, logLevel: 'error' },
     plugins: [
       { name: 'packages stay', setup: leavePackagesOut },
       { name: 'set-up stays', setup: leaveSetUpOut },
       { name: 'sources named', setup: nameSources },
     ],
-  });
-  return metafile;
+  };
 }
 
 function withBug(text, { file, found, becomes }) {

@@ -2,18 +2,24 @@
 // code do.
 
 /**
+ * What a test forks is not to inherit Node's options: under other flags than a user's, V8 drops the code that it has
+ * kept of a program.
+ */
+const beginning = ["import { suite } from 'node:test';", 'process.execArgv = [];'];
+
+/**
  * Tests below `test/` start programs and load engines: each file has a process of its own. Those beside the code share
  * one by package. In it each file is a suite, so that its hooks are run for its own tests alone.
- * @param {readonly { readonly in: string, readonly out: string }[]} tests sources, and the names under which they were compiled
- * @returns {Map<string, string>} what each process runs, as the text of a module beside the compiled tests, by the package or file
+ * @param {readonly { readonly in: string }[]} tests sources, from the root of the checkout
+ * @returns {Map<string, string>} what each process runs, as the text of a module in .cache/tests/RUN, by the package or file
  */
 export function testProcesses(tests) {
   /** @type {Map<string, string[]>} */
   const processes = new Map();
-  for (const { in: source, out } of tests) {
+  for (const { in: source } of tests) {
     const shared = source.startsWith('test/') ? source : source.split('/').slice(0, 2).join('/');
-    const suites = processes.get(shared) ?? ["import { suite } from 'node:test';"];
-    suites.push(`suite('${source}', () => import('./${out}.mjs'));`);
+    const suites = processes.get(shared) ?? [...beginning];
+    suites.push(`suite('${source}', () => import('../../../${source}'));`);
     processes.set(shared, suites);
   }
   return new Map([...processes].map(([shared, suites]) => [shared, `${suites.join('\n')}\n`]));

@@ -10,10 +10,10 @@ test('tests of a package share a process, those below test/ have one for each fi
     'test/e2e/v.test.ts',
     'test/e2e/w.test.ts',
   ];
-  const processes = testProcesses(sources.map((source, i) => ({ in: source, out: `compiled-${i}` })));
+  const processes = testProcesses(sources.map((source) => ({ in: source })));
   assert.deepEqual(
     [...processes.values()].map((text) =>
-      [...text.matchAll(/^suite\('(.+)', \(\) => import\('.\/compiled-\d.mjs'\)\);$/gm)].map(([, name]) => name),
+      [...text.matchAll(/^suite\('(.+)', \(\) => import\('(?:\.\.\/){3}\1'\)\);$/gm)].map(([, name]) => name),
     ),
     [sources.slice(0, 2), ['services/b/z.test.ts'], ['test/e2e/v.test.ts'], ['test/e2e/w.test.ts']],
   );

@@ -51,8 +51,8 @@ run() {
   shift
   [ -n "$compiled" ] || return 0
   # shellcheck disable=SC2086
-  node --enable-source-maps --min-semi-space-size=32 --test --test-concurrency=3 --test-timeout=1200000 \
-    --test-reporter=spec "$@" $compiled
+  node --min-semi-space-size=32 --test --test-concurrency=3 --test-timeout=1200000 \
+    --test-reporter=./scripts/test-reporter.mjs "$@" $compiled
 }
 
 # shellcheck disable=SC2086

@@ -1,0 +1,43 @@
+// Node's spec reporter, with places in compiled tests named by their sources. With --enable-source-maps every process
+// would read megabytes of maps, whether or not a test fails.
+
+import { readFileSync } from 'node:fs';
+import { SourceMap } from 'node:module';
+import path from 'node:path';
+import { compose } from 'node:stream';
+import { spec } from 'node:test/reporters';
+import { fileURLToPath } from 'node:url';
+
+/** A line and a column of a compiled test, by its URL or its path. */
+const compiledPlace = /(file:\/\/)?[^\s('"]*\.cache\/tests\/[^\s:]+\.mjs:(\d+):(\d+)/g;
+/** @type {Map<string, SourceMap>} */
+const maps = new Map();
+
+/** @param {AsyncIterable<object>} events */
+// biome-ignore lint/style/noDefaultExport: Node takes a reporter from there.
+export default async function* report(events) {
+  for await (const text of compose(events, new spec())) yield withSources(String(text));
+}
+
+/** Names the source of each compiled place in a text. One that has no map stays as it is. @param {string} text */
+export function withSources(text) {
+  if (!text.includes('.cache/tests/')) return text;
+  return text.replaceAll(compiledPlace, (place, url, line, column) => {
+    const name = place.slice(0, -`:${line}:${column}`.length);
+    const file = url ? fileURLToPath(name) : path.resolve(name);
+    const found = mapOf(file)?.findEntry(line - 1, column - 1) ?? {};
+    if (!('originalSource' in found)) return place;
+    const source = path.join(path.dirname(file), found.originalSource);
+    return `${source}:${found.originalLine + 1}:${found.originalColumn + 1}`;
+  });
+}
+
+/** @param {string} file */
+function mapOf(file) {
+  try {
+    if (!maps.has(file)) maps.set(file, new SourceMap(JSON.parse(readFileSync(`${file}.map`, 'utf8'))));
+    return maps.get(file);
+  } catch {
+    return undefined; // The failure is what matters.
+  }
+}
