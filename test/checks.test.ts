@@ -4,28 +4,37 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import path from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { repositoryRoot } from '../services/setup/locations.mjs';
+import { compiledScript } from './support/compiled-script.ts';
 
 /** Paths of the programs that npm installed, so that none is looked for on PATH. */
 const modules = path.join(repositoryRoot, 'node_modules');
 
+const generator = JSON.stringify(path.join(repositoryRoot, 'scripts', 'generate.ts'));
+
 const checks = {
-  types: [path.join(modules, 'typescript', 'bin', 'tsc'), '--noEmit', '-p', repositoryRoot],
-  'lint and format': [path.join(modules, '@biomejs', 'biome', 'bin', 'biome'), 'check', '--error-on-warnings'],
-  'generated files are fresh': ['--import', 'tsx', path.join('scripts', 'generate.ts'), '--check'],
+  // Each further checker would work out the shared types again.
+  types: () => [path.join(modules, 'typescript', 'bin', 'tsc'), '--noEmit', '--checkers', '1', '-p', repositoryRoot],
+  'lint and format': () => [path.join(modules, '@biomejs', 'biome', 'bin', 'biome'), 'check', '--error-on-warnings'],
+  'generated files are fresh': async (context: TestContext) => [
+    await compiledScript(context, `import ${generator};`),
+    '--check',
+  ],
 };
 
-for (const [name, args] of Object.entries(checks)) {
-  test(name, async () => {
-    const { ok, output } = await runNode(args);
+for (const [name, argumentsOf] of Object.entries(checks)) {
+  test(name, async (context) => {
+    const { ok, output } = await runNode(await argumentsOf(context));
     assert.ok(ok, output);
   });
 }
 
 function runNode(args: readonly string[]): Promise<{ readonly ok: boolean; readonly output: string }> {
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, args, { cwd: repositoryRoot, stdio: ['ignore', 'pipe', 'pipe'] });
+    // TypeScript's compiler is written in Go, and collects its garbage less often.
+    const env = { GOGC: '400', ...process.env };
+    const child = spawn(process.execPath, args, { cwd: repositoryRoot, env, stdio: ['ignore', 'pipe', 'pipe'] });
     let output = '';
     const take = (data: Buffer): void => {
       output += data;

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it, type TestContext } from 'node:test';
 import { userName } from '@thaw/common/network/broker-config.ts';
+import { compiledScript } from '../../../test/support/compiled-script.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { natsServerPath } from '../../setup/locations.mjs';
 import { type BrokerOptions, startBroker, withFewThreads } from './broker.ts';
@@ -37,7 +38,7 @@ const options = () => ({
 /** Says the address of its broker and stays. */
 const launcher = (): string => {
   const { start: _, ...plain } = options();
-  const modules = ['./broker.ts', './child.ts'].map((file) => JSON.stringify(new URL(file, import.meta.url).href));
+  const modules = ['./broker.ts', './child.ts'].map((file) => JSON.stringify(path.join(import.meta.dirname, file)));
   return `
     const { startBroker } = await import(${modules[0]});
     const { startChild } = await import(${modules[1]});
@@ -60,8 +61,8 @@ async function isListening(url: string): Promise<boolean> {
 
 it('a broker begins on the files of a run whose launcher was killed only when the one before has ended', {
   skip,
-}, async () => {
-  const args = ['--import', 'tsx', '--input-type=module', '--eval', launcher()];
+}, async (context) => {
+  const args = [await compiledScript(context, launcher())];
   const first = startChild({ name: 'launcher', command: process.execPath, args, env: process.env });
   const said = new Promise<string>((resolve) => first.onLine(resolve));
   const url = await Promise.race([said, first.exited.then(() => assert.fail(first.lastWords()))]);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { it } from 'node:test';
 import { promisify } from 'node:util';
+import { compiledScript } from '../../../../test/support/compiled-script.ts';
 import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
 
 const skip = await skipWithoutTensorflow();
@@ -24,8 +25,8 @@ const end = performance.now() + 4000;
 while (performance.now() < end) tf.tidy(() => tf.matMul(a, b).dataSync());
 `;
 
-it('computes on while signals come', { skip }, async () => {
-  const child = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '--eval', products]);
+it('computes on while signals come', { skip }, async (context) => {
+  const child = spawn(process.execPath, [await compiledScript(context, products)]);
   const ended = new Promise((resolve) => child.once('exit', (...how) => resolve(how)));
   await new Promise((resolve) => child.stdout.once('data', resolve));
   const signals = setInterval(() => child.kill('SIGWINCH'), 1);
@@ -34,8 +35,8 @@ it('computes on while signals come', { skip }, async () => {
   assert.deepEqual(how, [0, null]);
 });
 
-it('lets the process end by itself, while threads of the library still run', { skip }, async () => {
-  const args = ['--import', 'tsx', '--input-type=module', '--eval', program];
+it('lets the process end by itself, while threads of the library still run', { skip }, async (context) => {
+  const args = [await compiledScript(context, program)];
   const { stdout } = await promisify(execFile)(process.execPath, args); // throws for a signal
   assert.equal(stdout, 'CPU\n');
 });

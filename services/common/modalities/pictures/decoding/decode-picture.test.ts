@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import path from 'node:path';
 import { test } from 'node:test';
 import { deflateSync } from 'node:zlib';
 import sharp, { type Sharp } from 'sharp';
+import { compiledScript } from '../../../../../test/support/compiled-script.ts';
 import { tinyImage } from '../../../../../test/support/fixtures/tiny-images.ts';
 import { digestOf } from '../../../data/digest.ts';
 import { keyedStream } from '../../../random/stream.ts';
@@ -329,16 +331,16 @@ test("a decoder's complaint makes a bad sample by its first line, unless the mac
 });
 
 const decodeElsewhere = `
-import { decodePicture } from ${JSON.stringify(new URL('./decode-picture.ts', import.meta.url).href)};
+import { decodePicture } from ${JSON.stringify(path.join(import.meta.dirname, 'decode-picture.ts'))};
 import { readFileSync } from 'node:fs';
 const pixels = await decodePicture(readFileSync(0), { height: 33, width: 21, resize: 'crop' });
 process.stdout.write(pixels);
 `;
 
-test('the same bytes are the same pixels in another process', async () => {
+test('the same bytes are the same pixels in another process', async (context) => {
   const jpeg = await noise('jpeg');
   const here = await decodePicture(jpeg, { height: 33, width: 21, resize: 'crop' });
-  const there = execFileSync(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', decodeElsewhere], {
+  const there = execFileSync(process.execPath, [await compiledScript(context, decodeElsewhere)], {
     input: jpeg,
   });
   assert.equal(digestOf(there), digestOf(here));

@@ -1,0 +1,19 @@
+// Code that a test runs in a process of its own. To compile it takes a fraction of what tsx takes to load its sources.
+
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import type { TestContext } from 'node:test';
+import { compileScript } from '../../scripts/compile-modules.mjs';
+import { repositoryRoot } from '../../services/setup/locations.mjs';
+
+/** Returns the file that `node` starts. `text` is a module that imports by the names of packages, or by whole paths. */
+export async function compiledScript(context: TestContext, text: string): Promise<string> {
+  // It has to lie in the checkout to find the packages.
+  const tests = path.join(repositoryRoot, '.cache', 'tests');
+  await mkdir(tests, { recursive: true });
+  const folder = await mkdtemp(path.join(tests, 'script-'));
+  context.after(() => rm(folder, { recursive: true, force: true }));
+  await writeFile(path.join(folder, 'script.js'), text);
+  await compileScript(path.join(folder, 'script.js'), folder);
+  return path.join(folder, 'script.mjs');
+}
