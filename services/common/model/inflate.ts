@@ -193,9 +193,9 @@ function shapeOverTime(layer: Layer, { inputs, attends }: Context): object {
 function repeated({ data }: Tensor, shape: readonly number[]): Tensor {
   const times = shape.reduce((product, size) => product * size, 1) / data.length;
   if (times === 1) return { shape, data };
-  const part = data.map((value) => value / times);
   const whole = new Float32Array(data.length * times);
-  for (let time = 0; time < times; time++) whole.set(part, time * data.length);
+  for (let i = 0; i < data.length; i++) whole[i] = (data[i] as number) / times;
+  for (let time = 1; time < times; time++) whole.copyWithin(time * data.length, 0, data.length);
   return { shape, data: whole };
 }
 
