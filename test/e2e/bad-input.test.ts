@@ -2,7 +2,8 @@
 // training is found before anything is started or written. bad-input.slow.test.ts has what only a run can find.
 
 import assert from 'node:assert/strict';
-import { cp, mkdir, mkdtemp, readdir, rm, truncate, writeFile } from 'node:fs/promises';
+import { cpSync } from 'node:fs';
+import { mkdir, mkdtemp, readdir, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -166,7 +167,7 @@ describe('thaw run says what is wrong', { skip: needsEngine }, () => {
   async function aFolder(job: Fields | string): Promise<string> {
     folders += 1;
     const folder = path.join(template, `case-${folders}`);
-    await cp(path.join(template, 'whole'), folder, { recursive: true });
+    cpSync(path.join(template, 'whole'), folder, { recursive: true });
     await writeFile(path.join(folder, 'job.yaml'), typeof job === 'string' ? job : aTinyJob(job));
     return folder;
   }

@@ -92,11 +92,21 @@ function exchange({ collectives }: Cluster, step: number): Promise<StepResult[]>
   );
 }
 
-function assertExact(step: number, results: readonly StepResult[]): void {
+const exactSums = new Map<number, ReturnType<typeof sumsByDefinition>>();
+
+/** The sums of a step, tensor by tensor. They take most of a second. */
+function sumsByDefinition(step: number) {
   const ofShards = Array.from({ length: shards }, (_, shard) => gradientOf(step, shard));
-  for (const [tensor, { offset, length }] of layout.entries.entries()) {
+  return layout.entries.map(({ offset, length }) => {
     const { exponent, sums } = bigSum(ofShards.map((gradient) => gradient.subarray(offset, offset + length)));
-    const wanted = Int32Array.from(sums, Number);
+    return { offset, length, exponent, wanted: Int32Array.from(sums, Number) };
+  });
+}
+
+function assertExact(step: number, results: readonly StepResult[]): void {
+  const tensors = exactSums.get(step) ?? sumsByDefinition(step);
+  exactSums.set(step, tensors);
+  for (const [tensor, { offset, length, exponent, wanted }] of tensors.entries()) {
     for (const result of results) {
       assert.equal(result.exponents[tensor], exponent);
       assert.equal(Buffer.compare(bytesOf(result.sums.subarray(offset, offset + length)), bytesOf(wanted)), 0);

@@ -40,7 +40,7 @@ for (const { engine, skip, compile } of engines) {
       it(`${layerCase.name}: equal outputs and gradients`, async () => {
         assertClose(
           await onBackend(engine, () => layerGradients(layerCase, compile())),
-          await onBackend('cpu', () => layerGradients(layerCase)),
+          await inPlainJavaScript(layerCase),
         );
       });
     }
@@ -73,6 +73,15 @@ function assertClose(found: Results, expected: Results): void {
     const compared = values.some((value) => value !== 0);
     assert.ok(compared, `${name}: all zero, so nothing was compared`);
   }
+}
+
+const plainGradients = new Map<LayerCase, Results>();
+
+/** The output and the gradients that all engines are compared with. */
+async function inPlainJavaScript(layerCase: LayerCase): Promise<Results> {
+  const results = plainGradients.get(layerCase) ?? (await onBackend('cpu', () => layerGradients(layerCase)));
+  plainGradients.set(layerCase, results);
+  return results;
 }
 
 async function onBackend<T>(backend: string, compute: () => T): Promise<T> {

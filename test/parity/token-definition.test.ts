@@ -5,7 +5,6 @@ import { before, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
-import type { LayerCase } from '../support/layer-cases.ts';
 import { caseValues, layerGradients, outputFactors } from '../support/layer-gradients.ts';
 import { relativeDistance } from '../support/tensor-distance.ts';
 import { tokenCases } from '../support/token-cases.ts';
@@ -29,43 +28,39 @@ describe('a layer of transformers and its definition', () => {
         const distance = relativeDistance(found.get(name) ?? [], expected);
         assert.ok(distance <= tolerance, `${name}: ${distance.toExponential(1)} of its norm apart`);
       };
-      compare('output', outputs(layerCase, input, weights));
-      if (!layerCase.isText)
+      const { graph, name, isText } = layerCase;
+      const samples = samplesOf(input);
+      const factors = samplesOf(outputFactors(name, [3, ...(graph.layers.at(-1)?.outputShape ?? [])]));
+      /** A sample's share of the linear function of the output that layerGradients() differentiates. */
+      const share = (i: number, sample: readonly number[], used: ReadonlyMap<string, Numbers>): number =>
+        outputByDefinition(graph, sample, used).reduce((sum, value, j) => sum + value * (factors[i]?.[j] as number), 0);
+      compare(
+        'output',
+        samples.flatMap((sample) => outputByDefinition(graph, sample, weights)),
+      );
+      // The definition sees one sample at a time, so the shares of the others have no slope.
+      if (!isText)
         compare(
           'input',
-          slopes(layerCase, input, (changed) => [changed, weights]),
+          samples.flatMap((sample, i) => slopes(sample, (data) => share(i, data, weights))),
         );
-      for (const [name, weight] of weights) {
-        compare(
-          name,
-          slopes(layerCase, weight, (changed) => [input, new Map([...weights, [name, changed]])]),
-        );
+      for (const [weight, { shape, data: values }] of weights) {
+        const total = (data: readonly number[]): number => {
+          const changed = new Map<string, Numbers>(weights).set(weight, { shape, data });
+          return samples.reduce((sum, sample, i) => sum + share(i, sample, changed), 0);
+        };
+        compare(weight, slopes([...values], total));
       }
     });
   }
 });
 
-function outputs({ graph }: LayerCase, { shape, data }: Numbers, weights: ReadonlyMap<string, Numbers>): number[] {
-  const size = data.length / (shape[0] as number);
-  const samples = Array.from({ length: shape[0] as number }, (_, i) =>
-    Array.from(data).slice(i * size, (i + 1) * size),
-  );
-  return samples.flatMap((sample) => outputByDefinition(graph, sample, weights));
+function samplesOf({ shape: [count = 0], data }: Tensor): number[][] {
+  const size = data.length / count;
+  return Array.from({ length: count }, (_, i) => [...data.subarray(i * size, (i + 1) * size)]);
 }
 
-/** Slopes, by each number of `at`, of the linear function of the output that layerGradients() differentiates. */
-function slopes(
-  layerCase: LayerCase,
-  at: Tensor,
-  changed: (value: Numbers) => readonly [Numbers, ReadonlyMap<string, Numbers>],
-): number[] {
-  const factors = outputFactors(layerCase.name, [3, ...(layerCase.graph.layers.at(-1)?.outputShape ?? [])]).data;
-  const valueAt = (place: number, distance: number): number => {
-    const data = Array.from(at.data, (value, i) => (i === place ? value + distance : value));
-    return outputs(layerCase, ...changed({ shape: at.shape, data })).reduce(
-      (total, value, i) => total + value * (factors[i] as number),
-      0,
-    );
-  };
-  return Array.from(at.data, (_, place) => (valueAt(place, width) - valueAt(place, -width)) / (2 * width));
+/** Slopes of a function by each number of `at`. */
+function slopes(at: readonly number[], of: (changed: readonly number[]) => number): number[] {
+  return at.map((value, i) => (of(at.with(i, value + width)) - of(at.with(i, value - width))) / (2 * width));
 }

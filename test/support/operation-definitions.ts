@@ -14,10 +14,11 @@ interface Call {
 }
 
 /** 2/√π times the integral of exp(-t²) from 0 to x, by the midpoint rule. */
-const erf = (x: number): number =>
-  (2 / Math.sqrt(Math.PI)) *
-  x *
-  mean(Array.from({ length: 1000 }, (_, i) => Math.exp(-((((i + 0.5) * x) / 1000) ** 2))));
+function erf(x: number): number {
+  let sum = 0;
+  for (let i = 0; i < 1000; i++) sum += Math.exp(-((((i + 0.5) * x) / 1000) ** 2));
+  return (2 / Math.sqrt(Math.PI)) * x * (sum / 1000);
+}
 const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
 
 const functions: Readonly<Record<string, (x: number) => number>> = {

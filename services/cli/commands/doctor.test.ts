@@ -6,7 +6,7 @@ import { after, before, it } from 'node:test';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
 import { cachedNatsServer } from '../../setup/locations.mjs';
 import type { Check } from '../doctor/check.ts';
-import { capturedWorld } from '../testing/captured-world.ts';
+import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import { doctorCommand } from './doctor.ts';
 
 const skip = await skipWithoutTensorflow();
@@ -23,19 +23,20 @@ interface Findings {
 }
 
 /** Runs the doctor with this environment. */
-async function examine(
-  env: NodeJS.ProcessEnv,
-  cacheDirectory: string,
-): Promise<Findings & { status: number; text: string }> {
+async function doctor(env: NodeJS.ProcessEnv, cacheDirectory: string, ...args: string[]): Promise<CapturedWorld> {
   const world = { ...capturedWorld({ cwd: folder, cacheDirectory }), env };
-  await doctorCommand(world).parseAsync(['--json'], { from: 'user' });
-  const plain = { ...capturedWorld({ cwd: folder, cacheDirectory }), env };
-  await doctorCommand(plain).parseAsync([], { from: 'user' });
-  return { ...(JSON.parse(world.written()) as Findings), status: world.status(), text: plain.written() };
+  await doctorCommand(world).parseAsync(args, { from: 'user' });
+  return world;
+}
+
+async function examine(env: NodeJS.ProcessEnv, cacheDirectory: string): Promise<Findings & { status: number }> {
+  const world = await doctor(env, cacheDirectory, '--json');
+  return { ...(JSON.parse(world.written()) as Findings), status: world.status() };
 }
 
 it('lists every part with its version where all is set up', { skip }, async () => {
-  const { ok, parts, status, text } = await examine(process.env, folder);
+  const { ok, parts, status } = await examine(process.env, folder);
+  const text = (await doctor(process.env, folder)).written();
   assert.deepEqual([ok, status, parts.filter(({ state }) => state === 'missing')], [true, 0, []]);
   const expected: readonly (readonly [string, RegExp])[] = [
     ['Node', /^2\d\.\d+/],
@@ -71,7 +72,9 @@ it('lists every part with its version where all is set up', { skip }, async () =
 
 it('says what to do about what is missing, and ends with status 1', async () => {
   const empty = path.join(folder, 'not', 'there');
-  const { ok, parts, status, text } = await examine({ THAW_CACHE: empty, PATH: folder }, empty);
+  const env = { THAW_CACHE: empty, PATH: folder };
+  const { ok, parts, status } = await examine(env, empty);
+  const text = (await doctor(env, empty)).written();
   assert.deepEqual([ok, status], [false, 1]);
   const missing = parts.filter(({ state }) => state === 'missing').map(({ part }) => part);
   assert.deepEqual(missing, ['npm', 'python3 with pip']);

@@ -35,6 +35,19 @@ function graphOf(name: string, classes?: number): Graph {
   });
 }
 
+/** Weights that all differ, by counting through the bits of floats. To draw so many would take seconds. */
+function countedWeights({ layers }: Graph): Weights {
+  let bits = 0x3c000000;
+  const specs = layers.flatMap(({ weights }) => weights);
+  return new Map(
+    specs.map(({ name, shape }) => {
+      const words = new Int32Array(shape.reduce((product, size) => product * size, 1));
+      for (let i = 0; i < words.length; i++) words[i] = bits++;
+      return [name, { shape, data: new Float32Array(words.buffer) }];
+    }),
+  );
+}
+
 /** Names as `rename` gives them. */
 async function writeWeights(file: string, weights: Weights, rename = (name: string): string => name): Promise<string> {
   const renamed = new Map([...weights].map(([name, tensor]) => [rename(name), tensor]));
@@ -63,7 +76,7 @@ test('what Thaw exported is taken, the head left out', async () => {
 
 test('a tfjs layers-model gives its weights', async () => {
   const graph = graphOf('resnet50');
-  const weights = initialWeights(graph.layers, 3);
+  const weights = countedWeights(graph);
   const { modelJson, weightData } = writeLayersModel(graph, weights, {});
   await mkdir(path.join(folder, 'tfjs'));
   await writeFile(path.join(folder, 'tfjs', 'model.json'), JSON.stringify(modelJson));

@@ -25,7 +25,6 @@ const same = { kernel_size: [3, 3], strides: [1, 1], padding: 'same' };
 const normalization = { axis: -1, epsilon: 1e-3, center: true, scale: true };
 
 const rows: readonly Row[] = [
-  ['backbone/input', 'InputLayer', { batch_input_shape: [null, smallSide, smallSide, 3] }],
   ['backbone/block1_conv', 'Conv2D', { ...same, filters: 6, use_bias: false }, 'backbone/input'],
   ['backbone/block1_bn', 'BatchNormalization', normalization, 'backbone/block1_conv'],
   ['backbone/block1_relu', 'ReLU', { max_value: 6 }, 'backbone/block1_bn'],
@@ -42,9 +41,12 @@ const rows: readonly Row[] = [
   ['head/output', 'Dense', { units: smallClasses, activation: 'softmax' }, 'head/dropout_1'],
 ];
 
-export function smallGraph(): Graph {
+/** The network for pictures of this height and width. Its weights are the same for all. */
+export function smallGraph(side = smallSide): Graph {
   const layers = new Map<string, Layer>();
-  for (const [path, kind, config, ...inputs] of rows) addLayer(layers, { path, kind, config, inputs } as NewLayer);
+  const input: Row = ['backbone/input', 'InputLayer', { batch_input_shape: [null, side, side, 3] }];
+  for (const [path, kind, config, ...inputs] of [input, ...rows])
+    addLayer(layers, { path, kind, config, inputs } as NewLayer);
   return { version: graphVersion, layers: [...layers.values()], input: 'backbone/input', output: 'head/output' };
 }
 

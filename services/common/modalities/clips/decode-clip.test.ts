@@ -318,7 +318,9 @@ for (const [what, limits, reason] of [
   test(`refuses a video that takes too much of ${what}, and decodes the next one`, async (context) => {
     const folder = await temporaryFolder(context);
     const encoder = ['-c:v', 'libx264', '-preset', 'ultrafast', '-threads', '1'];
-    const second = await writeVideo(folder, { name: 'a.mp4', size: '7680x4320', rate: '2', seconds: 1, encoder });
+    // To enlarge a grey picture is much quicker than to compute each of its pixels.
+    const filter = 'scale=7680:4320:flags=neighbor';
+    const second = await writeVideo(folder, { name: 'a.mp4', size: '64x36', filter, rate: '2', seconds: 1, encoder });
     const long = path.join(folder, 'long.mp4');
     await ffmpeg(['-stream_loop', '99', '-i', second, '-c', 'copy', long]);
     const shells = new ClipDecoding(new DecodingShells({ ...decodingLimits, ...limits }, 1));

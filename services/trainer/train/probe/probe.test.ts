@@ -23,7 +23,10 @@ import {
 import type { JobContext } from '../stage/job-context.ts';
 import { runProbe, withWindows } from './probe.ts';
 
-const graph = smallGraph();
+/** Nothing here depends on the size of the pictures, and the plain engine takes long for each pixel. */
+const side = 4;
+const preprocessing = { ...smallPreprocessing, height: side, width: side };
+const graph = smallGraph(side);
 const source = drawnWeights(graph);
 const samples = 40;
 let engine: Engine;
@@ -43,7 +46,7 @@ function aContext(stages: readonly Stage[]): JobContext {
   return {
     job: {
       task: 'imageClassification',
-      model: { preprocessing: smallPreprocessing },
+      model: { preprocessing },
       train: { seed: 1, loss: plainCrossEntropy },
       stages: stages.map((stage) => ({ batchNorm: 'frozen', ...stage })),
     },
@@ -58,7 +61,8 @@ function aContext(stages: readonly Stage[]): JobContext {
 }
 
 async function loadBlock(refs: readonly SampleRef[]) {
-  return { input: Buffer.concat(refs.map(({ index }) => drawnPixels(`sample ${index}`))), present: [] };
+  const rows = refs.map(({ index }) => drawnPixels(`sample ${index}`).subarray(0, side * side * 3));
+  return { input: Buffer.concat(rows), present: [] };
 }
 
 interface Seen {
@@ -77,7 +81,7 @@ function aModel(spoil: (program: StageProgram) => Partial<StageProgram> = () => 
   model: EngineModel;
   seen: Seen;
 } {
-  const loaded = engine.loadModel(graph, source, pictureInput(smallPreprocessing));
+  const loaded = engine.loadModel(graph, source, pictureInput(preprocessing));
   const seen: Seen = { opened: [], boundaries: [], counts: [], passes: 0, disposed: 0 };
   const stageProgram = (options: StageProgramOptions): StageProgram => {
     const program = loaded.stageProgram(options);
@@ -213,7 +217,7 @@ test('what was proved before is not computed again, and only that', async () => 
   assert.equal((await probed(headThenAll, { source: trained })).opened, 3, 'other weights');
   const { job } = aContext(headThenAll);
   const changes: Readonly<Record<string, object>> = {
-    preprocessing: { ...job, model: { ...job.model, preprocessing: { ...smallPreprocessing, scale: 'other' } } },
+    preprocessing: { ...job, model: { ...job.model, preprocessing: { ...preprocessing, scale: 'other' } } },
     seed: { ...job, train: { ...job.train, seed: 2 } },
     loss: { ...job, train: { ...job.train, loss: { ...job.train.loss, labelSmoothing: 0.1 } } },
   };

@@ -24,7 +24,10 @@ import type { JobContext } from '../stage/job-context.ts';
 import { tensorSetOf } from '../stage/stage-runtime.ts';
 import { measureBlocks, type RankWork } from './rank-blocks.ts';
 
-const graph = smallGraph();
+/** Nothing here depends on the size of the pictures, and the plain engine takes long for each pixel. */
+const side = 4;
+const preprocessing = { ...smallPreprocessing, height: side, width: side };
+const graph = smallGraph(side);
 const source = drawnWeights(graph);
 /** The third shard has no sample. */
 const shards = [Uint32Array.from({ length: 20 }, (_, i) => i), Uint32Array.of(20, 21, 22), new Uint32Array(0)];
@@ -39,10 +42,11 @@ const context = {
   shards,
 } as unknown as JobContext;
 
+const rowBytes = side * side * 3;
 const pixelsOf = (refs: readonly SampleRef[], bad: number): Uint8Array => {
-  const input = new Uint8Array(blockSize * drawnPixels('').length);
+  const input = new Uint8Array(blockSize * rowBytes);
   for (const [row, { index }] of refs.entries()) {
-    if (index !== bad) input.set(drawnPixels(ids[index] as string), row * drawnPixels('').length);
+    if (index !== bad) input.set(drawnPixels(ids[index] as string).subarray(0, rowBytes), row * rowBytes);
   }
   return input;
 };
@@ -124,7 +128,7 @@ for (const [what, bad] of [
 ] as const) {
   test(`the norm of a block is that of its mean gradient, ${what}`, async () => {
     const engine = await createEngine({ kind: 'cpu', threads: 1, gpus: 0 });
-    const model = engine.loadModel(graph, source, pictureInput(smallPreprocessing));
+    const model = engine.loadModel(graph, source, pictureInput(preprocessing));
     const { blocks, count, ticks } = await measured(model, bad);
     assert.equal(count, bad < 0 ? 23 : 22);
     assert.equal(ticks, 3, 'a sign of life for each micro-batch, not for each shard');

@@ -44,6 +44,18 @@ function movesOnly(view: number): boolean {
   return /shear|translate|rotate/.test(Object.keys(operations)[stream.below(Object.keys(operations).length)] ?? '');
 }
 
+/** How many pixels are white and in the mask, how many are either, and the first column that has a white one. */
+function blockIn(row: Uint8Array, classes: ArrayLike<number>, width: number) {
+  let [common, union, left] = [0, 0, Number.POSITIVE_INFINITY];
+  for (let i = 0; i < row.length / 3; i++) {
+    const isSeen = (row[3 * i] as number) > 150;
+    if (isSeen && classes[i] === 1) common += 1;
+    if (isSeen || classes[i] === 1) union += 1;
+    if (isSeen) left = Math.min(left, i % width);
+  }
+  return { common, union, left };
+}
+
 it('moves boxes and masks to where the pixels went', async () => {
   const bytes = await picture();
   let compared = 0;
@@ -61,18 +73,10 @@ it('moves boxes and masks to where the pixels went', async () => {
         const classes = new Uint8Array(size.width * size.height);
         for (let y = edges[1]; y < edges[3]; y++) classes.fill(1, y * size.width + edges[0], y * size.width + edges[2]);
         const mask = movedMask({ kind: 'mask', ...size, classes }, placement);
-        const levels = [...row].filter((_, i) => i % 3 === 0);
-        const seen = levels.map((level) => level > 150);
-        const inside = [...mask.classes].map((one) => one === 1);
-        const common = seen.filter((one, i) => one && inside[i]).length;
-        const union = seen.filter((one, i) => one || inside[i]).length;
+        const { common, union, left } = blockIn(row, mask.classes, geometry.width);
         const [box] = movedBoxes([{ label: 0, edges, isIgnored: false }], placement).boxes;
         assert.ok(common / union > 0.9, `${resize} ${JSON.stringify(augment)} view ${view}: ${common} of ${union}`);
-        const columns = [...seen.keys()].filter((i) => seen[i]).map((i) => i % geometry.width);
-        assert.ok(
-          box && Math.abs(box.edges[0] - Math.min(...columns)) < 2.5,
-          `${resize} ${view}: ${box?.edges} ${Math.min(...columns)}`,
-        );
+        assert.ok(box && Math.abs(box.edges[0] - left) < 2.5, `${resize} ${view}: ${box?.edges} ${left}`);
         compared += 1;
       }
     }
