@@ -23,11 +23,9 @@ test('tests of a package share a process, those below test/ have one for each fi
 
 test('no suite is ready to run while another file of its process is still loading', async (context) => {
   const folder = await temporaryFolder(context);
-  const [text = ''] = testProcesses(
-    ['quick', 'slow'].map((out) => ({ in: `services/a/${out}.test.ts`, out })),
-  ).values();
+  const [text = ''] = testProcesses([{ in: 'services/a/quick.mjs' }, { in: 'services/a/slow.mjs' }]).values();
   await writeFiles(folder, {
-    'process.mjs': text.replace('node:test', './runner.mjs'),
+    'process.mjs': text.replace('node:test', './runner.mjs').replaceAll('../../../services/a/', './'),
     'runner.mjs': `export const [events, ready] = [[], []];
       export const suite = (name, load) => ready.push(load().then(() => events.push('ready')));`,
     'quick.mjs': '',
