@@ -1,17 +1,20 @@
 // Starts a program that set-up has compiled, from what V8 has made of it before: compiling takes longer than most commands do.
-// The first start keeps that. A Node of another version makes its own.
+// The first start keeps that. A Node of another version, or with other flags, makes its own.
 
 const { mkdirSync, readFileSync, renameSync, utimesSync, writeFileSync } = require('node:fs');
 const { SourceMap, createRequire, isBuiltin, wrap, wrapper } = require('node:module');
 const os = require('node:os');
 const path = require('node:path');
-const { setFlagsFromString } = require('node:v8');
+const { cachedDataVersionTag, setFlagsFromString } = require('node:v8');
 const { Script } = require('node:vm');
 
 /** A folder counts as used, and is kept, as long as something that was started from it runs. */
 const hour = 3_600_000;
-/** Milliseconds: what a start has compiled by then is kept, the later the more complete. */
-const keptAfter = [1000, 5000];
+/**
+ * Milliseconds: what a start has compiled by then is kept, the later the more complete. The process of a small model
+ * may have answered, and been killed, within a second.
+ */
+const keptAfter = [250, 1000, 5000];
 
 /**
  * @param {NodeJS.Module} starter NAME.cjs, which stands for the program NAME.program.cjs beside it
@@ -46,7 +49,8 @@ module.exports = function startProgram(starter, packages, flags) {
  * @param {(name: string) => unknown} ownRequire
  */
 function run(file, user, ownRequire = createRequire(file)) {
-  const codeFile = codeFileOf(path.dirname(file), `${user}.${process.version}.code`);
+  const compiler = `${process.version}-${cachedDataVersionTag().toString(16)}`;
+  const codeFile = codeFileOf(path.dirname(file), `${user}.${compiler}.code`);
   const cachedData = codeOf(codeFile);
   const source = wrap(readFileSync(file, 'utf8'));
   const script = new Script(source, { filename: file, columnOffset: -wrapper[0].length, cachedData });
