@@ -25,8 +25,14 @@ export function chooseToken(logits: Float32Array, { temperature, topP }: Choice,
   }
   if (temperature === 0) return best;
   const most = logits[best] as number;
-  const powers = Float64Array.from(logits, (logit) => Math.exp((logit - most) / temperature));
-  const total = powers.reduce((sum, power) => sum + power, 0);
+  // Iterators over a vocabulary would take a fifth of the time that a small model needs for a token.
+  const powers = new Float64Array(logits.length);
+  let total = 0;
+  for (let token = 0; token < logits.length; token++) {
+    const power = Math.exp(((logits[token] as number) - most) / temperature);
+    powers[token] = power;
+    total += power;
+  }
   const candidates = nucleus(powers, total, topP);
   const reached = candidates.reduce((sum, { probability }) => sum + probability, 0);
   let left = stream.uniform() * reached;
@@ -42,8 +48,8 @@ function nucleus(powers: Float64Array, total: number, topP: number): Candidate[]
   // Tokens less probable than this do not reach 1 - topP together, so that few are left to be sorted.
   const least = (1 - topP) / powers.length;
   const candidates: Candidate[] = [];
-  for (const [token, power] of powers.entries()) {
-    const probability = power / total;
+  for (let token = 0; token < powers.length; token++) {
+    const probability = (powers[token] as number) / total;
     if (probability >= least) candidates.push({ token, probability });
   }
   candidates.sort((a, b) => b.probability - a.probability || a.token - b.token);
