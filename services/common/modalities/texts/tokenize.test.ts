@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { byteTokenizer, pairTokenizer } from '../../../../test/support/fixtures/tiny-texts.ts';
 import { digestOfJson } from '../../data/digest.ts';
 import { wordTokenizer, writtenTokenizer } from './testing/written-tokenizer.ts';
-import { openSpeaker, openTokenizer, rowOf } from './tokenize.ts';
+import { openOwnTokenizer, openSpeaker, openTokenizer, rowOf } from './tokenize.ts';
 
 const bytes = byteTokenizer();
 /** The tokenizer of bytes with one more token, 257. */
@@ -81,12 +82,25 @@ test("in somebody's words a control sign stays text, and any other added token i
     [{ ...withAdded('[x]', true), pre_tokenizer: null }, [...Buffer.from('x[x]')]],
     [withAdded('[x]', false), [120, 257]],
   ] as const) {
-    const { quoteSigns, encodePart } = await openTokenizer(await writtenTokenizer(context, json));
+    const { quoteSigns, encodePart } = await openOwnTokenizer(await writtenTokenizer(context, json));
     const quoted = quoteSigns();
     assert.deepEqual([encodePart(quoted('x[x]')), quoted('x endoftext')], [ids, 'x endoftext']);
   }
-  const signless = await openTokenizer(await writtenTokenizer(context, wordTokenizer('?')));
+  const signless = await openOwnTokenizer(await writtenTokenizer(context, wordTokenizer('?')));
   assert.equal(signless.quoteSigns()('ab'), 'ab');
+});
+
+test('a tokenizer that is opened again is made anew only where its files, its end or its rules differ', async (context) => {
+  const files = await writtenTokenizer(context, wordTokenizer('a', 'b', '?'));
+  // Memory may be collected between two calls, but not between all of them.
+  const opened = await Promise.all(Array.from({ length: 8 }, () => openTokenizer({ ...files })));
+  assert.ok(new Set(opened).size < opened.length);
+  assert.notEqual((await openOwnTokenizer(files)).encode, (await openTokenizer(files)).encode);
+  assert.notEqual(await openTokenizer(files), await openTokenizer(files, 3));
+  assert.notEqual(await openTokenizer(files), await openTokenizer({ ...files, endId: 0 }));
+  await openTokenizer(files);
+  await writeFile(files.tokenizer, JSON.stringify(wordTokenizer('b', 'a', '?')));
+  assert.deepEqual((await openTokenizer(files)).encode('b'), [0]);
 });
 
 test('a row is filled up, or cut before its last token', () => {
