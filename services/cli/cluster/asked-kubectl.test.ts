@@ -11,6 +11,7 @@ import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { playedKubectl } from '../testing/played-kubectl.ts';
 import { applyJob, objectUnderWay } from './apply-job.ts';
 import { nameInFile, resource, sweepResource } from './cluster-job.ts';
+import { coordinatorPod } from './follow-on-cluster.ts';
 import type { Kubectl } from './kubectl.ts';
 import { isAskedFor, podsOf, readPodLogs } from './pod-logs.ts';
 import { wakeJob } from './wake-job.ts';
@@ -210,6 +211,7 @@ test('a Deployment is rolled out once all its pods are new and at work', async (
   for (const status of [
     { observedGeneration: 1 },
     { updatedReplicas: 1 },
+    { replicas: 1, updatedReplicas: 1, availableReplicas: 1 },
     { replicas: 3, availableReplicas: 3 },
     { availableReplicas: 1 },
   ]) {
@@ -227,4 +229,13 @@ test('a job under way that cannot be changed is a conflict, and any other refusa
     const applying = applyJob({ ...job, kubectl }, parseJobFile(aTinyJob(), 'job.yaml'), { overwrite: false });
     await assert.rejects(applying, { code, message: new RegExp(`^${said}`) });
   }
+});
+
+test('the pods of a job are asked for by its uid, so that those of an earlier job of its name stay out', async () => {
+  const { kubectl, calls } = playedKubectl({ 'get pods': { items: [] } });
+  const { metadata } = aFineTuneJob();
+  await podsOf(kubectl, aFineTuneJob());
+  await coordinatorPod(kubectl, aFineTuneJob());
+  const ofJob = `get pods --selector=thaw.dev/job-uid=${metadata.uid},thaw.dev/role`;
+  assert.deepEqual(calls, [`${ofJob} --output=json`, `${ofJob}=coordinator --output=json`]);
 });

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { startViewServer } from '@thaw/coordinator/adapters/grpc-server.ts';
+import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import type { Stopping } from '../processes/signals.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { playedKubectl } from '../testing/played-kubectl.ts';
@@ -66,4 +68,26 @@ test('a job is followed no longer once it is deleted', async (context) => {
   const view = { starting: (text) => assert.notEqual(text, '') } as RunView;
   const heard = await followOnCluster({ name: 'digits', resource, kubectl }, aFineTuneJob(), { view, stopping: never });
   assert.deepEqual(heard, { job: null, last: null });
+});
+
+test('a coordinator is heard to its end over a port of loopback, and no kubectl stays after that', async (context) => {
+  const services = quietServices({ status: () => ({ state: 'Succeeded' }), ended: () => true });
+  const server = await startViewServer('127.0.0.1:0', services, { job: 'any', refused: () => undefined });
+  context.after(() => server.close());
+  const { kubectl, calls } = playedKubectl({
+    'get pods': { items: [pod('coordinator')] },
+    get: '',
+    'port-forward': `Forwarding from [::1]:1 -> 7001\nForwarding from 127.0.0.1:${server.port} -> 7001\n`,
+  });
+  const start = context.mock.method(kubectl, 'start');
+  const shown: string[] = [];
+  const view = { page: ({ url }) => void shown.push(url), update: (_) => undefined } as RunView;
+  const job = aFineTuneJob();
+  const heard = await followOnCluster({ name: 'digits', resource, kubectl }, job, { view, stopping: never });
+  assert.deepEqual([heard.job, heard.last?.state, shown], [job, 'Succeeded', ['http://127.0.0.1:7003/']]);
+  assert.equal(calls.at(-1), 'port-forward pod/coordinator :7001 --address=127.0.0.1');
+  assert.deepEqual(
+    start.mock.calls.map(({ result }) => result?.input.writableEnded),
+    [true, true],
+  );
 });

@@ -201,3 +201,14 @@ it('shows what a login has asked so far once it takes its time', async (context)
   await Promise.all([running, started[0]?.child.end(0)]);
   assert.equal(world.complaints(), 'Password: ');
 });
+
+it('says why a call that was to go on has ended, also by a signal', async (context) => {
+  const started = scriptedPrograms(context, () => undefined);
+  const { ended } = createKubectl(nowhere, {}).start(['logs']);
+  started[0]?.child.kill('SIGKILL');
+  assert.equal((await ended)?.message, 'kubectl: ended with SIGKILL');
+});
+
+it('quotes namespace and context for the commands that it suggests', () => {
+  assert.equal(createKubectl(nowhere, { namespace: 'a b', context: 'c d' }).flags, " -n 'a b' --context 'c d'");
+});

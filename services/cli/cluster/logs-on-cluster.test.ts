@@ -8,6 +8,7 @@ import type { TimedLine } from '../logs/log-files.ts';
 import { aFineTuneJob } from '../testing/a-fine-tune-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { type Answers, LastWords, playedKubectl, workspaceAnswers } from '../testing/played-kubectl.ts';
+import { watchScratch } from '../testing/scratch-folders.ts';
 import { withoutPauses } from '../testing/scripted-processes.ts';
 import { type ClusterObject, resource } from './cluster-job.ts';
 import { printPodLogs } from './logs-on-cluster.ts';
@@ -112,11 +113,13 @@ it('reads the logs of a job without pods from the workspace, also after the job 
   const entry = (second: number, msg: string) =>
     `${JSON.stringify({ level: 30, time: `2026-01-05T12:00:0${second}Z`, msg })}\n`;
   const files = { 'coordinator.jsonl': entry(2, 'second'), 'trainer-a.jsonl': entry(1, 'first') };
+  const left = watchScratch(context);
   assert.deepEqual(await keptLogs(context, null, files), ['first', 'second']);
   assert.deepEqual(await keptLogs(context, aFineTuneJob(), files, 'trainer-a'), ['first']);
   await assert.rejects(keptLogs(context, null, files, 'trainer-b'), {
     message: /^found no log of trainer-b; there is/,
   });
+  assert.deepEqual(left(), []);
 });
 
 it('says where logs were looked for, and for a sweep how those of a trial are shown', async (context) => {
@@ -190,4 +193,19 @@ it("puts the number of its trial before each writer, and takes a line's own time
 it('looks for no pods of a sweep that has no trial under way', async () => {
   const sweep = { ...aFineTuneJob({ status: null }), kind: 'FineTuneSweep' } as never;
   assert.deepEqual(await podsOf(playedKubectl({}).kubectl, sweep), []);
+});
+
+it('keeps the last line of each pod apart, so that a pod that is behind loses none', async () => {
+  const { kubectl } = playedKubectl({
+    'logs pod/a': line('02.000', 'a', 'later'),
+    'logs pod/b': line('01.000', 'b', 'earlier'),
+  });
+  const followed = followPodLogs(kubectl);
+  await followed.catchUp(
+    ['a', 'b'].map((pod) => ({ pod, container: 'trainer', process: `trainer-${pod}`, hasEarlier: false })),
+  );
+  assert.deepEqual(
+    followed.lines().map(({ process, message }) => `${process} ${message}`),
+    ['trainer-b earlier', 'trainer-a later'],
+  );
 });

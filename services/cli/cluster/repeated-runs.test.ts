@@ -64,3 +64,13 @@ test('a job that has failed has no run, and says why none begins', async () => {
   assert.equal(await lastRunOf(named, failed), null);
   await assert.rejects(runNow(named, failed), { message: 'digits begins no run: no such time zone' });
 });
+
+test('each request for a run has a new value, which replaces that of the one before', async () => {
+  const { kubectl, calls } = playedKubectl({
+    [`get ${resource} digits --watch`]: { type: 'MODIFIED', object: begun },
+    get: begun,
+    annotate: '',
+  });
+  for (let i = 0; i < 2; i++) await runNow({ name: 'digits', resource, kubectl }, repeating(before));
+  assert.equal(new Set(calls.filter((call) => /^annotate .* --overwrite$/.test(call))).size, 2);
+});

@@ -205,3 +205,12 @@ it('says that the job is on the cluster where it can no longer be shown', async 
     kept: 'The job is on the cluster; `./thaw status digits --kube -n team` says how far it is.',
   });
 });
+
+it('sends the fields that were set, and nothing of a job whose data no workspace can have', async (context) => {
+  const { world, run, calls } = await aCluster(context, { apply: new ThawError('ClusterFailed', 'no room') });
+  await run('--set', 'data.source=file:../pictures');
+  assert.match(world.complaints(), /leads out of the job file's folder.*\nNothing was begun\./s);
+  assert.equal(calls.length, 0);
+  await run('--set', 'train.seed=3');
+  assert.equal(JSON.parse(calls.at(-1)?.input ?? '').spec.train.seed, 3);
+});

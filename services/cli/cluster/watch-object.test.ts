@@ -33,3 +33,20 @@ test('watching ends quietly once the user has asked to stop', async (context) =>
   await turn();
   assert.deepEqual([calls.length, pauses], [2, []]);
 });
+
+test('the watch ends with the wait, and its bookmarks and errors are no states of the job', async (context) => {
+  const suspended = aFineTuneJob({ spec: { suspend: true } });
+  const events = [
+    { type: 'MODIFIED', object: suspended },
+    ...['BOOKMARK', 'ERROR'].map((type) => ({ type, object: { metadata: {} } })),
+  ];
+  const { kubectl, calls } = playedKubectl({ [watch]: events.map((event) => `${JSON.stringify(event)}\n`).join('') });
+  const start = context.mock.method(kubectl, 'start');
+  const found = await untilObject(
+    { name: 'digits', resource, kubectl },
+    aFineTuneJob(),
+    ({ spec }) => spec.suspend === true,
+  );
+  assert.deepEqual([found.spec.suspend, start.mock.calls[0]?.result?.input.writableEnded], [true, true]);
+  assert.deepEqual(calls, [`${watch} --output-watch-events --output=json`]);
+});

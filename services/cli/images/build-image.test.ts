@@ -6,11 +6,16 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { parseHubName } from '@thaw/fetching/hub/hub-name.ts';
+import { noteSnapshot } from '@thaw/fetching/hub/open-snapshot.ts';
+import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
+import { exampleNetwork } from '@thaw/fetching/packages/shipped.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { withoutEngine } from '../../setup/engine.mjs';
 import { cachedFfmpeg, cachedNatsServer, engineDirectory } from '../../setup/locations.mjs';
 import { programsOnPath } from '../../setup/testing/shell-programs.ts';
 import { filesBelow } from '../cluster/workspace/files-below.ts';
+import { watchScratch } from '../testing/scratch-folders.ts';
 import { buildImage } from './build-image.ts';
 import type { Builder } from './builder.ts';
 import { thawImage, trainerImage } from './image-list.ts';
@@ -82,8 +87,9 @@ test('the parts are built once on the base, and each image on the parts', async 
   const messages = [...whole.files.keys()].filter((name) => name.startsWith('programs/proto/'));
   assert.deepEqual(new Set(messages.map((name) => name.split('/')[2])), new Set(['grpc', 'thaw']));
   assert.ok(messages.every((name) => name.endsWith('.proto')));
-  const { name, programs, trainerEngines } = JSON.parse(whole.files.get('programs/image.json') ?? '');
-  assert.deepEqual([name, programs, trainerEngines], ['thaw', thawImage.programs, ['wasm']]);
+  const { purpose, programs } = thawImage;
+  const about = { name: 'thaw', purpose, programs, trainerEngines: ['wasm'] };
+  assert.deepEqual(JSON.parse(whole.files.get('programs/image.json') ?? ''), about);
 });
 
 test('trainers get the libraries of the engine, stripped once, and no broker', { skip }, async (context) => {
@@ -131,4 +137,34 @@ test('a base that is here is not pulled, and an image names the engines of its t
   const withAll = { ...builder, idOf: async () => 'sha256:7', pull: () => assert.fail('nothing is pulled') };
   await buildImage(image, withAll, { base: 'node:22', tag: 'a', env: await aCache(context) });
   assert.deepEqual(JSON.parse(built[0]?.files.get('programs/image.json') ?? '').trainerEngines, ['tensorflow', 'wasm']);
+});
+
+test('parts have another name on the same base once they have changed, and commands can be run', async (context) => {
+  const env = await aCache(context);
+  const bases = new Set<string>();
+  const build: Builder['build'] = async (folder, { base }) => {
+    bases.add(base);
+    assert.equal((await stat(path.join(folder, 'programs/bin/thaw'))).mode & 0o777, 0o755);
+  };
+  const builder = { ...aBuilder(context).builder, idOf: async () => 'sha256:7', build };
+  for (const one of [image, { ...image, hasNatsServer: false }])
+    await buildImage(one, builder, { base: 'node:22', tag: 'a', env });
+  assert.equal(bases.size, 2);
+});
+
+test('the image of coordinators has the examples with their network, a cache folder, and no engine', async (context) => {
+  const hub = await smallHub({});
+  context.after(() => hub.close());
+  const folder = await temporaryFolder(context);
+  const env = { ...(await aCache(context)), HF_ENDPOINT: hub.endpoint, HF_HOME: folder, HF_HUB_OFFLINE: '1' };
+  const examples = ['examples/mnist-digits-500-v1/0/a.png', 'examples/nsfwjs-mobilenet-v2-v1/model.json'];
+  await writeFiles(env.THAW_CACHE, Object.fromEntries(examples.map((name) => [name, ''])));
+  const snapshot = { commit: hub.commit, licence: null, files: [] };
+  const note = await noteSnapshot(env.THAW_CACHE, parseHubName(exampleNetwork), snapshot);
+  const left = watchScratch(context);
+  await writeParts({ ...thawImage, packages: [] }, env, folder);
+  const made = await filesBelow(path.join(folder, 'packages/made'));
+  for (const name of [...examples, `hub/${path.relative(env.THAW_CACHE, note)}`]) assert.ok(made.includes(name), name);
+  assert.deepEqual((await readdir(folder)).sort(), ['Containerfile', 'cache', 'check-base.cjs', 'packages', 'video']);
+  assert.deepEqual(left(), []);
 });

@@ -57,6 +57,10 @@ test('the base is checked in a stage that leaves only its result', () => {
   assert.equal(lines[last as number], 'FROM parts');
   assert.ok(lines.indexOf('COPY --from=checked /thaw/base.json /thaw/') > (last as number));
   assert.equal(lines.at(-2), 'COPY --chown=65532:65532 cache/ /cache/');
+  assert.match(
+    imageContainerfile(thawImage),
+    /^COPY programs\/ \/thaw\/\nENV PATH=\/thaw\/bin:\$PATH HOME=\/tmp THAW_CACHE=\/cache$/m,
+  );
   assert.match(imageContainerfile(thawImage), /^USER 65532:65532$.*^CMD \["thaw"\]$/ms);
 });
 

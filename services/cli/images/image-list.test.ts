@@ -15,3 +15,8 @@ test('on PATH are the programs that pods start, and none of their threads', () =
   assert.deepEqual(Object.fromEntries(trainerImage.commands), { thaw: 'cli', 'thaw-trainer': 'trainer' });
   assert.ok(!thawImage.commands.has('thaw-lookalikes'));
 });
+
+test('both images read pictures, that of trainers also calls its engine, and each starts a command that it has', () => {
+  assert.deepEqual([thawImage.packages, trainerImage.packages], [['sharp'], ['sharp', 'koffi']]);
+  for (const { commands, command } of images) assert.ok(commands.has(command), command);
+});

@@ -198,6 +198,7 @@ for (const [what, kind, location, written, sent] of [
   ['a network of transformers without other weights', 'model', 'a', { 'a/config.json': '', 'a/model.safetensors': '', 'a/b.bin': '' }, ['a/config.json', 'a/model.safetensors']],
   ['a file of ONNX with its preprocessing', 'model', 'a.onnx', { 'a.onnx': onnx, 'preprocessor_config.json': '' }, ['a.onnx', 'preprocessor_config.json']],
   ['an archive of Keras', 'model', 'a.keras', { 'a.keras': '' }, ['a.keras']],
+  ['a file of Keras with the long ending, in capitals', 'model', 'A.HDF5', { 'A.HDF5': '' }, ['A.HDF5']],
   ['a file of weights', 'model', 'a.safetensors', { 'a.safetensors': '' }, ['a.safetensors']],
   ['adapters without their notes', 'adapters', 'a', Object.fromEntries([...adapters, 'a/README.md'].map((name) => [name, ''])), adapters],
   ['nothing of a folder whose sets are named one by one', 'place', 'a', { 'a/cat/1.png': '' }, []],

@@ -45,3 +45,14 @@ it("prefers a namespace's own operator to that of the cluster, and finds out who
     assert.deepEqual([image, namespace, podUsers], expected);
   }
 });
+
+it("prefers the user's image to the operator's, for trainers only where the operator names none for them", async () => {
+  for (const [trainerImage, expected] of [
+    ['', 'mine'],
+    ['trainer:7', 'trainer:7'],
+  ]) {
+    const { kubectl } = playedKubectl({ 'get configmap thaw-operator': { data: { image: 'thaw:7', trainerImage } } });
+    const settings = await readSettings(kubectl, 'mine');
+    assert.deepEqual([settings.image, settings.trainerImage], ['mine', expected]);
+  }
+});

@@ -198,6 +198,8 @@ for (const [what, isThere, image, expected] of [
     const options = run.mock.calls.map((call) => call.arguments[1]);
     const made = options.flatMap((one) => (one?.input ? [JSON.parse(one.input)] : []));
     const pod = made.pop();
+    const exec = `exec pod/${pod.metadata.name} --stdin --container=workspace -- thaw workspace serve`;
+    assert.equal(start.mock.calls[0]?.arguments[0].join(' '), exec);
     assert.deepEqual(pod, podOf(pod.metadata.name, { namespace: 'team', claim: 'thaw', users: 'thaw', ...expected }));
     assert.deepEqual(
       made.map(({ spec }) => spec.resources.requests.storage),

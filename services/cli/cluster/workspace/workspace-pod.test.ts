@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { V1Pod } from '@kubernetes/client-node';
-import { besideWorkspace } from '@thaw/common/cluster/restricted-pod.ts';
+import { besideWorkspace, restrictedContainer, restrictedPod } from '@thaw/common/cluster/restricted-pod.ts';
 import { podOf } from './workspace-pod.ts';
 
 const podFor = (architecture: string | null): V1Pod =>
@@ -27,4 +27,13 @@ it('the pod mounts the claim where its program looks for it, and lives for a day
   const mount = volumeMounts.find(({ mountPath }) => mountPath === '/workspace');
   const volume = spec?.volumes?.find((one) => one.name === mount?.name);
   assert.deepEqual(volume?.persistentVolumeClaim, { claimName: 'results' });
+});
+
+it('the pod is as restricted as those of jobs, and pulls its image with their secrets', () => {
+  const place = { namespace: 'team', claim: 'results', image: 'thaw', architecture: null, imagePullSecrets: ['key'] };
+  for (const users of ['thaw', 'cluster'] as const) {
+    const { spec }: V1Pod = podOf('pod', { ...place, users });
+    assert.deepEqual(spec, { ...spec, ...restrictedPod(users), imagePullSecrets: [{ name: 'key' }] });
+    assert.deepEqual(spec?.containers[0]?.securityContext, restrictedContainer.securityContext);
+  }
 });

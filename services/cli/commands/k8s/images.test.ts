@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { chmod, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { parse } from 'yaml';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { repositoryRoot } from '../../../setup/locations.mjs';
+import { cachedFfmpeg, repositoryRoot } from '../../../setup/locations.mjs';
+import { shellPrograms } from '../../../setup/testing/shell-programs.ts';
 import { capturedWorld } from '../../testing/captured-world.ts';
+import { replace } from '../../testing/scripted-processes.ts';
 import { imagesCommand } from './images.ts';
 
 /** It has every image and pushes nowhere. The digest of an image is the last part of its name. */
@@ -58,3 +61,24 @@ for (const [what, args, message] of [
 ] as const) {
   it(`refuses ${what}`, (context) => assert.rejects(images(context, ...args), { message }));
 }
+
+it('builds both images on the base and under the tag that are given, and names them', async (context) => {
+  // This podman has every image, so that no parts are laid out.
+  const { folder, calls } = await shellPrograms(context, { podman: '', 'nats-server': 'echo v2.15.1' });
+  const env = { PATH: folder, THAW_CACHE: folder, THAW_WITHOUT_TENSORFLOW: '1' };
+  await writeFiles('/', { [cachedFfmpeg(env)]: '' });
+  replace(context, fs, 'cpSync', () => undefined);
+  const world = { ...capturedWorld({ cwd: folder, cacheDirectory: folder }), env };
+  await imagesCommand(world).parseAsync('build --with podman --base node:24 --tag v1 --json'.split(' '), {
+    from: 'user',
+  });
+  const names = ['localhost/thaw:v1', 'localhost/thaw-trainer:v1'];
+  assert.deepEqual(JSON.parse(world.written()), { images: names });
+  const called = await calls();
+  assert.deepEqual(
+    called.flatMap((call) => /^podman build .* --tag (\S+)/.exec(call)?.[1] ?? []),
+    names,
+  );
+  assert.ok(called.includes('podman image inspect --format {{.Id}} node:24'));
+  assert.match(world.complaints(), /^building thaw with podman …\nbuilt localhost\/thaw:v1 in \d{1,3}\.\d s\n/);
+});

@@ -7,6 +7,7 @@ import { writeFiles } from '../../../../test/support/fixtures/temporary-folder.t
 import { aPlayedCluster } from '../../cluster/testing/played-cluster.ts';
 import type { Answers } from '../../testing/played-kubectl.ts';
 import { k8sCommand } from './k8s.ts';
+import type { ClusterObject } from './manifests.ts';
 
 const revision = (number: string) => ({ 'deployment.kubernetes.io/revision': number });
 const isOperator = { 'app.kubernetes.io/name': 'thaw-operator' };
@@ -86,7 +87,14 @@ async function answered(context: TestContext, changes: Answers, ...args: string[
     calls.filter((call) => call.args.includes(verb)).flatMap(({ input }) => (input === '' ? [] : input));
   const inputs = { applied: inputsOf('apply'), removed: inputsOf('delete') };
   const deletions = calls.map((call) => call.args).filter(([verb]) => verb === 'delete');
-  return { world, inputs, applied: inputs.applied.flatMap(idsIn), removed: inputs.removed.flatMap(idsIn), deletions };
+  return {
+    world,
+    calls,
+    inputs,
+    applied: inputs.applied.flatMap(idsIn),
+    removed: inputs.removed.flatMap(idsIn),
+    deletions,
+  };
 }
 
 const complaint = (stderr: string) => new ThawError('ClusterFailed', stderr);
@@ -369,3 +377,46 @@ for (const [what, changes, args, removed, said] of [
     assert.match(world.written(), said);
   });
 } // biome-ignore format: a case a line
+
+for (const command of ['install', 'uninstall']) {
+  it(`speaks to no other cluster than that of --context to ${command}`, async (context) => {
+    const { calls } = await answered(context, {}, command, '--context', 'lab');
+    assert.deepEqual(new Set(calls.map(({ args }) => args[0])), new Set(['--context=lab']));
+  });
+}
+
+it('takes lease and key from the namespace of the operator, and its bindings from those of its list', async (context) => {
+  const account = { kind: 'ServiceAccount', metadata: { name: 'a', namespace: 'thaw-system' } };
+  const changes = {
+    kustomize: yaml(account, binding('thaw-system'), operator()),
+    'get --filename=-': list(account, ofList),
+  };
+  const { inputs, deletions } = await answered(context, changes, 'uninstall', '--jobs');
+  const removed: ClusterObject[] = JSON.parse(inputs.removed[0] ?? '').items;
+  assert.deepEqual(
+    removed.map(({ kind, metadata }) => `${kind} ${metadata.namespace}/${metadata.name}`),
+    [
+      'ServiceAccount thaw-system/a',
+      'Deployment thaw-system/thaw-operator',
+      'RoleBinding a/thaw-operator-of-thaw-system',
+      'RoleBinding b/thaw-operator-of-thaw-system',
+      'Lease thaw-system/thaw-operator',
+      'Secret thaw-system/thaw-operator-key',
+    ],
+  );
+  assert.deepEqual(
+    deletions.map((args) => args[3]),
+    ['--namespace=a', '--namespace=b', undefined],
+  );
+});
+
+it('leaves a binding that an operator elsewhere has too', async (context) => {
+  const subjects = ['thaw-system', 'ops'].map((namespace) => ({ namespace }));
+  const changes = { 'get --filename=-': list({ ...binding(''), subjects }, operator()) };
+  assert.deepEqual((await answered(context, changes, 'uninstall')).removed, goes.slice(1));
+});
+
+it("takes a team's operator away without a look into other namespaces", async (context) => {
+  const changes = { kustomize: yaml(operator()), 'get --filename=-': operator(), 'get deployments': forbidden };
+  assert.deepEqual((await answered(context, changes, 'uninstall')).removed, goes.slice(1));
+});

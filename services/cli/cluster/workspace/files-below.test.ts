@@ -1,0 +1,15 @@
+import assert from 'node:assert/strict';
+import { symlink } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { filesBelow } from './files-below.ts';
+
+test('links are passed over, and hidden files at every depth unless they are asked for', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { '.a/b': '', 'c/.d': '', 'c/e': '' });
+  for (const [name, target] of Object.entries({ folder: 'c', file: 'c/e' }))
+    await symlink(target, path.join(folder, name));
+  assert.deepEqual(await filesBelow(folder), ['c/e']);
+  assert.deepEqual((await filesBelow(folder, { withHidden: true })).sort(), ['.a/b', 'c/.d', 'c/e']);
+});

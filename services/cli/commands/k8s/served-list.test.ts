@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { isOperator } from './operators.ts';
+import { servedBy, serving } from './served-list.ts';
+
+function anOperator(...env: readonly object[]) {
+  const metadata = { name: 'thaw-operator', namespace: 'ops', labels: { 'app.kubernetes.io/name': 'thaw-operator' } };
+  const spec = {
+    replicas: 2,
+    template: { metadata, spec: { serviceAccountName: 'own', containers: [{ image: 'thaw:7', env }] } },
+  };
+  return { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec };
+}
+
+const only = (value: string) => ({ name: 'THAW_ONLY_NAMESPACE', value });
+
+it('an operator for a list is told of it, keeps all else, and has its role in each of these namespaces', () => {
+  const rights = { apiVersion: 'v1', roleRef: { name: 'thaw-operator' }, subjects: [{ namespace: 'ops' }] };
+  const binding = { ...rights, kind: 'ClusterRoleBinding', metadata: { name: 'thaw-operator' } };
+  const own = { name: 'THAW_LOG_LEVEL', value: 'debug' };
+  assert.deepEqual(serving([binding, anOperator(own)], ['a', 'b']), [
+    ...['a', 'b'].map((namespace) => ({
+      ...rights,
+      kind: 'RoleBinding',
+      metadata: { name: 'thaw-operator-of-ops', namespace },
+    })),
+    anOperator(own, only('a,b')),
+  ]);
+});
+
+it('an installed list is kept, unless the overlay has one of its own', () => {
+  const installed = [anOperator(only('a,b'))];
+  assert.deepEqual(
+    [servedBy(installed, [anOperator()]), servedBy(installed, [anOperator(only('c'))])],
+    [['a', 'b'], null],
+  );
+});
+
+it('another object with the label of the operator is none', () => {
+  assert.equal(isOperator({ ...anOperator(), kind: 'ServiceAccount' }), false);
+});
