@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { getEventListeners } from 'node:events';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -150,4 +151,21 @@ test('jobs that are made at once have a file each, which goes also where nothing
   );
   await assert.rejects(outer.next(), { message: 'no task' });
   assert.deepEqual(await readdir(cwd), []);
+});
+
+test('a run that ends without its last event throws what its command said, or that it said nothing', async (context) => {
+  for (const [script, message] of [
+    ["echo ' Killed ' >&2", 'Killed'],
+    ['echo >&2', 'the command ended without a word'],
+  ]) {
+    const options = await shellForThaw(context, `echo '{"kind":"x"}'\n${script}\nexit 1`);
+    await assert.rejects(eventsOf(run('a', options)), { code: 'Internal', message });
+  }
+});
+
+test('a command is told to end with its program, and leaves no listener on the signal', async (context) => {
+  const options = await shellForThaw(context, `printf '{\\n"ends": "%s"\\n}\\n' "$THAW_ENDS_WITH_STDIN"`);
+  const { signal } = new AbortController();
+  assert.deepEqual(await plan('a', { ...options, signal }), { ends: '1' });
+  assert.deepEqual(getEventListeners(signal, 'abort'), []);
 });

@@ -62,8 +62,10 @@ test('an unreadable sample is an answer, a busy model is asked again, and the re
     [500, { code: 'toString' }],
   ];
   const { model } = await aModel(context, () => replies.shift() ?? null);
+  const pauses = withoutPauses(context);
   const ask = () => model.predict({ text: '' });
   assert.deepEqual([await ask(), await ask()], [{ error: 'no picture' }, { label: 'cat' }]);
+  assert.deepEqual(pauses, [250]);
   await assert.rejects(ask(), { code: 'DataInvalid', message: 'too large' });
   await assert.rejects(ask(), { code: 'Internal', message: 'the model did not answer' });
   await model.close();
@@ -71,10 +73,11 @@ test('an unreadable sample is an answer, a busy model is asked again, and the re
 });
 
 test('more samples than are sent together are answered in their order, and the process has ended then', async (context) => {
-  const { options, isEnded } = await aServer(context, (body) => [200, JSON.parse(body)]);
+  const { options, isEnded, calls } = await aServer(context, (body) => [200, JSON.parse(body)]);
   const samples = Array.from({ length: 33 }, (_, i) => ({ text: String(i) }));
   assert.deepEqual(await predict('out/a', samples, options), samples);
   assert.ok(isEnded());
+  assert.match((await calls()).at(-1) ?? '', / --json$/, 'the largest sample is left to the command');
 });
 
 test('a process that ends before it names its address is an error', async (context) => {

@@ -3,8 +3,10 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { PassThrough } from 'node:stream';
 import { it } from 'node:test';
 import { compiledProgram } from '../../test/support/compiled-program.ts';
+import { keepOnWithoutReader } from './closed-output.ts';
 
 const main = await compiledProgram('cli');
 
@@ -43,4 +45,12 @@ it('fails when the output cannot be written', {
   const status = await new Promise<number | null>((resolve) => child.once('close', resolve));
   assert.equal(status, 1);
   assert.match(said, /^error \[StorageFailed\] the output could not be written: .*no space left/);
+});
+
+it('takes every error of the output for a failure, but for that of a closed pipe', () => {
+  const output = new PassThrough();
+  const failures: string[] = [];
+  keepOnWithoutReader(output as never, ({ code, message }) => failures.push(`${code} ${message}`));
+  for (const code of ['EPIPE', 'EIO']) output.emit('error', Object.assign(new Error(`write ${code}`), { code }));
+  assert.deepEqual(failures, ['StorageFailed the output could not be written: write EIO']);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { errorText } from './error-text.ts';
+import { asTyped, errorText } from './error-text.ts';
 
 it('says what the user can act on without a trace', () => {
   assert.equal(errorText(new ThawError('JobInvalid', 'line 3')), 'error [JobInvalid] line 3\n');
@@ -24,5 +24,9 @@ for (const defect of [new TypeError('x is undefined'), new ThawError('Internal',
     assert.equal(new Set(frames).size, frames.length);
   });
 }
+
+it('changes every command that a message suggests, and no other mention of Thaw', () => {
+  assert.equal(asTyped('thaw says: `thaw plan`, `thaw run`', './thaw'), 'thaw says: `./thaw plan`, `./thaw run`');
+});
 
 it('names what is thrown and no error', () => assert.equal(errorText('boom').split('\n')[0], 'error [Internal] boom'));

@@ -7,6 +7,7 @@ import { diskBlobStore } from '@thaw/coordinator/adapters/blob-store.ts';
 import { keptStages } from '@thaw/coordinator/adapters/kept-stages/kept-stages.ts';
 import { resultFile, stageFolder } from '@thaw/coordinator/adapters/kept-stages/stage-folder.ts';
 import { aPlan, aStage, Play } from '@thaw/coordinator/testing/builders.ts';
+import { writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { ageOf, ageText, byteCount } from '../cache/amounts.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { cacheCommand } from './cache.ts';
@@ -130,6 +131,17 @@ describe('thaw cache', () => {
       gone.map(({ name }) => name),
       ['sha256-dd.2e.part (unfinished)'],
     );
+  });
+
+  it('sums bytes up in JSON, and calls no kind kept of which something may go', async () => {
+    const cache = path.join(folder, 'cache');
+    await writeFiles(cache, { 'blobs/sha256-aa': 'old', 'blobs/sha256-bb.part': 'coming' });
+    await utimes(path.join(cache, 'blobs/sha256-aa'), 60, 60);
+    const old = { kind: 'blob', name: 'sha256:aa', bytes: 3, usedAt: '1970-01-01T00:01:00.000Z', isRemovable: true };
+    const { entries, ...listed } = JSON.parse(await run('ls', '--json'));
+    assert.deepEqual([listed, entries[1]], [{ folder: cache, bytes: 9 }, old]);
+    assert.match(await run('ls'), /^blob: 9 B\n/);
+    assert.deepEqual(JSON.parse(await run('gc', '--dry-run', '--json')), { dryRun: true, bytes: 3, removed: [old] });
   });
 
   it('counts a file that has two names once', async () => {

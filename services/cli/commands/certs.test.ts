@@ -53,6 +53,8 @@ it('leaves what is there, makes what is missing, and renews the roles alone when
   assert.deepEqual(changed(second, first).sort(), ['trainer-key.pem', 'trainer.pem']);
   assert.deepEqual(await certs(cwd, '.', '--renew'), { folder: cwd, made: [...roles], kept: ['ca'] });
   assert.equal(changed(await contents(cwd), second).length, 2 * roles.length);
+  const { ca = '', cert = '' } = (await readCertificates(cwd, 'trainer')) ?? {};
+  assert.ok(new X509Certificate(cert).verify(new X509Certificate(ca).publicKey), 'the same authority has signed it');
 });
 
 it('does not sign by half of an authority, nor begin a second one beside it', async (context) => {
@@ -60,6 +62,8 @@ it('does not sign by half of an authority, nor begin a second one beside it', as
   await certs(cwd, '.');
   await rm(certificateFiles(cwd, 'ca').key);
   await assert.rejects(certs(cwd, '.'), { code: 'SetupMissing', message: /found .*ca\.pem, but no .*ca-key\.pem/ });
+  await rm(certificateFiles(cwd, 'ca').cert);
+  assert.deepEqual((await certs(cwd, '.')).made, all, 'a new authority keeps nothing that the old one has signed');
 });
 
 it('names the file that a role lacks', async (context) => {

@@ -81,6 +81,9 @@ it('has what a run that failed has left, without secrets, and names what is miss
   assert.match(why.get('logs/trainer-0.jsonl') ?? '', /is a link, or lies behind one; it is not followed/);
   assert.equal(why.get('metrics/coordinator.txt'), `nobody serves them at ${hangingUp}: fetch failed`);
   assert.match(world.complaints(), /^without report\.json: /m);
+  const names = 'doctor.json events.jsonl generations.jsonl job-resolved.json job.yaml logs/coordinator.jsonl';
+  assert.equal([...files.keys()].sort().join(' '), `${names} missing.json status.json versions.json`);
+  assert.equal(world.written(), 'it.zip: 9 files\n');
 });
 
 it('has the status of a run under way, and replaces no file', async (context) => {
@@ -88,8 +91,21 @@ it('has the status of a run under way, and replaces no file', async (context) =>
   const { out } = await serveRun(context, world.cwd);
   await leaveFiles(out, await serveMetrics(context));
   const files = await bundle(world);
-  const status = JSON.parse(files.get('status.json') ?? '') as { running: boolean; state: string };
-  assert.deepEqual([status.running, status.state], [true, 'Training']);
+  const status = JSON.parse(files.get('status.json') ?? '');
+  assert.deepEqual([status.running, status.state, status.mark.uid], [true, 'Training', '01TEST']);
   await assert.rejects(bundle(world), { code: 'StorageFailed', message: /it\.zip: it is there already/ });
   assert.deepEqual((await readdir(world.cwd)).sort(), ['it.zip', 'out']);
+});
+
+it('names the archive after the job, as far as a name may go, and says why it cannot be written', async (context) => {
+  const world = await aWorld(context);
+  const mark = { uid: '01TEST', name: 'n'.repeat(253), jobDigest: 'sha256:0', pid: null, state: 'Failed' };
+  await writeMark(path.join(world.cwd, 'out'), mark);
+  const write = (...args: string[]) => debugCommand(world).parseAsync(['bundle', 'out', ...args], { from: 'user' });
+  await write();
+  assert.deepEqual((await readdir(world.cwd)).sort(), [`${'n'.repeat(200)}-debug.zip`, 'out']);
+  await assert.rejects(write('-o', 'gone/it.zip'), {
+    code: 'StorageFailed',
+    message: /^cannot write gone\/it\.zip: ENOENT/,
+  });
 });

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { cp, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import type { Evaluation } from '../results/evaluation.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
@@ -131,4 +132,25 @@ it('names twenty samples that cannot be decoded in the order of their names, and
     ...ids.slice(0, 20).map((id) => `${id} cannot be decoded: torn`),
     'and 3 more',
   ]);
+});
+
+it('opens the model with the temperature, the views and the loss of its result', async (context) => {
+  const cwd = await temporaryFolder(context);
+  await cp(path.join(folder, 'job/out'), cwd, { recursive: true });
+  const report = JSON.parse(await readFile(path.join(cwd, 'report.json'), 'utf8'));
+  const testViews = { clips: 2, crops: 3 };
+  await writeFiles(cwd, {
+    'report.json': JSON.stringify({ ...report, testViews }),
+    'calibration.json': '{"version": 1, "temperature": 1.5, "samples": 9}',
+  });
+  const opened: unknown[] = [];
+  scriptedModels(context, {
+    open({ model: { task, temperature, testViews, loss, engine } }) {
+      opened.push([task, temperature, testViews, loss, engine]);
+      throw new Error('opened');
+    },
+  });
+  for (const command of [evaluateCommand, predictCommand])
+    await assert.rejects(run(command, cwd, 'all-torn'), /opened/);
+  assert.deepEqual(opened, Array(2).fill(['imageClassification', 1.5, testViews, report.loss, 'cpu']));
 });

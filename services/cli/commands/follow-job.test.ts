@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
 import type { JobEnd } from '@thaw/common/results/phase.ts';
 import { startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
@@ -222,4 +223,41 @@ it('tells the coordinator of a trainer that has ended', async (context) => {
   exit();
   await followed;
   assert.equal(told[0], 'trainer-0 7 ended with exit code 0');
+});
+
+it('goes back to the number of trainers that it began with once the advice is no longer followed', async (context) => {
+  const asked: number[] = [];
+  const address = await aCoordinator(context, {
+    status: () => ({
+      state: 'Training',
+      trainersAsked: asked[0] ?? 2,
+      progress: { stage: asked.length },
+      advice: { trainers: 3 },
+    }),
+    ended: () => asked.length > 1,
+    scale(replicas) {
+      if (asked.push(replicas) === 2) coordinator.exit();
+      return null;
+    },
+  });
+  const changes = { isAutoscaled: (stage: number) => stage === 0, trainers: { wanted: 2, min: 1 } };
+  const { coordinator, followed } = await follow(context, address, changes);
+  await followed;
+  assert.deepEqual(asked, [3, 2]);
+});
+
+it('waits for the last word of a coordinator whose job is over, though its broker is lost', async (context) => {
+  withoutPauses(context);
+  const { child, exit } = aProcess('nats-server');
+  const address = await aCoordinator(context, { status: () => ({ state: 'Succeeded' }), ended: () => true });
+  const endLater = async (): Promise<void> => {
+    for (let i = 0; i < 5; i++) await turn();
+    coordinator.exit();
+  };
+  const warn = (message: string) => void (message.endsWith('in a row') && endLater());
+  const view = { update: exit, warn } as unknown as RunView;
+  const jobEnd = () => (coordinator.child.exit ? succeeded : null);
+  const following = await follow(context, address, { view }, { broker: { child, ready: Promise.resolve() }, jobEnd });
+  const coordinator: ReturnType<typeof aProcess> = following.coordinator;
+  assert.deepEqual((await following.followed).jobEnd, succeeded);
 });

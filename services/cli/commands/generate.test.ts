@@ -6,6 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { textChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
+import { watchScratch } from '../testing/scratch-folders.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { writeTextResult } from '../testing/text-results.ts';
 import { evaluateCommand } from './evaluate.ts';
@@ -173,4 +174,13 @@ it('is not sent to thaw predict by thaw label', async () => {
   const command = labelCommand(capturedWorld({ cwd: folder, cacheDirectory: folder }));
   const message = /^out: found a model of languageModeling; expected .* or names in texts$/;
   await assert.rejects(command.parseAsync(['out', 'texts', '--to', 'new'], { from: 'user' }), { message });
+});
+
+it('is not measured on texts that fill no row, and no rows are left behind', async (context) => {
+  const left = watchScratch(context);
+  await writeFile(path.join(folder, 'short.txt'), 'Hi');
+  const command = evaluateCommand(capturedWorld({ cwd: folder, cacheDirectory: path.join(folder, 'cache') }));
+  const message = /^DATA: the texts that can be read do not fill one row of 16 tokens/;
+  await assert.rejects(command.parseAsync(['out', 'short.txt', '--engine', 'cpu'], { from: 'user' }), { message });
+  assert.deepEqual(left(), []);
 });

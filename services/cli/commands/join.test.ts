@@ -90,7 +90,7 @@ for (const [what, events, said] of [
   it(`ends its trainer with the run, and says ${what}`, async (context) => {
     const lines = events.map((event, i) => JSON.stringify({ sequence: i + 1, ...event }));
     const started = scriptedPrograms(context, () => undefined);
-    const { world, join, address } = await aRun(context, {
+    const { world, join, address, pauses } = await aRun(context, {
       status: () => ({ name: 'digits', state: started.length > 0 ? 'Succeeded' : 'Training', message: 'all done' }),
       events: () => ({ lines, next: lines.length }),
       ended: () => true,
@@ -98,6 +98,7 @@ for (const [what, events, said] of [
     await join(address);
     const end = `digits is over for ${name}: succeeded, all done`;
     assert.deepEqual(world.written().split('\n').slice(1, -1), [...said, end]);
+    assert.deepEqual(pauses, [3000, 3000], 'it gets time to end by itself, and then to heed the signal');
     assert.deepEqual([started.map(({ child }) => child.signal), world.status()], [['SIGTERM'], 0]);
   });
 }

@@ -3,9 +3,11 @@ import { chmod, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { madeDecoders, writeMadeResult } from '../../../test/support/fixtures/made-decoders.ts';
-import { writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
+import { checkText } from '../checking/check-text.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import type { RunView } from '../view/run-view.ts';
 import { checkCommand, checkedEnding } from './model-check.ts';
@@ -93,12 +95,20 @@ it('takes nothing from a run whose check cannot be made', async (context) => {
   const world = worldWith('none');
   const ending = await checkedEnding(world, out, await successOf(world, out), {} as RunView);
   assert.ok(ending.kind === 'succeeded');
-  assert.deepEqual(
-    ending.checked?.checks.map(({ outcome }) => outcome),
-    ['unchecked', 'unchecked'],
+  const said = ending.checked?.checks.map((check) => checkText(check, 'later')).join('\n');
+  assert.match(
+    said ?? '',
+    /^safetensors in transformers was not checked: \S+questions\.json .*\ngguf in llama\.cpp was not checked: /,
   );
   await rm(path.join(out, 'questions.json'));
   await assert.rejects(checkCommand(world).parseAsync(['out'], { from: 'user' }), {
     message: /^out: found no questions\.json/,
   });
+});
+
+it('checks nothing of a run that has not succeeded, though its folder has exports', async (context) => {
+  const out = await temporaryFolder(context);
+  await writeFiles('/', { [resultFiles(out).questions]: '', [resultFiles(out).gguf]: '' });
+  const ending = { kind: 'cancelled', kept: '' } as const;
+  assert.deepEqual(await checkedEnding(worldWith('none'), out, ending, {} as RunView), ending);
 });

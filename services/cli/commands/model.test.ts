@@ -130,6 +130,20 @@ describe('thaw model inspect', () => {
     assert.doesNotMatch(await inspect('tiny'), /backbone\//);
   });
 
+  it('takes the size of a builtin, and the frames of clips', async () => {
+    assert.deepEqual((await inspected('builtin:vgg16', '--size', '64')).inputShape, [64, 64, 3]);
+    assert.deepEqual((await inspected('tiny', '--frames', '4')).inputShape, [4, 24, 24, 3]);
+  });
+
+  it('is as wide as a terminal, and gives a pipe 80 columns', async () => {
+    for (const isTTY of [true, false]) {
+      const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
+      Object.assign(world.stdout, { isTTY, columns: 40 });
+      await modelCommand(world).parseAsync(['inspect', 'tiny'], { from: 'user' });
+      assert.equal(/^blocks up to .{28}/m.test(world.written()), !isTTY);
+    }
+  });
+
   it('takes the size of a model that leaves it open', async () => {
     const { input, layers } = await inspected('open.json', '--size', '64');
     assert.deepEqual([input, layers.at(-1)?.outputShape], [{ height: 64, width: 64 }, [32, 32, 3]]);

@@ -1,8 +1,19 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
+import { Command } from 'commander';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { dialledAddress, fieldsOf, listenAddress, origins, readJobText, scoreNumber, wholeNumber } from './options.ts';
+import {
+  addFieldOptions,
+  asSource,
+  dialledAddress,
+  fieldsOf,
+  listenAddress,
+  origins,
+  readJobText,
+  scoreNumber,
+  wholeNumber,
+} from './options.ts';
 
 const misunderstood = { code: 'commander.invalidArgument' };
 
@@ -65,4 +76,14 @@ test('a job file that is an archive is named without a line, and with a remedy',
   await writeFiles(folder, { 'job.zip': 'PK\x03\x04' });
   const message = /job\.zip: found a ZIP archive; expected a job file \(YAML\) saved as UTF-8; unpack/;
   await assert.rejects(readJobText(path.join(folder, 'job.zip')), { code: 'JobInvalid', message });
+});
+
+test('a source has a scheme of two letters or more, and anything else is a path', () => {
+  const typed = ['s3://a/b', 'hf:a/b', 'c:/nets', 'nets/a:b'];
+  assert.deepEqual(typed.map(asSource), ['s3://a/b', 'hf:a/b', 'file:c:/nets', 'file:nets/a:b']);
+});
+
+test('fields are set in the order in which they were typed', () => {
+  const command = addFieldOptions(new Command()).parse(['--set', 'a=1', '--set', 'a=2'], { from: 'user' });
+  assert.deepEqual(command.opts(), { set: ['a=1', 'a=2'] });
 });

@@ -123,6 +123,11 @@ it('has a row for what only some jobs have: test views, long videos, clips, rank
     [{ data: { ...plain.data, windows } }, 'videos  3:20 in all, seen as 100 clips of 2.0 s; a sample is 16 of them in a row\n'],
     [{ data: { ...plain.data, pace: { ofSample: 96, unit: 'tokens' } } }, ' test rows of 96 tokens, 8 shards\n'],
     [{ clips: [clip(8, 200, 1), clip(16, 200, 2), clip(8, 400, 3)] }, 'clips   8 frames of 200 x 100, each clip 1.0 s of a trainer; 2.0 s with 16 frames, 3.0 s with 400 x 100 pixels\n'],
+    [{ data: { ...plain.data, samples: { train: 7, validation: 5, test: 3 } } }, ' 7 train / 5 validation / 3 test, 8 shards\n'],
+    [staged({ trainableParameters: 30, frozenParameters: 70 }), 'parameters   30 trainable, 70 frozen\n'],
+    [staged({ optimizer: 'sgd', learningRate: 0.5 }), 'optimizer    sgd, learning rate 0.5\n'],
+    [staged({ boundary: ['a', 'b'], boundaryBytesPerSample: 3000 }), 'boundary     a, b: 3.0 kB a row, computed once\n'],
+    [staged({ trainerBytesAtMin: 9000 }), 'memory       about 9.0 kB in one trainer at trainers.min\n'],
     [{ nextBlocks: ['head/**', 'last(1)'] }, 'trains last(1) too reads all videos again, unless this one has trainers.cache.alsoFor: [["head/**", "last(1)"]]\n'],
     [{ seconds: 90, clips: [clip(8, 200, 1)] }, 'were trained before\n        decoding comes on top,'],
     [{ seconds: null, clips: [clip(8, 200, 1)], warnings: ['few clips'] }, ' of disk\nwarning: few clips\n'],
@@ -143,3 +148,11 @@ it('has a row for what only some jobs have: test views, long videos, clips, rank
     assert.ok(!printedPlan(plain, 'row').includes(row), row);
   }
 }); // biome-ignore format: a table
+
+it('plans for the trainers and the fields that the command names', async () => {
+  const flags = ['--trainers', '3', '--epochs', '6', '--set', 'data.shards=4', '--json'];
+  const found = JSON.parse(
+    await plan({ train: { schedule: { stages: stages.slice(0, 1) } } }, ...flags),
+  ) as PlanSummary;
+  assert.deepEqual([found.trainers, found.stages[0]?.epochsMax, found.data.shards], [3, 6, 4]);
+});

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
+import { shapeChanges, writeShapes } from '../../../test/support/fixtures/tiny-shapes.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
+import { watchScratch } from '../testing/scratch-folders.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { predictCommand } from './predict.ts';
 
@@ -143,4 +145,30 @@ it('fits its table into a terminal, and gives a pipe every name whole', async (c
     await predictCommand(world).parseAsync(['job/out', name, '--top', '1', '--engine', 'cpu'], { from: 'user' });
     assert.deepEqual([world.written().includes(name), /.{41}/.test(world.written())], [!isTTY, !isTTY]);
   }
+});
+
+it('says how to see less sure objects where a detector has found none, and leaves no folder', async (context) => {
+  const write = (place: string) => writeShapes(place, 10);
+  const changes = {
+    spec: {
+      ...shapeChanges('objectDetection'),
+      train: { schedule: { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1 }] } },
+    },
+  };
+  const { prepared } = await writeTinyResult(path.join(folder, 'boxes'), {
+    formats: ['safetensors'],
+    images: { perClass: 0 },
+    changes,
+    write,
+  });
+  const { layers, output } = prepared.graph;
+  const size = layers.find((layer) => layer.path === output)?.outputShape.reduce((product, side) => product * side);
+  scriptedModels(context, {
+    predict: () => ({ predictions: [{ kind: 'predicted', outputs: new Float32Array(size ?? 0) }] }),
+  });
+  const left = watchScratch(context);
+  const world = await predict('boxes/out', 'boxes/shapes/000.png', '--score', '0.9', '--draw', 'drawn');
+  assert.match(world.written(), /\nboxes\/shapes\/000\.png +\(nothing\)\n$/);
+  assert.equal(world.complaints(), 'nothing has a score of 0.9 or more; --score 0.1 shows what is less sure\n');
+  assert.deepEqual([await readdir(path.join(folder, 'drawn')), left()], [['000.png'], []]);
 });

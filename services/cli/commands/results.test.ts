@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -58,7 +59,7 @@ async function aCluster(context: TestContext, stored: Readonly<Record<string, st
     return world.written();
   };
   const claims = () => calls.flatMap(({ asked }) => /^get persistentvolumeclaims (\S+)/.exec(asked)?.[1] ?? []);
-  return { cwd, results, claims };
+  return { cwd, root, results, claims };
 }
 
 test('a result is listed as stopped where the cluster knows that its job is not under way', async (context) => {
@@ -119,4 +120,23 @@ test('the result of a sweep is that of its best trial, once it is over', async (
   const { results } = await aCluster(context, { 'rates-3': 'Succeeded' }, { 'get finetunesweeps': sweeps });
   await assert.rejects(results('rates'), { message: /^the sweep rates has no result; `thaw status rates --kube`/ });
   assert.match(await results('rates'), /^rates-3 succeeded/);
+});
+
+test('blobs come only where they are asked for, and into the copy that is there', async (context) => {
+  const { cwd, root, results } = await aCluster(context, { digits: 'Failed' });
+  await writeFiles(resultFiles(path.join(root, 'jobs/team/digits')).blobs, { state: 'trained' });
+  const state = path.join(resultFiles(path.join(cwd, 'out/digits')).blobs, 'state');
+  await results('digits');
+  assert.equal(existsSync(state), false);
+  await results('digits', '--blobs');
+  assert.equal(existsSync(state), true);
+});
+
+test('a result that is to be deleted and is not there leads to the others', async (context) => {
+  const { results } = await aCluster(context, { digits: 'Failed' }, { 'get deployments': '' });
+  await assert.rejects(results('digist', '--delete'), { message: 'found no result of digist there; is digits meant?' });
+  for (const other of ['--out=a', '--overwrite', '--blobs']) {
+    await assert.rejects(results('digits', '--delete', other), { code: 'commander.conflictingOption' });
+  }
+  assert.equal(await results('digits', '--delete'), 'deleted the result of digits\n');
 });

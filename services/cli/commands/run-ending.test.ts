@@ -151,6 +151,8 @@ test('a run is cancelled where its coordinator says so, or its user has asked, w
     kind: 'cancelled',
     kept: 'Nothing was written.',
   });
+  const asked = { ...run, stopping: { asked: true } } as Run;
+  assert.equal(endingOfError(asked, new ThawError('BrokerLost', '')).kind, 'cancelled');
 });
 
 const advice = { reason: 'it helps', set: ['train.seed=3', 'train.l2=0.1'] };

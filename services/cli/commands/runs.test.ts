@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -58,6 +58,8 @@ test('lists the runs of a folder, the newest first, with what sets them apart', 
       ['first', 'Succeeded', { 'train.seed': 1 }, null],
     ],
   );
+  const { birthtimeMs } = await stat(resultFiles(path.join(folder, 'out/first')).givenJob);
+  assert.equal(listed[1]?.begunAt, new Date(birthtimeMs).toISOString());
   const tests = listed.map(({ test: measured }) => measured as { readonly accuracy: number } | null);
   assert.deepEqual(
     tests.map((measured) => measured?.accuracy),

@@ -7,6 +7,7 @@ import { scaleCommand } from './steer.ts';
 
 for (const [state, to, said] of [
   ['Training', '8', 'from 2 trainers to 8'],
+  ['Training', '2', 'it has 2 trainers already'],
   ['Training', '9', 'has 2 trainers; there is work for 8 now'],
   ['Suspended', '3', 'goes on with 3 trainers when it is resumed'],
 ] as const) {
@@ -18,3 +19,11 @@ for (const [state, to, said] of [
     assert.deepEqual([world.written(), asked], [`digits: ${said}\n`, [`scale: ${to}`]]);
   });
 }
+
+it('says in JSON which run goes from how many trainers to how many', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const { out } = await serveRun(context, cwd);
+  const world = capturedWorld({ cwd, cacheDirectory: cwd });
+  await scaleCommand(world).parseAsync(['out', '5', '--json'], { from: 'user' });
+  assert.deepEqual(JSON.parse(world.written()), { out, name: 'digits', from: 2, to: 5 });
+});

@@ -149,3 +149,8 @@ it('hands the pods of a cluster the options that were given, and no defaults', a
   assert.deepEqual(await commandOf(...given), [...plain, ...given]);
   await assert.rejects(commandOf('--pvc', 'other'), { message: /^found no PersistentVolumeClaim other there/ });
 });
+
+it('listens on loopback alone, and answers no web page of another origin, unless it is told to', () => {
+  const { listen, allowOrigin, bodyMegabytes } = serveCommand(aWorld()).opts();
+  assert.deepEqual([listen, allowOrigin, bodyMegabytes], ['127.0.0.1:8080', [], 64]);
+});

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { startGrpcServer } from '@thaw/coordinator/adapters/grpc-server.ts';
 import { writeGivenJob } from '@thaw/coordinator/output/given-job.ts';
@@ -21,7 +22,7 @@ async function refuse({ say }: PlayedProcess): Promise<void> {
 }
 
 async function aMachine(context: TestContext, spec: object = {}, coordinate = refuse) {
-  const { env, started } = await playProcesses(context, coordinate);
+  const { env, started, stopped } = await playProcesses(context, coordinate);
   const cwd = await temporaryFolder(context);
   await writeFiles(cwd, { 'job.yaml': aTinyJob({ spec }) });
   const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), env };
@@ -30,7 +31,7 @@ async function aMachine(context: TestContext, spec: object = {}, coordinate = re
     await runCommand(world).parseAsync([...args, '--json'], { from: 'user' });
     return started.findLast(({ name }) => name === 'coordinator')?.env ?? {};
   };
-  return { cwd, world, run, started };
+  return { cwd, world, run, started, stopped };
 }
 
 it('tells the coordinator its files from the root, and since when stages are trained again', async (context) => {
@@ -106,8 +107,47 @@ for (const [what, trainers, args, first, scaled] of [
       await told();
       say({ ready: true, grpcPort: server.port, pageAddress: `127.0.0.1:${server.port}` });
     });
+    const underWay = context.mock.method(world, 'underWay');
     await run('job.yaml', ...args);
     assert.deepEqual([started.filter(({ name }) => name.startsWith('trainer-')).length, asked], [first, scaled]);
     assert.match(world.complaints(), /^stopping: storing what was trained; /m);
+    assert.equal(underWay.mock.callCount(), 1);
   });
 }
+
+it('hands its options to the coordinator and the threads of the job to trainers, and ends both after a refusal', async (context) => {
+  const { run, started, stopped } = await aMachine(context, { trainers: { threads: 3 } });
+  const args = '--overwrite --trainers 1 --set train.seed=2 --listen 127.0.0.1:7100 --insecure-plaintext'.split(' ');
+  const { THAW_JOB_OVERRIDES = '', THAW_LISTEN, THAW_INSECURE_PLAINTEXT } = await run('job.yaml', ...args);
+  assert.deepEqual(JSON.parse(THAW_JOB_OVERRIDES), {
+    trainers: 1,
+    overwrite: true,
+    fresh: 0,
+    resume: false,
+    finish: false,
+    set: ['train.seed=2'],
+  });
+  assert.deepEqual([THAW_LISTEN, THAW_INSECURE_PLAINTEXT], ['127.0.0.1:7100', '1']);
+  assert.deepEqual([started[1]?.env.THAW_THREADS_AHEAD, stopped], ['3', ['trainer-0', 'coordinator']]);
+});
+
+it('tells the coordinator to finish the run that it takes up, on loopback where no address is named', async (context) => {
+  const { cwd, run } = await aMachine(context);
+  const given = { jobText: aTinyJob(), fileName: 'job.yaml', baseDir: cwd };
+  await writeGivenJob(path.join(cwd, 'out'), given, aPreparedJob({ stages: [aStage()] }));
+  await writeFiles(cwd, { 'out/events.jsonl': '{"kind":"epochEvaluated"}\n' });
+  const { THAW_JOB_OVERRIDES = '', THAW_LISTEN } = await run('--resume', 'out', '--finish');
+  assert.deepEqual(JSON.parse(THAW_JOB_OVERRIDES), { overwrite: false, fresh: 0, resume: true, finish: true });
+  assert.equal(THAW_LISTEN, '127.0.0.1:0');
+});
+
+it('ends its processes at once at the second Ctrl-C', async (context) => {
+  let atOnce: readonly string[] = [];
+  const machine = await aMachine(context, {}, async () => {
+    await turn();
+    for (let i = 0; i < 2; i++) process.emit('SIGINT', 'SIGINT');
+    atOnce = [...machine.stopped];
+  });
+  await machine.run('job.yaml');
+  assert.deepEqual(atOnce, ['coordinator', 'trainer-0']);
+});

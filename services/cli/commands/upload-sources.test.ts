@@ -9,6 +9,7 @@ import { playCluster } from '../cluster/testing/played-cluster.ts';
 import { aSweepFile } from '../sweep/testing/stored-sweep.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { workspaceAnswers } from '../testing/played-kubectl.ts';
+import { watchScratch } from '../testing/scratch-folders.ts';
 import { uploadCommand } from './upload.ts';
 
 /** A job beside two pictures, whose model is the result of another job on the cluster. */
@@ -64,4 +65,15 @@ it('sends the old task, and leaves an example to the cluster that it does not kn
   const world = await upload('job.yaml');
   assert.match(world.written(), /^images: 2 of 2 files sent/);
   assert.match(world.complaints(), /^warning: the cluster has to make its example by itself: .*"unheard"/);
+});
+
+it("reads a list by the job's own columns, fills the job's own claim, and leaves no folder here", async (context) => {
+  const data = { source: 'file:list.csv', columns: { path: 'shot', label: 'beast' } };
+  const { cwd, upload } = await aJob(context, { data, workspace: { pvc: 'mine' } });
+  await writeFiles(cwd, {
+    'project/list.csv': 'path,shot,beast\nnone,images/cat/1.png,cat\nnone,images/dog/2.png,dog\n',
+  });
+  const left = watchScratch(context);
+  assert.match((await upload('job.yaml')).written(), /^list\.csv: 3 of 3 files sent, .*\ntiny: .* in pvc\/mine\n$/);
+  assert.deepEqual(left(), []);
 });

@@ -38,3 +38,10 @@ test('--syntax opens neither model nor data of a sweep, and finds mistakes in it
   assert.equal(await withData('source'), 'seeds.yaml: valid: seeds, a sweep; model and data were not opened\n');
   await assert.rejects(withData('sorce'), { code: 'JobInvalid' });
 });
+
+test('the paths of a job begin at its file, and each set is counted by itself', async () => {
+  const world = capturedWorld({ cwd: path.join(cwd, 'images'), cacheDirectory: path.join(cwd, 'cache') });
+  const split = 'data.split={train: 0.5, validation: 0.3, test: 0.2}';
+  await validateCommand(world).parseAsync(['../job.yaml', '--set', split], { from: 'user' });
+  assert.match(world.written(), /^\.\.\/job\.yaml: valid: .*, 10 train \/ 6 validation \/ 4 test samples, /);
+});

@@ -5,11 +5,13 @@ import path from 'node:path';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { exampleNetwork } from '@thaw/fetching/packages/shipped.ts';
 import { makeHollowEngine } from '../../../test/support/fixtures/hollow-engine.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { ownCache } from '../../../test/support/own-cache.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
+import { requireCuda } from './prepare-file.ts';
 import { validateCommand } from './validate.ts';
 
 const folder = await mkdtemp(path.join(tmpdir(), 'thaw-validate-'));
@@ -121,4 +123,10 @@ test('a GPU is not for an engine that computes on the processor alone', async (c
         /^ThawError\(EngineUnavailable\): gpu\.yaml:\d+:\d+: spec\.trainers\.gpus: found 1, and .*processor alone/,
       );
   }
+});
+
+test('a job without a GPU is for an engine that computes on the processor alone', async (context) => {
+  const env = { THAW_CACHE: await temporaryFolder(context) };
+  await makeHollowEngine(env, { hasCuda: false });
+  assert.doesNotThrow(() => requireCuda(parseJobFile(digits, 'job.yaml'), env));
 });

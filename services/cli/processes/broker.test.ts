@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
+import { chmod, mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -135,3 +135,13 @@ it('a broker that says no port is ended after a while', async (context) => {
 
 it('no broker starts where set-up has none', () =>
   assert.rejects(startBroker({ ...options(), env: { THAW_CACHE: folder } }), { code: 'SetupMissing' }));
+
+it('a second broker in a folder writes its settings for the owner alone again, and leaves no note of its port', async (context) => {
+  const { start, directory } = await played(context, {});
+  const { urls } = await start();
+  assert.match(urls.trainer, /:[\w-]{32}@/, 'a password has 24 bytes');
+  await chmod(path.join(directory, 'nats.conf'), 0o644);
+  assert.deepEqual((await start()).urls, urls);
+  assert.equal((await stat(path.join(directory, 'nats.conf'))).mode & 0o777, 0o600);
+  assert.deepEqual((await readdir(directory)).sort(), ['nats.conf', 'passwords.json']);
+});

@@ -11,6 +11,7 @@ import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { programsOnPath } from '../../setup/testing/shell-programs.ts';
 import type { Child } from './child.ts';
+import { withLargePages } from './large-pages.ts';
 import { type LocalRunOptions, startLocalRun, stopInOrder } from './local-run.ts';
 import { needParts } from './needed-parts.ts';
 import { watchSignals } from './signals.ts';
@@ -98,12 +99,14 @@ test('a broker that is started again has the port and the passwords that its cli
 });
 
 test('a trainer that waits is sent to the coordinator once, and a later one has less memory', async (context) => {
-  const { start, started, newest } = await aLauncher(context, { engine: 'tensorflow', threads: 3 });
+  const { start, started, newest, children, out } = await aLauncher(context, { engine: 'tensorflow', threads: 3 });
   const run = await start();
+  const copied = context.mock.method(children[1] as Child, 'copyStderr');
   const trainers = () => started.map(({ name }) => name).filter((name) => name.startsWith('trainer-'));
   run.startTrainer('trainer-0');
   assert.deepEqual(trainers(), ['trainer-0']);
   assert.deepEqual(await newest('trainer-0').told(), { THAW_COORDINATOR: '127.0.0.1:7100', THAW_TOKEN: 'secret' });
+  assert.deepEqual(copied.mock.calls[0]?.arguments, [path.join(resultFiles(out).logs, 'trainer-0.stderr.log')]);
   for (const name of ['trainer-0', 'trainer-3']) run.startTrainer(name);
   assert.deepEqual(trainers(), ['trainer-0', 'trainer-0', 'trainer-3']);
   const [first, fourth] = [newest('trainer-0').env, newest('trainer-3').env];
@@ -234,4 +237,19 @@ test('the first signal asks for an end, each later one insists, and under nohup 
   assert.deepEqual(afterFirst, [true, false, 0]);
   assert.deepEqual([await usual.requested, await underNohup.requested, insisted], ['SIGHUP', 'SIGINT', 1]);
   assert.equal(process.listenerCount('SIGHUP'), before);
+});
+
+test('a coordinator that takes over finishes the run too, and no memory setting replaces that of the user', async (context) => {
+  const { start, newest } = await aLauncher(context, { finish: true, env: { MALLOC_ARENA_MAX: '4' } });
+  await (await (await start()).startCoordinator()).ready;
+  assert.deepEqual(overridesOf(newest('coordinator')), { fresh: 5, finish: true, takeOver: true });
+  assertVariables(newest('coordinator'), { MALLOC_ARENA_MAX: '4' });
+  assertVariables(newest('trainer-0'), withLargePages({}));
+});
+
+test('the first trainers have equal shares of the memory for features', async (context) => {
+  pretendMachine(context, { processors: 2, memoryBytes: 1e9 });
+  const { start, newest } = await aLauncher(context, { trainers: 2 });
+  await start();
+  for (const name of ['trainer-0', 'trainer-1']) assertVariables(newest(name), { THAW_FEATURE_BYTES: '200000000' });
 });

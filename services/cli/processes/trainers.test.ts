@@ -282,3 +282,41 @@ for (const state of ['Exporting', 'Succeeded', 'Failed', 'Cancelled']) {
     assert.deepEqual(run.children, []);
   });
 }
+
+it('does not take a trainer for ready that has only joined', async (context) => {
+  const run = keeping(context, 1);
+  await run.kill('trainer-0');
+  run.says('Training', 1, begun, joined(run.children[1]?.pid ?? 0));
+  run.pass(60_000);
+  await run.kill('trainer-0');
+  assert.deepEqual(run.waits(), [1000]);
+});
+
+it('does not hold a refusal against a later process when the coordinator repeats its events', async (context) => {
+  const run = keeping(context, 1);
+  const refused = { kind: 'trainerRefused', trainer: 'trainer-1', code: 'EngineClassMismatch', message: 'other bits' };
+  run.says('Training', 1, refused);
+  run.says('Training', 2, begun);
+  run.trainers.update(overTheWire({ events: [JSON.stringify({ sequence: 1, ...refused })] }));
+  await run.kill('trainer-1');
+  assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
+});
+
+it('cancels the start with the highest number where fewer are wanted, and only that one', async (context) => {
+  const run = keeping(context, 2);
+  for (const name of ['trainer-0', 'trainer-0', 'trainer-1', 'trainer-1']) await run.kill(name);
+  run.says('Training', 1, begun);
+  run.elapse();
+  assert.deepEqual(run.living(), ['trainer-0']);
+  run.says('Training', 2);
+  assert.deepEqual(run.living(), ['trainer-0', 'trainer-1']);
+});
+
+it('cannot go on where one gives up before the coordinator has said anything', async (context) => {
+  const run = keeping(context, 2, (name) => (name === 'trainer-1' ? outOfMemory : stays));
+  await run.children[1]?.exited;
+  assert.deepEqual(
+    run.lost.map(({ child }) => child.name),
+    ['trainer-1'],
+  );
+});
