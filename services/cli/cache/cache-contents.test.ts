@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { symlink, utimes } from 'node:fs/promises';
+import { readdir, symlink, utimes } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { cutFolder } from '@thaw/datasets/cutting/kept-cuts.ts';
@@ -83,4 +83,14 @@ it('removes what runs have left by its age, and what was brought only with every
   assert.deepEqual(old.map(({ kind }) => kind).sort(), left);
   await contents.remove(allOfThaw(contents));
   assert.deepEqual((await readCache(folder, now)).entries, []);
+});
+
+it('has one entry for all fetched samples, as new as the newest, and removes all of them with it', async (context) => {
+  const folder = await aCache(context, { 'samples/v1/a': 2, 'samples/v1/b': 5, 'samples/v1/c': 3 });
+  const { entries, remove } = await readCache(folder, 0);
+  assert.deepEqual(entries, [
+    { kind: 'samples', name: 'sent by coordinators', bytes: 10, usedAt: 5000, isRemovable: true },
+  ]);
+  await remove(entries);
+  assert.deepEqual(await readdir(path.join(folder, 'samples/v1')), []);
 });

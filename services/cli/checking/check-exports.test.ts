@@ -8,6 +8,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { checkCommand, checkedEnding, checkWritten } from '../commands/model-check.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
+import { watchScratch } from '../testing/scratch-folders.ts';
 import { type Spawned, scriptedModels, scriptedPrograms } from '../testing/scripted-processes.ts';
 import { writeTextResult } from '../testing/text-results.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
@@ -219,4 +220,43 @@ it('fails the command where an export differs, and says nothing of checks after 
   });
   const ending = { kind: 'succeeded' } as RunEnding;
   assert.deepEqual(await checkedEnding(aWorld(), folder, ending, {} as RunView), ending);
+});
+
+it('has Thaw read each answer that differs, keeps transformers off the hub, and leaves no folder', async (context) => {
+  await writeFiles('/', { [files.writerOnnx]: '' });
+  const [read, left] = [thawSaysYes(context), watchScratch(context)];
+  const started = scriptedPrograms(context, (spawned) =>
+    answerByFiles(spawned, spawned.args.includes('python3') ? [] : [{ answer: [n, end] }]),
+  );
+  await check(1, 'safetensors', 'onnx');
+  assert.deepEqual(
+    read,
+    [y, n].map((first) => ({ question: tokensOf('u:Aa:'), answer: [first, end], listed: 8 })),
+  );
+  assert.deepEqual([started[0]?.env?.HF_HUB_OFFLINE, left()], ['1', []]);
+});
+
+it('has llama.cpp apply its own template, and take the likeliest token without any rounding of its own', async (context) => {
+  const sent: Sent[] = [];
+  const started = llamaServer(context, (one) => {
+    sent.push(one);
+    return completed(end);
+  });
+  const { signal } = new AbortController();
+  await llamaCpp.ask({
+    files,
+    questions: [{ asked: 'y', tokensMax: 9 }],
+    places: 5,
+    listed: 2,
+    folder,
+    env: {},
+    signal,
+  });
+  assert.deepEqual(sent, [
+    { prompt: [y], n_predict: 1, temperature: 0, repeat_penalty: 1, n_probs: 2, return_tokens: true },
+  ]);
+  assert.match(
+    started[0]?.args.join(' ') ?? '',
+    / --jinja --cache-type-k f32 --cache-type-v f32 --flash-attn off .* --offline$/,
+  );
 });

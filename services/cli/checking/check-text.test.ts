@@ -35,3 +35,11 @@ it('makes an error of the checks that differ or have failed, a line each', () =>
     'gguf in llama.cpp does not answer: too old',
   ]);
 });
+
+it('blames the end of an answer or the weights, as the first difference says', () => {
+  const where = { question: 1, place: 1, found: 1, expected: 2, message: '' };
+  const differences = (['ends', 'weights'] as const).map((fault) => ({ ...where, fault }));
+  const check = { ...same, outcome: 'differs', differences } as const;
+  assert.match(checkText(check, ''), /, and the tokens that end an answer are at fault: /);
+  assert.match(checkText({ ...check, differences: differences.toReversed() }, ''), /, and the weights or the/);
+});

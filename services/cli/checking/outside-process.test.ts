@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { getEventListeners } from 'node:events';
 import { it } from 'node:test';
 import { scriptedPrograms } from '../testing/scripted-processes.ts';
 import { withOutsideProcess } from './outside-process.ts';
@@ -22,4 +23,19 @@ it('ends a program that has not answered within an hour', async (context) => {
   late.abort();
   await assert.rejects(working, { code: 'ExportDiffers', message: 'server has not answered within an hour' });
   assert.deepEqual(timeout.mock.calls[0]?.arguments, [3_600_000]);
+});
+
+it('starts no program after Ctrl-C, and does not blame memory for one that Ctrl-C has ended', async (context) => {
+  const started = scriptedPrograms(context, () => undefined);
+  context.mock.method(globalThis, 'setTimeout', (done: () => void) => setImmediate(done));
+  const stopping = new AbortController();
+  const work = () =>
+    withOutsideProcess(['server'], { ...asking, signal: stopping.signal }, async ({ exited }) => {
+      stopping.abort(new Error('enough'));
+      await exited;
+      throw new Error('no answer');
+    });
+  await assert.rejects(work(), { message: 'enough' });
+  await assert.rejects(work(), { message: 'enough' });
+  assert.deepEqual([started.length, getEventListeners(stopping.signal, 'abort')], [1, []]);
 });

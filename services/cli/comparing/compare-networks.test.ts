@@ -72,3 +72,17 @@ it('warns of what the job asks for, and not of samples where all can be read', a
   assert.match(warnings, /^warning: data\.shards x microBatch asks for 32 samples a step/m);
   assert.doesNotMatch(warnings, /cannot be read/);
 });
+
+it('has each network see samples once and as they are, and keeps no features of earlier layers', async (context) => {
+  const seen: unknown[] = [];
+  scriptedModels(context, {
+    computeFeatures({ subject: { job, refs, cacheDirectory } }) {
+      const views = new Set(refs.map(({ view }) => view));
+      seen.push(job.data.augment, job.data.views, [...views], job.trainers.cache?.alsoFor, refs.length, cacheDirectory);
+      throw new Error('seen');
+    },
+  });
+  const fields = ['data.augment=[{flip: {}}]', 'trainers.cache.alsoFor=[[head/**, last(1)]]'];
+  await assert.rejects(compare('model', '--samples', '12', ...fields.flatMap((field) => ['--set', field])), /seen/);
+  assert.deepEqual(seen, [[], 1, [0], [], 12, path.join(cwd, 'cache')]);
+});

@@ -7,6 +7,7 @@ it('an error begins with its network, once, and not with a field that nobody has
   for (const [source, thrown, message] of [
     ['hf:a/b', '--set model=hf:a/b: spec.model.source: found no config', 'hf:a/b: found no config'],
     ['hf:a/b', 'spec.data.source: found no picture', 'hf:a/b: spec.data.source: found no picture'],
+    ['hf:a/b', 'found no config in hf:a/b', 'hf:a/b: found no config in hf:a/b'],
     ['file:b.h5', 'file:b.h5 does not exist', 'file:b.h5 does not exist'],
     ['file:a/b', 'file:a/b does not exist', 'file:a/b does not exist; a network of the hub is named hf:a/b'],
   ] as const) {

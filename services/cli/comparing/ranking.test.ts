@@ -126,3 +126,8 @@ it('calls a single network not the best', () => {
   const text = comparisonText({ ...data, ...counts, ...ranked([best], 'accuracy') }, 80);
   assert.match(text, /\n\n± deviation over the folds\n.*\n\nGo on with it:\n {2}thaw run\n$/);
 });
+
+it('of networks that make no mistake the quicker one is recommended', () => {
+  const [slow, quick] = [aNetwork('slow', [100, 100]), aNetwork('quick', [100, 100], 0.01)];
+  assert.equal(ranked([slow, quick], 'accuracy').recommended, 'quick');
+});

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import sharp from 'sharp';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { cachedFfmpeg } from '../../setup/locations.mjs';
+import { shellPrograms } from '../../setup/testing/shell-programs.ts';
 import { fetchAdvice, reasonOf } from './check.ts';
-import { checkNatsServer, checkNodeVersion, checkSharp } from './installed-parts.ts';
+import { checkFfmpeg, checkNatsServer, checkNodeVersion, checkSharp, checkTools } from './installed-parts.ts';
 import { checkS3 } from './s3-check.ts';
 
 test('S3 is told as sources will find it, without any key', () => {
@@ -42,4 +45,22 @@ test('parts are told with the version that is there, and the one that is needed'
     found: 'not fetched yet (needed: 2.10.4 or newer)',
     advice: fetchAdvice,
   });
+});
+
+test('a tool of set-up is told without its place, and is missed only while something is left to fetch', async (context) => {
+  const { folder } = await shellPrograms(context, { python3: 'echo pip 23.2.1 from /a/long/path' });
+  const said = async (isSetUp: boolean) =>
+    (await checkTools({ PATH: folder }, isSetUp)).map(
+      ({ part, state, found }) => `${part}: ${state}, ${found.split(' (')[0]}`,
+    );
+  assert.deepEqual(await said(false), ['npm: missing, not found', 'python3 with pip: ok, pip 23.2.1']);
+  assert.equal((await said(true))[0], 'npm: note, not found');
+});
+
+test('ffmpeg is fine once it is fetched', async (context) => {
+  const env = { THAW_CACHE: await temporaryFolder(context) };
+  assert.equal(checkFfmpeg(env).state, 'note');
+  await writeFiles('/', { [cachedFfmpeg(env)]: '' });
+  const { state, found } = checkFfmpeg(env);
+  assert.deepEqual([state, found.endsWith(` in ${cachedFfmpeg(env)}`)], ['ok', true]);
 });

@@ -43,3 +43,13 @@ it('loads an engine that is there, also where none would be fetched', {
   await makeHollowEngine(without, { hasCuda: false });
   assert.equal((await checkEngines(without))[0]?.state, 'ok');
 });
+
+it('names the version of the engine wasm, and the device on which TensorFlow computes', async (context) => {
+  const engineClass = { version: '4.22', cpuFeatures: 'simd', device: 'GPU' } as never;
+  scriptedModels(context, { describe: () => ({ description: { engineClass, withoutGpu: null } }) });
+  const [, wasm, gpu] = await checkImageEngines(env, true);
+  assert.deepEqual(
+    [wasm?.found, gpu?.found],
+    ['4.22, simd; for jobs with engine wasm or auto', 'one, visible to TensorFlow'],
+  );
+});

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
-import { mkdir } from 'node:fs/promises';
+import { mkdir, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { folderWriter } from '@thaw/datasets/formats/folders/write-folders.ts';
 import { listWriter } from '@thaw/datasets/formats/lists/write-list.ts';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { pretendMachine } from '../processes/testing/pretended-machine.ts';
 import { placeNamed, requireNew } from './new-place.ts';
 
 test('a list gets its ending, and a name where only its folder is given', () => {
   assert.deepEqual(
-    ['todo', 'todo.CSV', 'todo/'].map((to) => placeNamed(to, listWriter)),
-    ['todo.csv', 'todo.CSV', 'todo/labels.csv'],
+    ['todo', 'todo.CSV', 'todo/', 'a.csv.old'].map((to) => placeNamed(to, listWriter)),
+    ['todo.csv', 'todo.CSV', 'todo/labels.csv', 'a.csv.old.csv'],
   );
   assert.equal(placeNamed('todo/', folderWriter), 'todo/');
 });
@@ -30,4 +30,12 @@ test('a place in a folder that may not be written is refused', async (context) =
   const readOnly = await temporaryFolder(context);
   pretendMachine(context, { readOnly });
   await assert.rejects(requireNew(path.join(readOnly, 'todo'), 'todo', folderWriter), { code: 'StorageFailed' });
+});
+
+test('the folders above a new place are made, and a file is no empty folder', async (context) => {
+  const folder = await temporaryFolder(context);
+  await requireNew(path.join(folder, 'a/b/todo'), 'todo', folderWriter);
+  assert.deepEqual(await readdir(path.join(folder, 'a/b')), []);
+  await writeFiles(folder, { todo: '' });
+  await assert.rejects(requireNew(path.join(folder, 'todo'), 'todo', folderWriter), { code: 'OutputConflict' });
 });

@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import type { LabelWriter } from '@thaw/datasets/formats/label-writer.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { Result } from '../results/open-result.ts';
 import { chosenWriter } from './chosen-writer.ts';
-import { writeLabels } from './write-labels.ts';
+import { type SuggestedFile, writeLabels } from './write-labels.ts';
 
 /** Labels the middle of a file of texts as a cat, in a form. */
 async function labelling(context: TestContext, form: string, changes: Partial<Result> = {}) {
@@ -51,3 +52,25 @@ test('labels that have come to the place meanwhile stay, and nothing half writte
   await assert.rejects(write(), { code: 'StorageFailed' });
   assert.deepEqual([(await readdir(folder)).sort(), await read('cat/a.txt')], [['texts', 'todo'], 'corrected']);
 });
+
+const tags = ['O', 'B-PER', 'I-PER'];
+for (const [what, form, task, name, classes] of [
+  ['a list names files from its own folder on', { extension: '.csv' }, 'imageClassification', 'a.txt', tags],
+  ['a folder without copies names files from itself on', {}, 'imageClassification', '../a.txt', tags],
+  ['a folder with copies has their names', { copyTo: () => 'copy' }, 'imageClassification', 'b/a.txt', tags],
+  ['a form for names in texts knows their kinds, and not their tags', {}, 'tokenClassification', '../a.txt', ['PER']],
+] as const) {
+  test(what, async (context) => {
+    const folder = await temporaryFolder(context);
+    await writeFiles(folder, { 'a.txt': 'Ada' });
+    const given: unknown[] = [];
+    const write: LabelWriter['write'] = ([sample], known) => {
+      given.push(sample?.name, known.classes);
+      return [];
+    };
+    const result = { task, labels: tags } as unknown as Result;
+    const file = { file: path.join(folder, 'a.txt'), below: 'b/a.txt' } as SuggestedFile;
+    await writeLabels([file], { result, writer: { ...form, write } as LabelWriter, place: path.join(folder, 'todo') });
+    assert.deepEqual(given, [name, classes]);
+  });
+}

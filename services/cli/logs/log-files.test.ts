@@ -79,3 +79,13 @@ it('keeps no file open between two readings', async (context) => {
   const open = (await readdir('/proc/self/fd')).map((number) => readlink(`/proc/self/fd/${number}`).catch(() => ''));
   assert.ok(!(await Promise.all(open)).includes(path.join(folder, 'trainer-0.jsonl')));
 });
+
+it('goes on in each file of a process from its own place, however often it is read', async (context) => {
+  const folder = await temporaryFolder(context);
+  const files = openLogFiles(folder, 'trainer-0');
+  for (const text of ['one', 'two', 'three']) {
+    await appendFile(path.join(folder, 'trainer-0.jsonl'), line(text));
+    await appendFile(path.join(folder, 'trainer-0.stderr.log'), `${text}!\n`);
+    assert.deepEqual((await files.read()).map(({ message }) => message).sort(), [text, `${text}!`]);
+  }
+});

@@ -91,3 +91,48 @@ test('the rows of a sample are answered across blocks, and one that cannot be re
   assert.deepEqual(answers, ['1,-1', '2,-2,3,-3', 'is torn', '5,-5']);
   assert.deepEqual(told, ['1 of 9', '2 of 6', '4 of 6']);
 });
+
+test('a sample is its file, or its piece of one', async () => {
+  const piece = { offset: 4, bytes: 3 };
+  const files = [
+    { name: 'a', file: '/a' },
+    { name: 'b', file: '/b', piece },
+  ];
+  const { samples } = await askedRows(files, { task: 'textClassification' } as Result, '/');
+  assert.deepEqual(
+    samples.map(({ rows }) => rows),
+    [['/a'], [{ file: '/b', ...piece }]],
+  );
+});
+
+test('each question has its own rows, one for each window, which follow each other in one file', async (t) => {
+  const { samples } = await ask(t, { 'a.txt': 'so far, '.repeat(8), 'b.txt': 'Ada came.' }, { question: 'Who?' });
+  assert.deepEqual(
+    samples.map(({ name, rows }) => [name, rows.length > 1]),
+    [
+      ['a.txt', true],
+      ['b.txt', false],
+    ],
+  );
+  for (const { rows, windows } of samples) assert.equal(rows.length, windows?.length);
+  const rows = samples.flatMap((one) => one.rows) as { file: string }[];
+  assert.deepEqual(
+    rows,
+    rows.map((_, row) => ({ file: rows[0]?.file, offset: 4 * tokens * row, bytes: 4 * tokens })),
+  );
+});
+
+test('a text is no list of questions, but a list is one whatever its file is called', async (t) => {
+  await assert.rejects(ask(t, { 'a.txt': 'Ada came.' }, {}), { message: /^a\.txt: found a text without a question; / });
+  assert.equal((await ask(t, { stdin: '{"question": "Who?", "context": "Ada came."}' }, {})).samples.length, 1);
+});
+
+test('a text that is cut says so of itself, and not of the next one', async () => {
+  const cut = { tokens: 64, read: 48 };
+  const whole = { kind: 'predicted', outputs: Float32Array.of(1) } as const;
+  const samples = ['long', 'short'].map((name) => ({ name, file: name, rows: [name] }));
+  const cuts: unknown[] = [];
+  for await (const one of answersTo(samples, { predict: async () => [{ ...whole, cut }, whole] }, () => undefined))
+    cuts.push(one.cut);
+  assert.deepEqual(cuts, [cut, undefined]);
+});

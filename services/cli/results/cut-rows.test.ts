@@ -3,8 +3,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { graphVersion } from '@thaw/common/model/graph.ts';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { byteTokenizer, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
 import { cutRows, requireRows } from './cut-rows.ts';
 
 test('texts end in an evaluation where the model has learned their ends, which results of earlier releases have not', async (context) => {
@@ -39,4 +39,22 @@ test('texts that fill no row are refused, with the first that cannot be read', (
   assert.doesNotThrow(requiring(['0'], 'a.txt'));
   assert.throws(requiring([]), { code: 'DataInvalid', message: `${found}; expected more of them` });
   assert.throws(requiring([], 'a.txt', 'b.txt'), { message: `${found}; a.txt: is empty; expected more of them` });
+});
+
+test('progress is told before each text, and one that cannot be read is passed over', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, {
+    a: Uint8Array.of(0xff, 0, 1, 0xfe, 2),
+    b: 'ten signs.',
+    'a.json': JSON.stringify(byteTokenizer()),
+    'b.json': '{}',
+  });
+  const at = (name: string): string => path.join(folder, name);
+  const preprocessing = { tokens: 8, tokenizer: { tokenizer: at('a.json'), config: at('b.json') } };
+  const result = { task: 'languageModeling', graph: { layers: [] } as never, preprocessing } as const;
+  const told: string[] = [];
+  const tell = (done: number, total: number): void => void told.push(`${done} of ${total}`);
+  const cut = await cutRows({ ids: ['a', 'b'], files: ['a', 'b'].map(at), labels: [0, 0] }, { result, folder, tell });
+  assert.deepEqual([told, cut.badSamples.map(({ id }) => id)], [['0 of 2', '1 of 2'], ['a']]);
+  assert.deepEqual([cut.samples.pieces, cut.preprocessing], [[{ offset: 0, bytes: 32 }], { tokens: 8 }]);
 });

@@ -3,6 +3,7 @@ import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { pixelPresets } from '@thaw/common/modalities/pictures/settings.ts';
+import { cellNumbers } from '@thaw/common/objectives/outlines/cells.ts';
 import sharp from 'sharp';
 import { writeVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -116,4 +117,23 @@ test('no mask is written over another one, also where a picture is called like a
     'm/a-4.png',
     'm/a.png',
   ]);
+});
+
+test('a model that finds outlines writes a mask too, with 0 where there is no object', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const file = path.join(cwd, 'a.png');
+  await sharp({ create: { width: 3, height: 2, channels: 3, background: 'black' } }).toFile(file);
+  // The only place has the score of one class, a box, and the cells of an outline.
+  const numbers = 1 + 4 + cellNumbers.outputs;
+  const graph = { layers: [{ path: 'out', outputShape: [1, 1, numbers] }], output: 'out' };
+  const preprocessing = { ...pixelPresets.unit, width: 4, height: 4, resize: 'squash' };
+  const regions = await foundRegions(
+    { task: 'instanceSegmentation', graph, preprocessing } as never,
+    { masks: 'm', score: 0.9 },
+    cwd,
+  );
+  const outputs = new Float32Array(numbers);
+  await regions?.write({ name: 'a', file }, outputs, await regions.seen({ name: 'a', file }, outputs));
+  const mask = await sharp(path.join(cwd, 'm/a.png')).extractChannel(0).raw().toBuffer();
+  assert.deepEqual([...mask], [0, 0, 0, 0, 0, 0]);
 });

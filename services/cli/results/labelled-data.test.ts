@@ -203,3 +203,41 @@ it('takes answers to questions for a model that has no classes', async () => {
   const { ids, regions } = await readLabelledData('asked.jsonl', { ...options([]), task: 'questionAnswering' });
   assert.deepEqual([ids.length, regions?.length], [1, 1]);
 });
+
+it('has only files and labels of plain pictures, and takes a list without the columns of training', async () => {
+  const ids = inCsv.map(([id]) => id);
+  const found = await readLabelledData('list.csv', {
+    ...options(['cat', 'dog']),
+    columns: { path: 'shot', label: 'pet' },
+  });
+  assert.deepEqual(found, { ids, files: ids.map((id) => path.join(folder, id)), labels: [0, 1] });
+});
+
+it("gives boxes the model's numbers for their classes, also for a model that finds no points", async () => {
+  await writeShapes(folder, 1);
+  const labelsFor = async (...classes: string[]) => {
+    const { regions = [] } = await readLabelledData('shapes', { ...options(classes), task: 'objectDetection' });
+    return regions
+      .map(unpackRegions)
+      .flatMap((one) => (one.kind === 'boxes' ? one.boxes.map(({ label }) => classes[label]) : []));
+  };
+  const found = await labelsFor('disc', 'square');
+  assert.ok(found.length > 0);
+  assert.deepEqual(await labelsFor('star', 'square', 'ring', 'disc'), found);
+});
+
+it('reads the same list anew for other columns, and for two texts together', async () => {
+  await writeFile(path.join(folder, 'both.csv'), 'text,text_pair,title,label\none,two,three,cat\n');
+  for (const [reading, text] of [
+    [{}, /^one$/],
+    [{ columns: { text: 'title' } }, /^three$/],
+    [{ hasPairs: true }, /^one.+two$/s],
+  ] as const) {
+    const wishes = { ...options(['cat']), task: 'textClassification', ...reading } as const;
+    const { files, pieces: [{ offset, bytes } = assert.fail('no piece')] = [] } = await readLabelledData(
+      'both.csv',
+      wishes,
+    );
+    assert.match(readFileSync(files[0] as string).toString('utf8', offset, offset + bytes), text);
+  }
+});

@@ -144,3 +144,8 @@ it('says how a text comes where one is typed in place of its file', async () => 
     ]);
   }
 });
+
+it('takes a text that is no list as one sample', async () => {
+  const { files } = await listFiles(['a/notes.txt'], { cwd: folder, cacheDirectory: folder }, texts);
+  assert.deepEqual(files, [{ name: 'a/notes.txt', file: path.join(folder, 'a/notes.txt') }]);
+});

@@ -83,3 +83,8 @@ test('facts go on below themselves where the terminal is narrow, and a long word
 test('four layers after the cut are all named', () => {
   assert.match(modelText({ ...summary, layers: summary.layers.slice(0, -1) }, wide), /\n {2}t1, t2, t3, t4\n/);
 });
+
+test('a layer without parameters has no number for them', () => {
+  const text = modelText({ ...summary, layers: [layer('pool', 0)] }, { columns: 80, layers: true });
+  assert.match(text, /^ +pool +Conv2D +14 x 14 x 8$/m);
+});

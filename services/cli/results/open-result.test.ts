@@ -6,6 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { type TinyResult, writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
+import { openNetwork } from './open-network.ts';
 import { openResult } from './open-result.ts';
 
 let folder = '';
@@ -325,4 +326,14 @@ it('a result has what its report says of lists and views, and one of an early ru
   const { task, loss, columns, labelForm, testViews, thresholds } = await openResult(out);
   assert.deepEqual({ columns, labelForm, testViews }, said);
   assert.deepEqual([task, loss.kind, thresholds], ['imageClassification', 'crossEntropy', undefined]);
+});
+
+it('a result is handed to other formats with its classes, its temperature and the digest of its weights', async () => {
+  const out = await mkdtemp(path.join(folder, 'network-'));
+  await cp(result.out, out, { recursive: true });
+  await writeFile(path.join(out, 'calibration.json'), '{"version": 1, "temperature": 1.5, "samples": 9}');
+  const report = JSON.parse(await readFile(path.join(out, 'report.json'), 'utf8'));
+  const { classes, temperature, weightsDigest, preprocessing } = await openNetwork(out);
+  assert.deepEqual([classes, temperature, weightsDigest], [['circle', 'square', 'stripes'], 1.5, report.weightsDigest]);
+  assert.deepEqual(preprocessing, result.prepared.job.model.preprocessing);
 });

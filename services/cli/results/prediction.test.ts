@@ -85,6 +85,23 @@ describe('the table', () => {
     );
   });
 
+  it('gives labels what a name of twenty cells leaves, and names what the labels leave', () => {
+    const widths = (name: number, label: number) => {
+      const found = [{ name: 'n'.repeat(name), shown: [['l'.repeat(label), '1']] as const }];
+      const [, row = ''] = predictionTable(found, { headings, top: 1, columns: 60 }).split('\n');
+      return row.split(/ +/).map(({ length }) => length);
+    };
+    // Two gaps and the figure take 11 of 60 cells.
+    assert.deepEqual(
+      [widths(50, 50), widths(10, 50), widths(50, 9)],
+      [
+        [20, 29, 1],
+        [10, 39, 1],
+        [40, 9, 1],
+      ],
+    );
+  });
+
   it('lets no control character of a name through', () => {
     const table = predictionTable([aPrediction('a\u001b[31m\rb.png')], { headings, top: 1, columns: 80 });
     assert.doesNotMatch(table.replaceAll('\n', ''), /\p{Cc}/u);

@@ -104,3 +104,25 @@ test('a sample that is varied once is shown once', async () => {
   assert.deepEqual(cardsOf(page, 'train'), ['0 cat']);
   assert.match(page, /each in 1 of its 1 versions/);
 });
+
+test('each set has its own title and count, and samples that are not varied are shown once', async () => {
+  const page = await preview(
+    { data: { ...job.data, views: 8, augment: [] } },
+    aSet(['a.png', 'a.png']),
+    undefined,
+    aSet(['a.png']),
+  );
+  assert.match(page, />Training<.*>2 pictures; here are some\.<.*>Validation<.*>1 picture; here are some\.</s);
+  assert.deepEqual(cardsOf(page, 'train'), ['0 cat', '1 dog']);
+  assert.match(page, /class="mistakes large"/);
+  assert.doesNotMatch(page, /<mark>|\.talks/);
+});
+
+test('a page of conversations counts rows, and says what its colour means', async () => {
+  const model = { ...job.model, preprocessing: { tokens: 4, chat: { end: null } } };
+  const page = await preview({ task: 'chat', model }, aSet(['row'], { regions: [packRegions(learned)] }));
+  assert.match(
+    page,
+    /\.talks blockquote.*learns only <mark>these<\/mark>.*>1 row; here are some\.<.*class="mistakes talks"/s,
+  );
+});

@@ -20,6 +20,7 @@ test('moments are written beside their videos, on a page and as a list that is r
   const page = await readFile(await writeMoments(out, videos, { name: 'sports', task: 'videoClassification' }), 'utf8');
   assert.match(page, / src="\.\.\/%3Dit&#39;s%20%231%20100%25\.mp4"/);
   assert.match(page, / data-seconds="2"/);
+  assert.match(page, /<h1>sports<\/h1>.*the first/s);
   assert.equal(page.match(/<tr>/g)?.length, 1 + 2);
   const list = path.join(out, 'moments.csv');
   const { lines, samples } = await takeMoments(list);

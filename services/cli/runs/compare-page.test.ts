@@ -94,3 +94,9 @@ test('tests are sorted by their loss, and the answers of folds stand beside thei
   assert.match(html, /data-value="0\.625">loss 0\.6250/);
   assert.match(textOf(html), /all answers accuracy 80\.0 % ± 5\.0 % 70\.0 % All answers 40 samples, each tested once/);
 });
+
+test('dots show runs as they stood when all were compared first, where there is such a moment', () => {
+  const early = page([{ ...run(1, 0.9), early: 0.25 }, run(2, 0.5)]);
+  assert.match(early, /<title>run 1: rate 1, 25\.0 %<.*as they stood when all were compared first/s);
+  assert.match(page([run(1, 0.9), run(2, 0.5)]), /<title>run 1: rate 1, 90\.0 %<.*Each dot is a run, at their best/s);
+});

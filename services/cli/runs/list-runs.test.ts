@@ -1,6 +1,7 @@
 // Sweeps among runs, and on their page. Ordinary runs are tested with the command `thaw runs`.
 
 import assert from 'node:assert/strict';
+import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -63,7 +64,7 @@ test('the page of a sweep says how it is judged, and leads to the best job once 
     ],
   );
   const open = await sweepComparison(out, { ...record, winner: null, shape: { ...record.shape, metric: 'loss' } }, out);
-  assert.deepEqual([open.lead.endsWith('(lower is better).'), open.bestJob], [true, null]);
+  assert.deepEqual([open.lead.endsWith('(lower is better).'), open.bestJob, open.metric], [true, null, 'loss']);
 });
 
 test('sweeps and runs are listed by their age, and a run that cannot be read is named once', async (context) => {
@@ -86,6 +87,8 @@ test('sweeps and runs are listed by their age, and a run that cannot be read is 
     times,
     times.toSorted((a, b) => b - a),
   );
+  const { birthtimeMs } = await stat(sweepFiles(path.join(folder, 'rates')).trials);
+  assert.equal(runs.find(({ name }) => name === 'rates')?.begunAt, birthtimeMs);
   const { settings, test: measured } = runs.find(({ name }) => name === 'b') ?? {};
   assert.deepEqual([runs.length, settings, measured?.loss], [3, { 'train.seed': 2 }, Number.NaN]);
   assert.deepEqual(unread, [

@@ -148,3 +148,22 @@ test('a curve has its epochs in order, each with the figure that it got last', a
     { x: 3, y: 0.3 },
   ]);
 });
+
+test('runs of different names are called by them, and keep their own settings in the order of their figures', async (context) => {
+  const folder = await folderWith(context, { a: eventsOf([0.5]), b: eventsOf([0.9]) });
+  const runs = ['a', 'b'].map((name, seed) =>
+    stored(path.join(folder, name), { name: `job ${name}`, fields: { seed } }),
+  );
+  assert.deepEqual(
+    (await comparedRuns(runs, folder)).map(({ name, settings }) => [name, settings]),
+    [
+      ['job b', { seed: 1 }],
+      ['job a', { seed: 0 }],
+    ],
+  );
+});
+
+test('a folder without a run is said to be so', async (context) => {
+  const folder = await temporaryFolder(context);
+  await assert.rejects(readRun(folder), { message: `${folder} holds no run; expected the output folder of one` });
+});

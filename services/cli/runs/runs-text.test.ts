@@ -52,3 +52,13 @@ it('shows the loss of a test that has no other figure, and of a sweep without a 
     '  4 trials',
   ]);
 });
+
+it('shortens a folder by no more than the facts need, and goes on with settings where their first line ends', () => {
+  const settings = Object.fromEntries([...'abcde'].map((letter) => [letter, letter.repeat(25)]));
+  const { a, b, c, d } = settings;
+  assert.deepEqual(runsLines([{ ...run, folder: 'out/films-of-the-year', settings }], { columns: 64, shown }), [
+    '…-of-the-year  Succeeded  2026-01-05 12:00  test accuracy 85.8 %',
+    `  a ${a}, b ${b}, c`,
+    `  ${c}, d ${d}, e eee…`,
+  ]);
+});
