@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { pixelPresets } from '@thaw/common/modalities/pictures/settings.ts';
 import type { Seen } from '@thaw/common/objectives/objective.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
@@ -113,4 +114,23 @@ test('pictures that are answered together have each their own lowest score', asy
   const picture = { name: 'a.png', bytes };
   const answers = await own.ask([{ ...picture, score: 0.25 }, picture, { ...picture, score: 0 }]);
   assert.deepEqual(answers, [{ from: 0.25 }, { from: undefined }, { from: 0 }]);
+});
+
+test('requests that are answered together get each their own answers, and a failure costs no process', async (context) => {
+  const models = scriptedModels(context, {
+    prepare: () => ({ samplesAtOnce: 8 }),
+    predict({ samples, isSoon }) {
+      const texts = samples.map((sample) => Buffer.from(sample as Uint8Array).toString());
+      if (texts.includes('!') || !isSoon) throw new ThawError('NonFinite', 'no number');
+      return { predictions: texts.map((reason) => ({ kind: 'unreadable', reason })) };
+    },
+  });
+  const result = { task: 'imageClassification', graph: { layers: [] }, weights: new Map(), preprocessing: {} } as never;
+  const own = await openAnswerQueue({ result, engine: 'cpu', env: {}, processes: 1, onLost: () => undefined });
+  context.after(() => own.close());
+  const ask = (letters: string) => own.ask(Array.from(letters, (name) => ({ name, bytes: Buffer.from(name) })));
+  await Promise.all(['a', '!'].map((letters) => assert.rejects(ask(letters), { code: 'NonFinite' })));
+  const requests = ['a', 'bcd', 'ef'];
+  const expected = requests.map((letters) => Array.from(letters, (error) => ({ error })));
+  assert.deepEqual([await Promise.all(requests.map(ask)), models.length], [expected, 1]);
 });

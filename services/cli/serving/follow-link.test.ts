@@ -50,3 +50,18 @@ it('keeps what it serves while the link leads nowhere, and waits a minute after 
   assert.deepEqual([tried, pauses[0], pauses.at(-1)], [[run], 2000, 60_000]);
   assert.equal(await linkedFolder(run), run);
 });
+
+it('looks every two seconds again once a result has opened, and takes no folder below a link for a link', async (context) => {
+  const folder = await temporaryFolder(context);
+  const link = path.join(folder, 'link');
+  await mkdir(path.join(folder, 'run/model'), { recursive: true });
+  await symlink('run', link);
+  const pauses = withoutPauses(context);
+  const ending = new AbortController();
+  await followLink(link, {
+    ...{ from: path.join(folder, 'earlier'), signal: ending.signal, failed: () => undefined },
+    serve: async () => (pauses.length === 1 ? Promise.reject(new Error('no memory')) : ending.abort()),
+  });
+  assert.deepEqual(pauses, [2000, 60_000, 2000]);
+  assert.equal(await linkedFolder(path.join(link, 'model')), path.join(link, 'model'));
+});

@@ -121,3 +121,24 @@ test('sends away who comes when many wait, and stops writing for who has left', 
   leaving.destroy();
   await once(signal, 'abort');
 });
+
+test('begins its events before the first piece, and has no proxy hold them back', { timeout: 60_000 }, async (t) => {
+  const client = new EventEmitter();
+  const waiting: WritingQueue = {
+    ...echo,
+    write: (...given) => once(client, 'heard').then(() => echo.write(...given)),
+  };
+  const result = { name: 'licences', task: 'languageModeling' } as const;
+  const own = await startModelServer({ result, route: generateRoute(waiting), listen: '127.0.0.1:0' });
+  t.after(() => own.close());
+  const response = await fetch(`http://${own.address}/generate`, {
+    method: 'POST',
+    body: '{"text":"a","stream":true}',
+  });
+  client.emit('heard');
+  await response.text();
+  assert.deepEqual(
+    ['content-type', 'cache-control', 'x-accel-buffering'].map((name) => response.headers.get(name)),
+    ['text/event-stream', 'no-store', 'no'],
+  );
+});

@@ -123,3 +123,18 @@ test('a process is replaced when its memory or its engine is gone, and not for a
     [true, true, false],
   );
 });
+
+test('answers who waits before it ends its process', async (context) => {
+  const models = scriptedModels(context);
+  const queue = await openModelQueue<string, unknown>(
+    { ...options, result, processes: 1 },
+    {
+      atOnce: 1,
+      warmUp: async () => undefined,
+      answer: (waiting) => turn().then(() => waiting.shift()?.resolve(models[0]?.signal)),
+    },
+  );
+  const answers = [queue.ask('first'), queue.ask('second')];
+  await queue.close();
+  assert.deepEqual([await Promise.all(answers), models[0]?.signal], [[null, null], 'SIGKILL']);
+});

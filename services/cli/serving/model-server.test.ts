@@ -72,8 +72,8 @@ test('says what is wrong with a request, and with the model', async () => {
   const many = Array.from({ length: samplesMax + 1 }, () => '').join('{"text":""},');
   assert.match(await refused(many, 'image/png'), /^413 found a body of more than 1000 bytes/);
   assert.match(await refused(form(['huge.png', 'a'])), /^500 the process was ended/);
-  const { status } = await fetch(`${url}/predict`);
-  assert.equal(status, 405);
+  const read = await fetch(`${url}/predict`);
+  assert.match(`${read.status} ${await read.text()}`, /^405 .*expected POST with the bytes of a picture,/);
   assert.equal((await fetch(`${url}/other`)).status, 404);
 });
 
@@ -182,6 +182,8 @@ test('names every origin where all are allowed, and takes only what a browser se
     ...{ 'access-control-allow-methods': 'GET, POST', 'access-control-max-age': '600' },
   });
   assert.deepEqual(await options({ origin }), { status: 405, ...named });
+  const elsewhere = await fetch(`http://${open.address}/other`, { method: 'OPTIONS', headers: { origin, ...method } });
+  assert.equal(elsewhere.status, 404);
   assert.deepEqual(await options(method), { status: 405, ...named, 'access-control-allow-origin': '*' });
 });
 
@@ -220,8 +222,11 @@ test('has browsers keep no answer, guess no type, and hold the page to its polic
 });
 
 test('sends away who comes when many wait', async (t) => {
-  const busy = await start('imageClassification', { ...lengths, waiting: () => 4 * samplesMax });
+  let waiting = 1023;
+  const busy = await start('imageClassification', { ...lengths, waiting: () => waiting });
   t.after(() => busy.close());
+  assert.deepEqual(await post('a', 'image/png', `http://${busy.address}`), [200, { length: 1 }]);
+  waiting = 1024;
   const response = await fetch(`http://${busy.address}/predict`, { method: 'POST', body: 'a' });
   assert.deepEqual([response.status, response.headers.get('retry-after')], [503, '1']);
 });

@@ -5,18 +5,24 @@ import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { createContext, runInContext } from 'node:vm';
 import { runsText } from '@thaw/common/data/coco-runs.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
 import { servingPage } from './serving-page.ts';
 
 interface Field {
   value: string;
   textContent: string;
+  listeners: Record<string, (event: object) => void>;
 }
 
 /** The functions of a page's script, with the page's elements by their ids. */
-function scriptOf(task: 'imageClassification' | 'languageModeling' | 'chat', more: object = {}) {
-  const { html } = servingPage({ name: 'digits', task });
+function scriptOf(task: TaskName, more: object = {}, hasPairs = false) {
+  const { html } = servingPage({ name: 'digits', task, preprocessing: { hasPairs } });
   const ids = [...html.matchAll(/ id="(\w+)"/g)].map(([, id = '']) => id);
-  const field = (): Field => ({ value: '', textContent: '', addEventListener: () => undefined }) as never;
+  const field = (): Field => {
+    const listeners: Field['listeners'] = {};
+    const addEventListener = (name: string, listener: () => void) => Object.assign(listeners, { [name]: listener });
+    return { value: '', textContent: '', listeners, addEventListener } as Field;
+  };
   const fields = new Map(ids.map((id) => [id, field()]));
   const document = { getElementById: (id: string) => fields.get(id) ?? null, addEventListener: () => undefined };
   const context = createContext({ document, ...more });
@@ -93,5 +99,22 @@ test('a page is named after its model, and its policy allows its own style and s
   for (const part of ['style', 'script']) {
     const [, text = ''] = new RegExp(`<${part}>(.*)</${part}>`, 's').exec(html) ?? [];
     assert.ok(policy.includes(`${part}-src 'sha256-${createHash('sha256').update(text).digest('base64')}'`), part);
+  }
+});
+
+test('a page sends what was typed under the names that its address takes', () => {
+  const typed = { first: 'One.', question: 'Who?', text: 'Two.', tokens: '7', temperature: '0.5', seed: '3' };
+  for (const [task, hasPairs, ...expected] of [
+    ['textClassification', false, 'predict', { text: 'Two.' }],
+    ['textClassification', true, 'predict', { text: 'One.', text_pair: 'Two.' }],
+    ['questionAnswering', false, 'predict', { question: 'Who?', context: 'Two.' }],
+    ['chat', false, 'generate', { text: 'Two.', tokens: 7, temperature: 0.5, seed: 3, stream: true }],
+  ] as const) {
+    const sent: unknown[] = [];
+    const fetch = (url: string, { body }: { body: string }) => new Promise(() => sent.push(url, JSON.parse(body)));
+    const { fields } = scriptOf(task, { fetch, AbortController }, hasPairs);
+    for (const [id, value] of Object.entries(typed)) Object.assign(fields.get(id) ?? {}, { value });
+    fields.get('form')?.listeners.submit?.({ preventDefault: () => undefined });
+    assert.deepEqual(sent, expected);
   }
 });

@@ -141,3 +141,29 @@ for (const [what, repeat, options, message] of [
   test(`names ${what}`, (context) =>
     assert.rejects(servedRepeating(context, repeat, options), { code: 'SourceNotFound', message }));
 }
+
+test('a pod is found by the name of its job, is restricted, and has a volume for each place that it uses', async (context) => {
+  const { world } = await aPlayedCluster(context, script);
+  await serveOnCluster(world, 'digits', { arguments: [] });
+  const { spec } = parseAllDocuments(world.written())[0]?.toJS({ maxAliasCount: 0 }) ?? {};
+  const {
+    containers: [container],
+    volumes,
+    imagePullSecrets,
+    securityContext,
+  } = spec.template.spec;
+  const selector = { 'app.kubernetes.io/name': 'thaw-serve', 'app.kubernetes.io/instance': 'digits' };
+  assert.deepEqual(spec.selector.matchLabels, selector);
+  assert.deepEqual(spec.template.metadata.labels, { ...spec.template.metadata.labels, ...selector });
+  assert.deepEqual(container.volumeMounts, [
+    { name: 'workspace', mountPath: '/model/digits', subPath: 'jobs/team/digits', readOnly: true },
+    { name: 'tmp', mountPath: '/tmp' },
+    { name: 'cache', mountPath: '/cache' },
+  ]);
+  assert.deepEqual(
+    volumes.map(({ name }: client.V1Volume) => name),
+    ['workspace', 'tmp', 'cache'],
+  );
+  assert.deepEqual([container.name, imagePullSecrets], ['serve', [{ name: 'pull' }]]);
+  assert.deepEqual([securityContext.runAsNonRoot, container.securityContext.allowPrivilegeEscalation], [true, false]);
+});

@@ -214,6 +214,8 @@ it('scales to both limits of a job, which are its shards where it names none', a
 
 it('neither resumes a job that trains, nor steers one that has ended', async () => {
   await assert.rejects(runOf(training).resume(), { code: 'JobInvalid', message: 'digits is not suspended' });
+  await assert.rejects(runOf(complete).cancel(''), { code: 'NotRunning' });
+  await assert.rejects(runOf(cancelled).resume(), { code: 'NotRunning' });
   await assert.rejects(runOf(cancelled).suspend(''), { message: /^digits is not under way: it ended as Cancelled;/ });
   const ending = runOf(training, { patch: training, get: { type: 'MODIFIED', object: complete } });
   await assert.rejects(ending.suspend(''), { message: 'not suspended, because the job ended first: Trained' });
@@ -273,4 +275,9 @@ it('has no answer for who stops waiting for the operator', async () => {
     const answer = await (what === 'watch' ? run.watch(() => undefined) : run[what]('enough'));
     assert.deepEqual([answer, world.status()], [null, 130], what);
   }
+});
+
+it('knows where the result of a job lies, and that a suspended one is only scaled for later', async () => {
+  const run = runOf(suspended, { scale: '' });
+  assert.deepEqual([run.out, await run.scale(3)], ['pvc/thaw/jobs/team/digits', { from: 2, isSuspended: true }]);
 });

@@ -61,3 +61,11 @@ it('waits for logs only where it is asked to and the run is under way', async (c
   await served.end('Cancelled');
   await assert.rejects(logs(true, 'trainer-7'), { code: 'SourceNotFound' });
 });
+
+it('does not wait for the suspension of a job that has ended first', async (context) => {
+  let state = '';
+  const { run } = await aRun(context, { view: { status: () => ({ uid: '01TEST', state }) } });
+  for (state of ['Succeeded', 'Failed', 'Cancelled']) {
+    await assert.rejects(run.suspend(''), { message: `not suspended, because the job ended first: ${state}` });
+  }
+});

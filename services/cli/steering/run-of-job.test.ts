@@ -20,6 +20,7 @@ const told: readonly Told[] = [
   { what: 'the newest where none is under way', runs: ['films', 'films-2'], chosen: 'films-2' },
   { what: 'the folder that the job names where several are under way', runs: ['films*', 'films-2*'], chosen: 'films' },
   { what: 'no run of another job', runs: ['films', 'pets*!'], chosen: 'films' },
+  { what: 'a run of any name in the folder that the job names', runs: ['films-2', 'films*!'], chosen: 'films' },
   { what: 'the folder that the job names where there is no run', runs: [], chosen: 'films' },
 ];
 

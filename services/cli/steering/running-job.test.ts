@@ -95,7 +95,7 @@ const refusals: readonly Refused[] = [
     job: 'out',
     there: marked(process.pid, 'Running'),
     code: 'NotRunning',
-    message: /in out: its coordinator \(process \d+\) is just starting or ending; try again$/,
+    message: new RegExp(`in out: its coordinator \\(process ${process.pid}\\) is just starting or ending; try again$`),
   },
 ];
 

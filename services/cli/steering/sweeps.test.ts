@@ -327,7 +327,7 @@ it('says how a sweep ended that was over before it heard that it is cancelled', 
 });
 
 it('follows the log of a trial that is yet to come, each line once, until the sweep is over', async (context) => {
-  withoutPauses(context);
+  const pauses = withoutPauses(context);
   const { out, world } = await aLocalSweep(context, process.pid);
   const found = await findRun(world, 'out/rates');
   const { logs } = resultFiles(sweepFiles(out).trial(2));
@@ -341,8 +341,17 @@ it('follows the log of a trial that is yet to come, each line once, until the sw
       writeFileSync(resultFiles(out).jobMark, JSON.stringify({ ...found.mark, pid: null }));
   });
   assert.deepEqual(printed, [0, 1, 1]);
+  assert.deepEqual(pauses, [200, 200]);
   await assert.rejects(
     sweep.logs({ ...wanted, trainer: '3' }, () => undefined),
     { code: 'SourceNotFound' },
   );
+});
+
+it('tells a program of each trial as a cluster does, and counts those that train', async (context) => {
+  const { world } = await aLocalSweep(context, process.pid);
+  const sweep = localSweep(world, await findRun(world, 'out/rates'));
+  const { facts } = await sweep.status();
+  const ofCluster = aClusterSweep('Running').status?.trials?.map((trial) => ({ ...trial, seconds: 1 }));
+  assert.deepEqual([facts.trials, facts.training], [ofCluster, 1]);
 });

@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
+import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { parse } from 'yaml';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { writeImages } from '../../../test/support/fixtures/tiny-images.ts';
+import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { readSweepFile } from './read-sweep.ts';
-import { aSweepFile } from './testing/stored-sweep.ts';
+import { prepareSweep, readSweepFile } from './read-sweep.ts';
+import { aSweepFile, rateField } from './testing/stored-sweep.ts';
 
 test('the sources of a sweep begin at the folder of its job, also of one that is divided into folds', async (context) => {
   const cwd = await temporaryFolder(context);
@@ -22,8 +25,38 @@ test('the sources of a sweep begin at the folder of its job, also of one that is
   });
   const { text: folds, ...others } = await readSweepFile(world, 'jobs/a.yaml', { set, folds: 3 });
   assert.deepEqual(others, { fileName: 'jobs/a.yaml', ...ofJob });
+  assert.equal(parse(folds).kind, 'FineTuneSweep');
   assert.deepEqual(parse(folds).spec, {
     ...{ job: 'jobs/a.yaml', testAll: true, failuresMax: 0 },
     parameters: { 'data.split.fold': { values: ['1/3', '2/3', '3/3'] } },
   });
+});
+
+test('the sources of a job that stands in the sweep begin at the folder of the sweep', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const [text, set] = [aSweepFile({ job: parse(aTinyJob()).spec }), ['train.seed=3']];
+  await writeFiles(cwd, { 'sweeps/rates.yaml': text });
+  const read = await readSweepFile(capturedWorld({ cwd, cacheDirectory: cwd }), 'sweeps/rates.yaml', { set });
+  assert.deepEqual(read, { text, fileName: 'sweeps/rates.yaml', baseDir: path.join(cwd, 'sweeps'), named: null, set });
+});
+
+test('trials share no stage where their seeds, their heads, their weights or their samples differ', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const images = { perClass: 10, classes: ['a', 'b'], size: 8 };
+  await writeTinyJob(cwd, { images });
+  await writeTinyModel(path.join(cwd, 'other-model'), { seed: 2 });
+  await writeImages(path.join(cwd, 'other-images'), { ...images, size: 9 });
+  const early = {
+    'train.seed': { values: [1, 2] },
+    'model.head[1].dense.units': { values: [4, 8] },
+    'model.source': { values: ['file:model', 'file:other-model'] },
+    'data.source': { values: ['file:images', 'file:other-images'] },
+  };
+  await writeFiles(cwd, {
+    'rates.yaml': aSweepFile({ parameters: { ...early, [rateField]: { values: [0.1, 0.2] } } }),
+  });
+  const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
+  const given = await readSweepFile(world, 'rates.yaml', { set: [] });
+  const shape = await prepareSweep(world, given, parseSweep(given));
+  assert.deepEqual([shape.sharedStages, shape.early], [1, Object.keys(early)]);
 });

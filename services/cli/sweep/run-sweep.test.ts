@@ -255,3 +255,14 @@ test('the comment above the job of a trial stays in one line, and a file holds n
   assert.equal(await readFile(file, 'utf8'), '# The best of a file\nkind: FineTuneJob\n');
   assert.equal(await readSweepRecord(file), null);
 });
+
+test('a sweep is taken up with the data where it was begun, and not once it has succeeded', async (context) => {
+  const { folder, resume } = await aMachine(context, () => 'fails');
+  const baseDir = path.join(folder, 'jobs');
+  const { out } = await storeSweep(folder, { trials: [aTrial(1, 0.9), aTrial(2, 0.5)], baseDir });
+  for (const place of [folder, baseDir]) await writeFiles(place, { 'model/model.json': '', 'images/a.png': '' });
+  await writeTrained(sweepFiles(out).trial(1), 8);
+  await resume();
+  assert.equal(parse(await readFile(sweepFiles(out).bestJob, 'utf8')).spec.data.source, `file:${baseDir}/images`);
+  assert.match((await resume()).end.message, /is finished, .*; there is nothing to take up/);
+});

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SharedStages } from './shared-stages.ts';
+import { nothingShared, SharedStages } from './shared-stages.ts';
 
 test('trials wait for the first one that shares their stages, and for no other', async () => {
   const stages = new SharedStages({ sharedStages: 1, early: ['data.augment'] });
@@ -20,4 +20,10 @@ test('trials wait for the first one that shares their stages, and for no other',
   assert.deepEqual([first.stagesLed, (await waiting).stagesLed], [1, 0]);
   await enter('d', 'flip');
   assert.deepEqual(begun, ['a', 'c', 'b', 'd']);
+});
+
+test('no trial leads or waits where no stage is shared', async () => {
+  const stages = new SharedStages({ sharedStages: 0, early: [] });
+  assert.equal(await stages.enter({ settings: {} }), nothingShared);
+  assert.equal(await stages.enter({ settings: {} }), nothingShared);
 });

@@ -59,3 +59,13 @@ it('nothing is said to run after Ctrl-C', async (context) => {
   await run();
   assert.deepEqual([world.written(), world.status(), calls.length], ['', 130, 1]);
 });
+
+it('a sweep goes to the namespace of its file unless the command names one, with the fields of --set', async (context) => {
+  const { run, calls, world, folder } = await aCluster(context);
+  await writeFile(path.join(folder, 'rates.yaml'), `${file}metadata: {namespace: own}\n`);
+  await run('--set', 'data.shards=4');
+  await run('-n', 'team');
+  assert.deepEqual(world.written().match(/-n \w+/g), ['-n own', '-n team']);
+  const applied = calls.find(({ args }) => args.includes('apply'));
+  assert.equal(JSON.parse(applied?.input ?? '{}').spec.job.data.shards, 4);
+});

@@ -8,12 +8,12 @@ import { capturedWorld } from '../testing/captured-world.ts';
 import { talk } from './talk.ts';
 
 /** Types keys at each new prompt, and Ctrl-D after them, to a model that says each question again in capitals. */
-async function talked(typed: readonly string[], system?: string, columns = 80) {
+async function talked(typed: readonly string[], system?: string, columns = 80, isPiped = false) {
   const stdin = new PassThrough();
   const world = { ...capturedWorld({ cwd: '.', cacheDirectory: '.' }), stdin };
   const left = [...typed];
   Object.assign(world.stderr, { isTTY: true, hasColors: () => false, columns });
-  Object.assign(world.stdout, { isTTY: true, columns });
+  Object.assign(world.stdout, { isTTY: !isPiped, columns });
   world.stderr.on('data', (shown) => {
     if (String(shown).includes('[?2004h')) setImmediate(() => stdin.write(left.shift() ?? '\x04'));
   });
@@ -23,6 +23,7 @@ async function talked(typed: readonly string[], system?: string, columns = 80) {
     const said = (request.text as readonly Turn[]).map(({ content }) => content);
     asked.push(said);
     seeds.push(request.seed);
+    assert.deepEqual([request.tokens, request.temperature, request.topP, request.mayForget], [9, 0, 1, true]);
     if (said.at(-1) === 'huge') throw new ThawError('OutOfMemory', 'the process was ended');
     if (said.at(-1) === 'long') throw new ThawError('DataInvalid', 'found too much');
     if (said.at(-1) === 'full') tell({ kind: 'turnsForgotten', turns: 2, places: 48 });
@@ -59,7 +60,10 @@ test('goes on without a question that was refused and turns that were forgotten,
     ['a', 'A', 'full'],
     ['full', 'FULL', 'on'],
   ]);
-  assert.match(world.complaints(), /found too much.*forgets the first 2 turns.*cut off after 9 tokens: --tokens/s);
+  assert.match(
+    world.complaints(),
+    /found too much.*sees 48 tokens, and forgets the first 2 turns.*cut off after 9 tokens: --tokens/s,
+  );
 });
 
 test('draws each answer with the next seed, and forgets a question that got none', async () => {
@@ -69,8 +73,8 @@ test('draws each answer with the next seed, and forgets a question that got none
 
 test('Ctrl-C ends an answer where it is, and only one that the model has cut off gets a remark', async () => {
   const listeners = process.listenerCount('SIGINT');
-  const { world } = await talked(['stop it\r', 'edge\r']);
-  assert.equal(world.written(), 'STOP\nEDGE\n');
+  const { world } = await talked(['stop it\r', 'edge\r', 'whole\r']);
+  assert.equal(world.written(), 'STOP\nEDGE\nWHOLE\n');
   assert.deepEqual(world.complaints().match(/cut off.*/g), ['cut off after 4 tokens: the model sees no more']);
   assert.equal(process.listenerCount('SIGINT'), listeners);
 });
@@ -83,3 +87,8 @@ test('breaks answers and remarks at the width of the terminal', async () => {
 
 test('ends with what has ended the process of the model', () =>
   assert.rejects(talked(['huge\r']), { code: 'OutOfMemory' }));
+
+test('breaks no answer that goes into a pipe', async () => {
+  const { world } = await talked(['one two three four five\r'], undefined, 20, true);
+  assert.equal(world.written(), 'ONE TWO THREE FOUR FIVE\n');
+});

@@ -131,3 +131,36 @@ test('ends a stream that breaks off with the error, and not as a whole one', asy
   const text = await (await fetch(`http://${own.address}/v1/chat/completions`, { method: 'POST', body })).text();
   assert.match(text, /"content":"A".*\n\ndata: \{"error":\{"message":"no room",.*\n\n$/);
 });
+
+test('hands the options to the model, and answers with all that the interface has', async (context) => {
+  const asked: unknown[] = [];
+  let waiting = 0;
+  const cutOff: WritingQueue = {
+    async write(request) {
+      asked.push(request);
+      return { text: 'Ada', tokens: 3, givenTokens: 8, sparedTokens: 5, isEnded: false, seconds: 1 };
+    },
+    ...{ waiting: () => waiting, unhealthy: () => null, close: async () => undefined },
+  };
+  const route = { ...generateRoute(cutOff), others: chatEndpoints(cutOff, 'tiny') };
+  const own = await startModelServer({ result: { name: 'tiny', task: 'chat' }, route, listen: '127.0.0.1:0' });
+  context.after(() => own.close());
+  const send = (body: string | FormData) =>
+    fetch(`http://${own.address}/v1/chat/completions`, { method: 'POST', body });
+  const sent = { messages: asking('Who?'), max_tokens: 3, temperature: 0.25, top_p: 0.5, seed: 0, stop: '.' };
+  const { id, created, ...answer } = await bodyOf(send(JSON.stringify(sent)));
+  assert.deepEqual(asked, [{ text: asking('Who?'), tokens: 3, temperature: 0.25, topP: 0.5, seed: 0, stops: ['.'] }]);
+  const message = { role: 'assistant', content: 'Ada', refusal: null };
+  assert.deepEqual(answer, {
+    ...{ model: 'tiny', object: 'chat.completion' },
+    choices: [{ index: 0, message, logprobs: null, finish_reason: 'length' }],
+    usage: { prompt_tokens: 8, completion_tokens: 3, total_tokens: 11, prompt_tokens_details: { cached_tokens: 5 } },
+  });
+  assert.match(`${id} ${created}`, /^chatcmpl-\S+ \d{10}$/);
+  assert.doesNotMatch(await (await send(JSON.stringify({ ...sent, stream: true }))).text(), /usage/);
+  const form = new FormData();
+  form.append('text', 'Who?');
+  assert.match((await bodyOf(send(form))).error.message, /^found a form; expected JSON: \{"messages"/);
+  waiting = 64;
+  assert.equal((await send(JSON.stringify(sent))).status, 503);
+});
