@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
 import path from 'node:path';
+import type { TestContext } from 'node:test';
 import { it } from 'node:test';
+import { systemClock } from '@thaw/common/system/clock.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyEncoder } from '../../../test/support/fixtures/tiny-pairs.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
+import type { ModelScript } from '../testing/scripted-processes.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { embedSamples } from './embed-samples.ts';
 import { withScratch } from './named-samples.ts';
@@ -41,4 +45,38 @@ it('records how the vectors were made and where their paths begin, and says what
       `next: thaw nearest 'my sets/two.parquet' "TEXT" --page nearest.html`,
     ],
   });
+});
+
+/** Embeds two texts on a terminal, with a model that answers as `embed` does. Returns the files in the set's folder. */
+async function embeddedBy(context: TestContext, embed: NonNullable<ModelScript['embed']>) {
+  const cwd = await temporaryFolder(context);
+  await writeTinyEncoder(cwd, 'bert');
+  await writeFiles(cwd, { 'a.txt': 'One.', 'b.txt': 'Two.' });
+  scriptedModels(context, { embed });
+  const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
+  Object.assign(world.stderr, { isTTY: true });
+  const options = { out: 'sets/a.npy', set: [], engine: 'cpu' } as const;
+  await withScratch(world, (work) => embedSamples(work, 'bert', ['a.txt', 'b.txt'], options)).catch(() => undefined);
+  return { files: readdirSync(path.join(cwd, 'sets')), shown: world.complaints() };
+}
+
+it('leaves no file behind when the model fails, or at Ctrl-C', async (context) => {
+  const failing = await embeddedBy(context, () => Promise.reject(new Error('no memory')));
+  const stopped = await embeddedBy(context, () => new Promise(() => process.emit('SIGINT', 'SIGINT')));
+  assert.deepEqual([failing.files, stopped.files], [[], []]);
+});
+
+it('shows how far it is on a terminal, in a line that gives way to what cannot be read', async (context) => {
+  let now = 0;
+  context.mock.method(systemClock, 'monotonic', () => now);
+  const { shown } = await embeddedBy(context, () => {
+    now += 1000;
+    const read = { kind: 'embedded', vector: new Float32Array(8), isKept: false } as const;
+    return { embedded: [read, { kind: 'unreadable', reason: 'is torn' }] };
+  });
+  assert.deepEqual(shown.replaceAll('\x1b[K', '').split('\r').slice(1, 4), [
+    'embedded 0 of 2',
+    'b.txt is torn\n',
+    'embedded 2 of 2, 0:00 left',
+  ]);
 });

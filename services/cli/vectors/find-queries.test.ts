@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
+import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyEncoder } from '../../../test/support/fixtures/tiny-pairs.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { scriptedModels } from '../testing/scripted-processes.ts';
+import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
 import { findQueries } from './find-queries.ts';
 import { withScratch } from './named-samples.ts';
 import { writeVectors } from './testing/stored-vectors.ts';
@@ -13,16 +14,16 @@ import { openVectorNetwork } from './vector-network.ts';
 import type { About, Entry } from './vector-set.ts';
 
 /** A folder with a set whose vectors are the numbers of their rows. `find` gives each query's id and vector. */
-async function aSet(context: TestContext, entries: readonly Entry[]) {
+async function aSet(context: TestContext, entries: readonly Entry[], file = 'a.npy') {
   const cwd = await temporaryFolder(context);
   const world = capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache') });
   await writeVectors(
-    path.join(cwd, 'a.npy'),
+    path.join(cwd, file),
     entries.map((entry, row) => [entry, Float32Array.of(row)]),
   );
-  const opened = await openVectorSet(cwd, 'a.npy');
+  const opened = await openVectorSet(cwd, file);
   const find = async (names: readonly string[], about: Partial<About> = {}, options: { model?: string } = {}) => {
-    const set = { ...opened, about: { ...opened.about, ...about }, name: 'a.npy', folder: cwd };
+    const set = { ...opened, about: { ...opened.about, ...about }, name: file, folder: cwd };
     const found: unknown[] = [];
     await withScratch(world, async (work) => {
       const queries = await findQueries(work, set, names, { engine: 'cpu', ...options });
@@ -43,7 +44,13 @@ it('takes the stored vector of a text that the set has in that file or under tha
   await writeFiles(cwd, { 'c.txt': 'Three.', 'list.jsonl': '{"id":"b","text":"Two."}\n{"id":"a","text":"Other."}\n' });
   const { digest } = await openVectorNetwork(world, 'bert', { folder: cwd, set: [], areClips: async () => false });
   const computed = { kind: 'embedded', vector: Float32Array.of(-1), isKept: false } as const;
-  scriptedModels(context, { embed: ({ samples }) => ({ embedded: samples.map(() => computed) }) });
+  scriptedModels(context, {
+    openVectors({ model }) {
+      assert.deepEqual([model.engine, model.cacheDirectory], ['cpu', null], 'few queries are computed alone');
+      return { engineClass };
+    },
+    embed: ({ samples }) => ({ embedded: samples.map(() => computed) }),
+  });
   const typed = ['word', 'see a.txt', 'a.tar'];
   assert.deepEqual(await find(['./c.txt', 'list.jsonl', ...typed], { model: 'bert', digest }), [
     ['c.txt', 2],
@@ -71,13 +78,32 @@ for (const [samples, name, hint] of [
   ['text', 'NOTES.TXT', ''],
   ['picture', 'gone.png', ''],
   ['picture', 'photos/gone', ''],
-  ['picture', 'photos/cta.png', '; did you mean photos/cat.png?'],
+  ['picture', 'photos/old/cta.png', '; did you mean photos/old/cat.png?'],
   ['clip', 'jumping', '; its clips are found by a clip, not by words'],
 ] as const) {
   it(`says that ${name} is no query for a set of ${samples}s`, async (context) => {
     const { cwd, world, find } = await aSet(context, [{ id: 'a' }]);
-    await writeFiles(cwd, { 'photos/cat.png': '' });
+    await writeFiles(cwd, { 'photos/old/cat.png': '' });
     assert.deepEqual(await find([name], { samples }), []);
     assert.equal(world.complaints(), `${name} is neither a file nor an id of a.npy${hint}\n1 of 1 could not be read\n`);
   });
 }
+
+it('gives each id its own vector, in whatever order the ids of several groups of rows are asked', async (context) => {
+  const { find } = await aSet(context, [{ id: 'a', text: 'a'.repeat(2 ** 19) }, { id: 'b' }, { id: 'c' }], 'a.parquet');
+  assert.deepEqual(await find(['c', 'a', 'b']), [
+    ['c', 2],
+    ['a', 0],
+    ['b', 1],
+  ]);
+});
+
+it('finds the pictures of numbered tars by their places in them', async (context) => {
+  const entries = [1, 0].map((part) => ({ id: `of ${part}`, file: `part-${part}.tar`, offset: 512, bytes: 1 }));
+  const { cwd, find } = await aSet(context, [...entries, { id: 'later', file: 'part-0.tar', offset: 1536, bytes: 1 }]);
+  await writeFiles(cwd, { 'part-0.tar': tarFile({ 'a.png': 'a' }), 'part-1.tar': tarFile({ 'b.png': 'b' }) });
+  assert.deepEqual(await find(['part-{0..1}.tar'], { samples: 'picture' }), [
+    ['of 0', 1],
+    ['of 1', 0],
+  ]);
+});

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { it } from 'node:test';
+import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
@@ -56,4 +57,14 @@ it('keeps the texts of lists in a folder that is gone afterwards, and leaves std
     assert.ok(existsSync(folder));
   });
   assert.ok(!existsSync(folder));
+});
+
+it('knows a picture by its id alone where that is its path, or where it came by a pipe', async (context) => {
+  const cwd = await temporaryFolder(context);
+  await writeFiles(cwd, { 'photos/a.png': '' });
+  await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'GIF89a' }), async (work) => {
+    const { files } = await listSamples(work, ['photos/a.png', '-'], { of: pictures });
+    const entries = await Promise.all(files.map((file) => entryOf(work, file, pictures)));
+    assert.deepEqual([entries, entryFields(work, files, pictures)], [[{ id: 'photos/a.png' }, { id: '-' }], ['id']]);
+  });
 });

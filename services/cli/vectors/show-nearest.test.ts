@@ -29,3 +29,21 @@ it('shows a text that is its own id once, and replaces its own page but no other
   assert.ok((await readFile(path.join(cwd, 'near.html'), 'utf8')).includes(`>${whole}<`));
   await assert.rejects(show('mine.html', false), { code: 'OutputConflict' });
 });
+
+it('names the samples of every group of rows, whole in a pipe, and the set on its page', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const [long, wide] = ['a'.repeat(2 ** 19), 'b'.repeat(100)];
+  await writeVectors(path.join(cwd, 'a.parquet'), [
+    [{ id: 'a', text: long }, Float32Array.of(0, 1)],
+    [{ id: 'b', text: wide }, Float32Array.of(4, 3)],
+    [{ id: 'One.', text: 'One.' }, Float32Array.of(1, 0)],
+  ]);
+  const world = capturedWorld({ cwd, cacheDirectory: cwd });
+  const options = { engine: 'cpu', top: 2, json: false, page: 'near.html' } as const;
+  await withScratch(world, (work) => showNearest(work, 'a.parquet', ['One.'], options));
+  assert.equal(world.written(), `One.\n   0.800  b  ${wide}\n   0.000  a  ${long.slice(0, 2000)}\n`);
+  assert.equal(world.complaints(), 'the page is near.html\n');
+  const page = await readFile(path.join(cwd, 'near.html'), 'utf8');
+  assert.match(page, /Of the 3 texts in <code>a\.parquet<\/code>, as <code>out<\/code> sees them/);
+  assert.deepEqual(page.match(/(?<=<p class="file">)[^<]*/g), ['', 'b', 'a']);
+});

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import fs from 'node:fs';
+import { mkdir, readdir, readFile, readlink, rm, truncate, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import fc from 'fast-check';
 import { parquetWriteFile } from 'hyparquet-writer';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { replace } from '../testing/scripted-processes.ts';
 import { about, type Rows, writeVectors } from './testing/stored-vectors.ts';
 import { openVectorSet, requirePlace, vectorWriter } from './vector-files.ts';
 import { type Entry, parseAbout } from './vector-set.ts';
@@ -65,6 +67,13 @@ for (const name of ['set.npy', 'set.parquet']) {
     writer.add([{ id: 'c' }], [Float32Array.of(7, 8, 9)]);
     writer.discard();
     assert.deepEqual([await readdir(folder), await read(folder, name)], [before, twoRows]);
+    const open = await Promise.all(
+      (await readdir('/proc/self/fd')).map((one) => readlink(`/proc/self/fd/${one}`).catch(() => '')),
+    );
+    assert.deepEqual(
+      open.filter((file) => file.startsWith(folder)),
+      [],
+    );
   });
 
   it(`${name}: refuses a later version, a torn file, and to replace a file of others`, async (context) => {
@@ -74,10 +83,13 @@ for (const name of ['set.npy', 'set.parquet']) {
     await assert.rejects(requirePlace(folder, name), { code: 'OutputConflict' });
     await assert.rejects(read(folder, name), { code: 'DataInvalid' });
     await writeVectors(file, twoRows, { version: 2 });
-    await assert.rejects(read(folder, name), { code: 'VersionUnknown' });
+    await assert.rejects(read(folder, name), {
+      code: 'VersionUnknown',
+      message: /version 2; this Thaw knows version 1$/,
+    });
     await writeVectors(file, twoRows);
     await truncate(file, 140);
-    await assert.rejects(read(folder, name), { code: 'DataInvalid' });
+    await assert.rejects(openVectorSet(folder, name), { code: 'DataInvalid' });
   });
 }
 
@@ -91,7 +103,7 @@ it('writes the header of NumPy, and refuses ids or vectors of another run', asyn
   await writeFile(file, bytes.fill(0, 128));
   await assert.rejects(read(folder, 'set.npy'), /set\.npy: found other vectors than set\.about\.json names/);
   await writeFile(ids, '{"id":"b"}\n{"id":"a"}\n');
-  await assert.rejects(read(folder, 'set.npy'), /set\.ids\.jsonl: found other ids/);
+  await assert.rejects(read(folder, 'set.npy'), /set\.ids\.jsonl: found other ids than set\.about\.json names/);
   await rm(ids);
   await assert.rejects(read(folder, 'set.npy'), /set\.ids\.jsonl: found no such file/);
   await writeFile(ids, '{}\n');
@@ -158,4 +170,13 @@ it('names the field of a record that is not as it was written', () => {
     const message = new RegExp(`^a\\.json: found no valid "${field}" in the record`);
     assert.throws(() => parseAbout(value, 'a.json'), { code: 'DataInvalid', message });
   }
+});
+
+it('says that the disk is full where vectors cannot be added', async (context) => {
+  const writer = await vectorWriter(path.join(await temporaryFolder(context), 'set.npy'), about, ['id']);
+  replace(context, fs, 'writeFileSync', () => {
+    throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
+  });
+  assert.throws(() => writer.add([{ id: 'a' }], [Float32Array.of(1, 2, 3)]), { code: 'StorageFailed' });
+  writer.discard();
 });

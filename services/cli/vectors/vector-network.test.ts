@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdir } from 'node:fs/promises';
+import { appendFile, mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeClipNetwork, writePictureNetwork } from '../../../test/support/fixtures/clip-networks.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
@@ -33,7 +34,9 @@ it('takes the vector of a picture or a clip at the cut, as the mean of its place
     [['model.input.frames=2'], true, 'videoClassification', [2, 24, 24, 3], mean, 16],
   ] as const;
   for (const [set, areClips, ...expected] of cases) {
-    const { task, graph, place, width, digest } = await open('net', [preset, ...set], areClips);
+    const { task, graph, weights, place, width, digest } = await open('net', [preset, ...set], areClips);
+    const needed = graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name));
+    assert.deepEqual(new Set(weights.keys()), new Set(needed));
     assert.deepEqual([task, inputShapeOf(graph), place.layer, width], expected);
     assert.deepEqual([graph.output, place.pooling, place.isNormalised], [place.layer, 'mean', false]);
     digests.add(digest);
@@ -79,5 +82,28 @@ it('names fields as --set takes them, and the hub only for what may be a name of
     ['empty/digits', [], /^empty\/digits: does not exist; .*a1_in1k$/],
   ] as const) {
     await assert.rejects(open(model, set), { message });
+  }
+});
+
+it('has another digest with another limit of tokens, another tokenizer or another pooling', async (context) => {
+  const { folder, open } = await aFolder(context);
+  await writeTinyEncoder(folder, 'bert');
+  const digests = [(await open('bert')).digest, (await open('bert', ['model.input.tokens=20'])).digest];
+  await appendFile(path.join(folder, 'bert/tokenizer.json'), '\n');
+  digests.push((await open('bert')).digest);
+  const steps = ['Transformer', 'Pooling'].map((type) => ({ type, path: type === 'Pooling' ? 'p' : '' }));
+  await writeFiles(folder, {
+    'bert/modules.json': JSON.stringify(steps),
+    'bert/p/config.json': '{"pooling_mode": "cls"}',
+  });
+  digests.push((await open('bert')).digest);
+  assert.equal(new Set(digests).size, 4);
+});
+
+it('takes a folder with a report or with the mark of a run for a result, whose settings are fixed', async (context) => {
+  const { folder, open } = await aFolder(context);
+  await writeFiles(folder, { [resultFiles('copied').report]: '', [resultFiles('begun').jobMark]: '' });
+  for (const model of ['copied', 'begun']) {
+    await assert.rejects(open(model, [preset]), { code: 'NotSupported', message: /: found a finished result, / });
   }
 });

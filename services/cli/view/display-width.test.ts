@@ -24,6 +24,7 @@ for (const [text, width] of [
   ['ｗｉｄｅ', 8],
   ['━─▁█…–', 6],
   ['🚀', 2],
+  ['\u{20000}\u{17000}\u{1b000}', 6],
   ['❤\ufe0f', 2],
 ] as const) {
   it(`gives ${JSON.stringify(text)} ${width} cells`, () => {

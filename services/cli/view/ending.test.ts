@@ -62,7 +62,7 @@ it('names a reused stage where others have their seconds', () => {
 });
 
 it('says how much better a language model has become, and how it wrote and writes', () => {
-  const completions = [{ prompt: 'All rights', before: ' the\nthe', after: ' reserved.' }];
+  const completions = [{ prompt: 'All rights', before: ' the\n\n  the', after: ' reserved.' }];
   const test = { loss: 2.9, perplexity: 18.2, count: 20, epoch: 1, badSamples: 0, worstMistakes: [] };
   const baseline = { loss: 3.5, perplexity: 33.1, count: 20 };
   const ending = {
@@ -135,6 +135,13 @@ for (const [what, changes, added] of [
     },
     [
       'look-alikes  1 picture of test and 2 of validation look like one of an earlier set, listed in out/digits/report.json under nearDuplicates',
+    ],
+  ],
+  [
+    'as many look-alikes in one set as in the other',
+    { nearDuplicates: { compared: report.samples, found: { validation: 2, test: 2 } } },
+    [
+      'look-alikes  2 pictures of test and 2 of validation look like one of an earlier set, listed in out/digits/report.json under nearDuplicates',
     ],
   ],
 ] as const) {

@@ -77,6 +77,7 @@ describe('recent losses', () => {
       atStep(2, 2),
       atStep(3, 0),
       atStep(4, Number.NaN),
+      atStep(4, Number.POSITIVE_INFINITY),
       atStep(5, 1, 'Evaluating'),
       atStep(6, 1),
     ];

@@ -183,3 +183,26 @@ it('names the loss alone where there is no other figure', () => {
   assert.match(heading, /^ +loss +time$/);
   assert.match(row, /validation 0\.2000 *$/);
 });
+
+it('says less of an epoch as the terminal narrows', () => {
+  const retention = { accuracy: 0.875, loss: 0.4, drop: 0.025 };
+  const event = { ...evaluated(1, { loss: 0.2, accuracy: 0.9, count: 500 }), retention } as Evaluated;
+  const textAt = (width: number, epoch = 1, best = true): string => {
+    const trained = { epoch, loss: 0.3, accuracy: 0.8, seconds: 3 } as unknown as SeenRun['trained'];
+    const entry = historyOf({ ...event, best }, { ...initialViewState({ monotonic: 0, wall: run.began }), trained });
+    return paint(historyLines(entry as HistoryEntry, width).flat(), false)
+      .replaceAll(/ +/g, ' ')
+      .trim();
+  };
+  assert.deepEqual(
+    [120, 60, 59, 20].map((width) => textAt(width)),
+    [
+      '0:00 epoch 2 best train 0.3000 80.0 % validation 0.2000 90.0 % 3.0 s old task 87.5 % (-2.5 points)',
+      '0:00 epoch 2 best val 0.2000 90.0 %',
+      'epoch 2 best train 0.3000 80.0 % val 0.2000 90.0 %',
+      '2 best 90.0 %',
+    ],
+  );
+  assert.equal(textAt(20, 1, false), '2 90.0 %');
+  assert.equal(textAt(59, 0), 'epoch 2 best train val 0.2000 90.0 %', 'figures of another epoch are left out');
+});

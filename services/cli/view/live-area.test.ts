@@ -48,10 +48,11 @@ it('writes once a draw, and nothing when nothing changed', () => {
   area.draw([], ['a', 'b']);
   area.draw([], ['a', 'b']);
   assert.equal(writes.length, 1);
-  area.draw(['above'], ['a', 'b']);
+  area.draw([], ['a', 'c']);
+  area.draw(['above'], ['a', 'c']);
   area.clear();
   area.clear();
-  assert.equal(writes.length, 3);
+  assert.equal(writes.length, 4);
 });
 
 it('stays in place on a terminal that is narrower than we know', () => {

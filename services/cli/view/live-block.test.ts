@@ -198,3 +198,9 @@ it('never makes a line wider than the terminal, for any run and any width from 1
     ),
   );
 });
+
+it('names the best figure without its loss where there is no room for both', () => {
+  const { state, now } = moments['training a later stage'];
+  const validation = liveBlock(state, 60, now)[4] ?? [];
+  assert.equal(paint(validation, false), 'validation  loss 0.1000  accuracy  90.0 %  best 90.0 %');
+});

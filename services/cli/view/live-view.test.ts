@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import type { RunEnding } from './ending.ts';
 import { createLiveView } from './live-view.ts';
@@ -167,4 +168,18 @@ it('takes a terminal that does not tell its width for one of 80 columns', () => 
   view.warn(`${'a'.repeat(70)} b`);
   view.end(cancelled);
   assert.deepEqual(terminal.screen.lines().slice(0, 2), [`warning: ${'a'.repeat(70)}`, 'b']);
+});
+
+it('leaves out the events that its block shows, and counts the time from its own beginning', () => {
+  const { stream, screen } = fakeTerminal({ columns: 81, rows: 24 });
+  let monotonic = 5000;
+  const clock = { monotonic: () => monotonic, wall: () => run.began };
+  const view = createLiveView({ stdout: stream, stderr: stream, clock, frames: () => () => undefined });
+  view.update({ status: null, events: run.updates.flatMap(({ update }) => update.events) });
+  monotonic += 600_000;
+  view.end({ kind: 'succeeded', out: 'out', report: run.report, predictCommand: '' });
+  const shown = screen.lines().join('\n');
+  assert.match(shown, /^succeeded digits in 10:00$/m);
+  const golden = readFileSync(new URL('golden/history-80.golden.txt', import.meta.url), 'utf8');
+  assert.equal(shown.split('succeeded digits')[0], golden.replaceAll(/ +$/gm, ''));
 });

@@ -79,3 +79,9 @@ it('writes no progress before there is a status, nor of a run that is over', () 
   for (const state of ['Succeeded', 'Failed', 'Cancelled']) at(20_000).update(overTheWire({ status: { state } }));
   assert.equal(text(), '');
 });
+
+it('ends with the time since the command began', () => {
+  const { at, stdout } = aView();
+  at(600_000).end({ kind: 'succeeded', out: 'out', report: run.report, predictCommand: '' });
+  assert.match(stdout.writes.join(''), /^succeeded digits in 10:00\n/);
+});

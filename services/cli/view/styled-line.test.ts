@@ -39,3 +39,9 @@ it('paints styles only where colours are wanted, and closes each', () => {
   assert.equal(paint(spans, true), '\x1b[32mok\x1b[0m fine');
   assert.equal(paint(spans, false), 'ok fine');
 });
+
+it('paints what is good green, a warning yellow and what is bad red', () => {
+  const codes = { bold: 1, dim: 2, good: 32, warning: 33, bad: 31 };
+  for (const [style, code] of Object.entries(codes))
+    assert.equal(paint(line('a', style as Style), true), `\x1b[${code}ma\x1b[0m`);
+});

@@ -8,6 +8,7 @@ for (const { json = false, isTerminal = true, env = {}, mode } of [
   { env: { NO_COLOR: '1', TERM: 'xterm' }, mode: 'live' },
   { env: { CI: 'false' }, mode: 'live' },
   { env: { CI: '' }, mode: 'live' },
+  { env: { CI: '0' }, mode: 'live' },
   { env: { CI: 'true' }, mode: 'plain' },
   { env: { CI: '1' }, mode: 'plain' },
   { env: { TERM: 'dumb' }, mode: 'plain' },

@@ -17,3 +17,8 @@ it('leaves the values of JSON as they are', () => {
   assert.deepEqual(JSON.parse(text), value);
   assert.match(text, /^[ -~]*$/);
 });
+
+it('shows every sign that turns the direction of a text or ends its line', () => {
+  const signs = ['061c', '200e', '200f', '202a', '202e', '2066', '2069', '2028', '2029'];
+  for (const code of signs) assert.equal(shownText(String.fromCharCode(Number.parseInt(code, 16))), `\\u${code}`);
+});
