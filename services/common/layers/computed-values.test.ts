@@ -8,7 +8,7 @@ import type { Layer } from '../model/graph.ts';
 import { assertNear } from '../testing/assert-near.ts';
 import { convolution } from './convolution.ts';
 import { withoutTime } from './frames.ts';
-import type { Call, Settings } from './layer-kind.ts';
+import type { Call, Product, Settings } from './layer-kind.ts';
 import { kindOf } from './layers.ts';
 
 before(() => tf.setBackend('cpu'));
@@ -122,4 +122,77 @@ test('each head attends to the patches of a clip by where they lie, and in train
     attended({ mask, dropout: { rate: 0.5 } }),
     expected.map((value) => 2 * value),
   );
+});
+
+test('the last places of a text see themselves and their window of the places before', () => {
+  const [queries, keys] = [tf.zeros([1, 2, 1]), tf.zeros([1, 5, 1])];
+  const seen = (more: Settings) =>
+    computed('Attention', { heads: 1, causal: true, ...more }, [queries, keys, counted(1, 5, 1)]).dataSync();
+  assertNear(seen({}), [2.5, 3]);
+  assertNear(seen({ window: 2 }), [3.5, 4.5]);
+});
+
+test('a text sees no other one of its row, where they are kept apart', () => {
+  const [alike, text] = [tf.zeros([1, 6, 1]), tf.tensor([[7, 0, -1, 7, 7, 7]])];
+  const seen = (apart: boolean) => computed('Attention', { heads: 1, apart }, [alike, alike, counted(1, 6, 1), text]);
+  assertNear(seen(true).dataSync(), [1.5, 1.5, 3, 5, 5, 5]);
+  assertNear(seen(false).dataSync(), Array(6).fill((1 + 2 + 4 + 5 + 6) / 5));
+});
+
+test('a convolution of clips repeats their first and last frame, or pads them with zeros', () => {
+  // Each digit of a result is one of the three frames that the window has seen.
+  const [x, kernel] = [counted(1, 5, 1, 1, 1), tf.tensor([100, 10, 1], [3, 1, 1, 1, 1])];
+  for (const [config, expected] of [
+    [{ time_padding: 'edge' }, [112, 123, 234, 345, 455]],
+    [{ time_padding: 'edge', strides: [2, 1, 1] }, [112, 234, 455]],
+    [{ time_padding: 'edge', dilation_rate: [2, 1, 1] }, [113, 124, 135, 245, 355]],
+    [{ padding: 'same', strides: [2, 1, 1] }, [12, 234, 450]],
+  ] as const) {
+    const layer = { path: 'layer', kind: 'Conv3D', config: { filters: 1, kernel_size: [3, 1, 1], ...config } };
+    assertNear(convolution.affine?.multiply(tf, { layer, x, kernel, isTaped: false }).dataSync() ?? [], expected);
+  }
+});
+
+/** Multiplies as a layer does. Returns the product, and the input channels of each convolution that it took. */
+function multiplied(kind: string, config: Settings, product: Omit<Product, 'layer'>) {
+  const convolved: number[] = [];
+  const conv2d = (...given: Parameters<typeof tf.conv2d<tf.Tensor4D>>) => {
+    convolved.push((given[0] as tf.Tensor4D).shape[3]);
+    return tf.conv2d(...given);
+  };
+  const layer = { path: 'layer', kind, config };
+  const output = kindOf(layer).affine?.multiply({ ...tf, conv2d } as typeof tf, { layer, ...product });
+  return { values: output?.dataSync() ?? [], convolved };
+}
+
+// In TensorFlow the bits of a row depend on its place in a product of matrices, and not in a convolution.
+for (const [what, kind, config, places, isTaped, convolutions] of [
+  ['a dense layer is a product', 'Dense', {}, [], false, 0],
+  ['a dense layer whose rows are kept is a convolution', 'Dense', { alike: true }, [], false, 1],
+  ['such a layer is a product again where it trains', 'Dense', { alike: true }, [], true, 0],
+  ['a 1x1 convolution that trains is a product for a row of pixels', 'Conv2D', {}, [1, 2], true, 0],
+  ['a 1x1 convolution that trains is a product for a column of pixels', 'Conv2D', {}, [2, 1], true, 0],
+  ['a 1x1 convolution stays one for a single pixel', 'Conv2D', {}, [1, 1], true, 1],
+  ['a 1x1 convolution stays one where it does not train', 'Conv2D', {}, [1, 2], false, 1],
+] as const) {
+  test(what, () => {
+    const [x, kernel] = [tf.ones([1, ...places, 2]), counted(...places.map(() => 1), 2, 3)];
+    const { values, convolved } = multiplied(kind, config, { x, kernel, isTaped });
+    assertNear(values.slice(-3), [5, 7, 9]);
+    assert.equal(convolved.length, convolutions);
+  });
+}
+
+test('narrow groups of channels are convolved in equal bundles of up to 64 channels, each by its own filter', () => {
+  for (const [groups, inputs, bundles] of [
+    [8, 16, [64, 64]],
+    [6, 16, [48, 48]],
+    [2, 80, [80, 80]],
+  ] as const) {
+    const [x, kernel] = [counted(1, 1, 1, groups * inputs), tf.fill([1, 1, inputs, groups], 1 / inputs)];
+    const { values, convolved } = multiplied('Conv2D', { groups }, { x, kernel, isTaped: false });
+    const means = Array.from({ length: groups }, (_, group) => group * inputs + (inputs + 1) / 2);
+    assertNear(values, means);
+    assert.deepEqual(convolved, bundles);
+  }
 });

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { repeatsFrames, slidingLength } from './layer-config.ts';
-import { kindOf } from './layers.ts';
+import type { LayerKind } from './layer-kind.ts';
+import { kindOf, layerKinds } from './layers.ts';
 import { isOnlyInTraining } from './only-in-training.ts';
 import { edgesOf, sameSliding } from './window.ts';
 
@@ -115,12 +116,14 @@ test('defaults are written out for Keras, whose versions differ in them', () => 
   const { momentum, epsilon } = keras('BatchNormalization') as { momentum: number; epsilon: number };
   assert.deepEqual([momentum, epsilon], [0.99, 0.001]);
   assert.deepEqual(keras('MaxPooling2D', { pool_size: 3 }).strides, [3, 3]);
+  assert.deepEqual(keras('Attention', { heads: 2 }), { heads: 2, causal: false });
 });
 
 test('Keras is told every setting of its own layers that changes what they compute, and no other', () => {
   const last = { data_format: 'channels_last' };
   const sliding = { kernel_size: [3, 2], strides: [2, 1], padding: 'same', dilation_rate: [1, 4], ...last };
   const convolving = { ...sliding, activation: 'relu', use_bias: false };
+  const sides = [[0, 1], [2, 3]]; // biome-ignore format: two pairs
   const own: Readonly<Record<string, Config>> = {
     Conv2D: { ...convolving, filters: 6, groups: 2 },
     DepthwiseConv2D: { ...convolving, depth_multiplier: 2 },
@@ -135,6 +138,12 @@ test('Keras is told every setting of its own layers that changes what they compu
     GlobalMaxPooling2D: { keepdims: true, ...last },
     Dropout: { rate: 0.2, noise_shape: [null, 1], seed: null },
     Concatenate: { axis: 1 },
+    Activation: { activation: 'mish' },
+    Softmax: { axis: -1 },
+    Permute: { dims: [2, 1] },
+    Reshape: { target_shape: [-1, 2] },
+    ZeroPadding2D: { padding: sides, ...last },
+    Cropping2D: { cropping: sides, ...last },
   };
   for (const [kind, config] of Object.entries(own)) {
     const layer = layerOf(kind, { ...config, trainable: false });
@@ -147,6 +156,7 @@ test('a window that is padded has as many positions as its strides leave, with m
   assert.equal(slidingLength(8, 3, { stride: 2, padding: 'valid' }), 3);
   assert.deepEqual(sameSliding(6, 3, 2), { pad: [0, 1], inside: [3, 3, 2] });
   assert.deepEqual(sameSliding(3, 3, 1), { pad: [1, 1], inside: [2, 3, 2] });
+  assert.deepEqual(sameSliding(5, 3, 2), { pad: [1, 1], inside: [2, 3, 2] });
   assert.deepEqual(sameSliding(4, 1, 2), { pad: [0, 0], inside: [1, 1] });
   assert.deepEqual([3, 4, 1].map(edgesOf), [
     [1, 1],
@@ -182,6 +192,10 @@ test('layers of texts and of single operations write down every setting that the
     TokenTypes: { input_dim: 2, separator: 7 },
     TiedDense: { units: 9, of: 'tokens', cap: 30 },
     TakeRow: { row: 1 },
+    TakeToken: { place: 2 },
+    Roll: { shift: [1, -2] },
+    WindowAttention: { heads: 4, window: [2, 3], windows: [5, 6], wrapped: [0, 1] },
+    ResponseNormalization: { epsilon: 1e-4 },
     Attention: { heads: 4, causal: true, key_heads: 2, grid: [1, 2, 3], window: 5, scale: 0.5, cap: 50 },
     RMSNormalization: { axis: -1, epsilon: 1e-5, heads: 2, offset: 1 },
     AttentivePooling: { heads: 2 },
@@ -203,5 +217,44 @@ test('layers of texts and of single operations write down every setting that the
 test('a text may have as many tokens as its network has places', () => {
   for (const layer of [layerOf('Positions', { input_dim: 8, offset: 2 }), layerOf('Rotary', { heads: 2, places: 6 })]) {
     assert.deepEqual(kindOf(layer).outputShape(layer, [[6, 4]]), [6, 4]);
+  }
+});
+
+test('exporters and caches are told which layers Keras lacks, which name axes, and which draw or join', () => {
+  const kindsWith = (trait: keyof LayerKind) =>
+    new Set(Object.keys(layerKinds).filter((kind) => layerKinds[kind]?.[trait]));
+  const ofAxes = ['Take', 'Table', 'Arithmetic', 'Reduction', 'MatrixProduct'];
+  const ofTexts = ['Positions', 'TokenTypes', 'Rotary', 'Attention', 'TakeRow', 'TakeToken', 'TiedDense'];
+  const ofMaps = ['AttentivePooling', 'JoinWindows', 'WindowAttention', 'Scale', 'ResponseNormalization', 'Roll'];
+  for (const [trait, kinds] of [
+    ['isOwn', [...ofAxes, ...ofTexts, ...ofMaps, 'RMSNormalization', 'Pointwise', 'Clip']],
+    ['countsAxes', ofAxes],
+    ['takesList', ['Add', 'Multiply', 'Concatenate']],
+    ['random', ['Dropout']],
+    ['dropsItself', ['Attention']],
+    ['joinsSamples', ['JoinWindows']],
+  ] as const) {
+    assert.deepEqual(kindsWith(trait), new Set<string>(kinds), trait);
+  }
+});
+
+test('each weight has the role by which it is trained, decayed or left alone', () => {
+  for (const [kind, config, roles] of [
+    ['Dense', { units: 2 }, 'kernel bias'],
+    ['SeparableConv2D', { filters: 2, kernel_size: 1 }, 'kernel kernel bias'],
+    ['DepthwiseConv2D', { kernel_size: 1 }, 'kernel bias'],
+    ['BatchNormalization', {}, 'gamma beta movingMean movingVariance'],
+    ['Normalization', {}, 'movingMean movingVariance'],
+    ['LayerNormalization', {}, 'gamma beta'],
+    ['RMSNormalization', {}, 'gamma'],
+    ['ResponseNormalization', {}, 'gamma beta'],
+    ['AttentivePooling', { heads: 2 }, 'kernel kernel bias'],
+    ['WindowAttention', { heads: 2, window: 2, windows: 1 }, 'bias'],
+    ['Table', { table: [2], learns: true }, 'beta'],
+    ['Table', { table: [2] }, 'movingMean'],
+  ] as const) {
+    const layer = layerOf(kind, config);
+    const weights = kindOf(layer).weights?.(layer, [image]) ?? [];
+    assert.equal(weights.map(({ role }) => role).join(' '), roles, kind);
   }
 });

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { smallVideo } from '../../../../test/support/fixtures/small-video.ts';
+import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { DecodingShells, decodingLimits } from '../ffmpeg/decoding-shells.ts';
 import { ClipDecoding } from './clip-decoding.ts';
 import { decodeClip } from './decode-clip.ts';
@@ -20,4 +22,12 @@ test('only files of 2 MiB, or of a quarter of a MiB a second, are decoded togeth
     const video = { file: 'videos.tar', offset: 0, bytes };
     await assert.rejects(decodeClip(video, { start: 0, end: 1, fileSeconds }, wanted, decoding), { message });
   }
+});
+
+test('headers that are read in one run give each video its own length, up to a file that has none', async (context) => {
+  const folder = await temporaryFolder(context);
+  const videos = [await smallVideo(folder, { name: 'a.mp4' }), await smallVideo(folder, { name: 'b.mp4', seconds: 1 })];
+  const { headers } = new ClipDecoding(new DecodingShells(decodingLimits, 1));
+  const asked = [...videos, Buffer.from('no video')].map((video) => headers.ask(video));
+  assert.deepEqual(await Promise.all(asked), [2, 1, null]);
 });

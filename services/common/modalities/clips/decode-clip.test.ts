@@ -154,6 +154,7 @@ test('a clip that ends early begins again, and one that is far too short is refu
   const video = await aVideo(context);
   const frames = await framesOf(video, { start: 1, end: 1.5 });
   assert.deepEqual(frames.slice(5), frames.slice(0, 3));
+  assert.deepEqual(frames.slice(0, 5), expectedFrames(everyFrame(25), { start: 1, end: 1.5 }).slice(0, 5));
   await assert.rejects(decodeClip(video, { start: 1, end: 1.25 }, wanted), {
     message: 'it is too short: 3 of 8 frames at 10 a second',
   });

@@ -15,3 +15,11 @@ test('a window has its area and shape, lies where it was drawn, and fills the fr
   assert.equal(crop, `crop=${size}:x='(iw-ow)*0.100000':y='(ih-oh)*0.900000'`);
   assert.match(scale ?? '', /^scale=8:6:/);
 });
+
+test('a crop moves along the longer side alone, and a padded frame lies in the middle', () => {
+  const [, crop] = scaled({ width: 8, height: 6, resize: 'crop', cropFraction: 0.7, crop: 1 });
+  assert.equal(crop, "crop=8:6:x='(iw-ow)*if(gt(ih,8),0.5,1)':y='(ih-oh)*if(gt(ih,8),1,0.5)'");
+  const [scale, pad] = scaled({ width: 8, height: 6, resize: 'pad' });
+  assert.match(scale ?? '', /^scale='min\(8,round\(6\*dar\)\)':'min\(6,round\(8\/dar\)\)':/);
+  assert.equal(pad, 'pad=8:6:(ow-iw)/2:(oh-ih)/2');
+});

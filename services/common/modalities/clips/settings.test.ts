@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import sharp from 'sharp';
+import { ffmpegVersion } from '../../environment/ffmpeg-program.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
 import { pixelPresets } from '../pictures/settings.ts';
 import { videos } from '../videos/videos.ts';
 import { clips } from './clips.ts';
 import type { ClipInput } from './input-fields.ts';
+import { clipRules } from './settings.ts';
 
 const [ofPictures, ofClips] = [[6, 8, 3], [4, 6, 8, 3]]; // biome-ignore format: a table
 const model = (shape: readonly number[], stated: object = {}) => {
@@ -94,4 +96,18 @@ test('people see up to four frames of a row side by side, from the first to the 
       shown.flatMap((frame) => [...row.subarray(6 * frame, 6 * frame + 6)]),
     );
   }
+});
+
+test('kept rows of clips belong to the rules and the decoder that made them', async () => {
+  const { key } = await clips.open(clips.settle(said({}), model(ofClips)));
+  assert.ok(key.includes(clipRules) && key.includes(ffmpegVersion), key);
+});
+
+test('stored settings have whole frames at a rate above 0, and those of a source for pictures name no frames', () => {
+  const { settings } = clips.settle(said({ frames: 1, framesPerSecond: 0.5 }), model(ofPictures));
+  assert.deepEqual(clips.stored.parse(settings), settings);
+  for (const wrong of [{ frames: 0 }, { frames: 1.5 }, { frames: undefined }, { framesPerSecond: 0 }]) {
+    assert.equal(clips.stored.safeParse({ ...settings, ...wrong }).success, false, JSON.stringify(wrong));
+  }
+  assert.doesNotMatch(clips.describe(pixelPresets.unit), /frames/);
 });

@@ -25,6 +25,9 @@ for (const [what, options, pictures] of [
     const file = await writeVideo(folder, { name: 'a.mp4', seconds: 4, encoder: h264(options) });
     assert.equal(await unneeded(file, 2.02), pictures);
     assert.equal(await unneeded(await readFile(file), 2.02), pictures);
+    const said = (await withoutUnneeded(file, 2.02)).join(' ');
+    assert.match(said, pictures === 0 ? /^$/ : /^-bsf:V:0 noise=drop='lt\(pts\*tb,2\.018000\)\*\(/);
+    assert.equal(new Set(said.match(/pos-\d+/g)).size, pictures);
   });
 }
 
