@@ -31,3 +31,10 @@ it('has a certificate accepted by every authority of the same seed, and by no ot
     assert.deepEqual([made.checkIssued(authority), made.verify(authority.publicKey)], [isAccepted, isAccepted]);
   }
 });
+
+it('makes an authority that may sign, with a key of its own where it has no seed', async () => {
+  const [one, other] = [await makeAuthority(validity), await makeAuthority(validity)];
+  const made = new X509Certificate(one.cert);
+  assert.ok(made.ca && made.verify(made.publicKey) && made.checkPrivateKey(createPrivateKey(one.key)));
+  assert.notEqual(one.key, other.key);
+});

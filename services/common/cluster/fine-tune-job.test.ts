@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { endless } from '../sweep/advance.ts';
 import {
   type Condition,
   conditionOf,
@@ -43,6 +44,8 @@ test('a trial pauses where its annotation says so in the form that the operator 
     assert.equal(pauseOf(aJob({ annotations: { 'thaw.dev/pause': other } })), null, other);
   }
   assert.equal(pauseOf(aJob({})), null);
+  const atItsEnd = JSON.stringify({ stage: 0, epochs: endless, comparedBy: 'macroF1' });
+  assert.equal(pauseOf(aJob({ annotations: { 'thaw.dev/pause': atItsEnd } })), atItsEnd);
 });
 
 test("a job's result lies in the claim that it names, or in the one called thaw", () => {

@@ -11,6 +11,7 @@ it('a pod prefers those that mount its claim, and far less coordinators, which m
       [1, { 'thaw.dev/role': 'coordinator' }],
     ],
   );
+  for (const { podAffinityTerm } of terms) assert.equal(podAffinityTerm.topologyKey, 'kubernetes.io/hostname');
 });
 
 it('the long name of a claim is cut to a value that a label may have', () => {

@@ -27,3 +27,9 @@ test('parts are spread over the members in runs, and each member knows its own r
     [[2, [4]]],
   ]);
 });
+
+test('a set has a part for each block up to 64, and then the later parts are the longer ones', () => {
+  const sizes = (samples: number) => evaluationParts(samples, 2).map(({ length }) => length);
+  assert.deepEqual(sizes(5), [2, 2, 1]);
+  assert.deepEqual(sizes(130), [...Array(63).fill(2), 4]);
+});

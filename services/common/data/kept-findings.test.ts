@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -19,4 +19,11 @@ test('a finding is made once for its facts and its scope, and again where its li
   const file = path.join(cacheDirectory, findingsFolder, 'a');
   await writeFile(file, (await readFile(file)).subarray(0, -2));
   assert.deepEqual([find(opened(), 'x'), find(opened({ engine: 1 }), 'x')], ['1', '4'].map(digestOf));
+});
+
+test('a command that writes nothing remembers a finding for itself alone', async (context) => {
+  const cacheDirectory = await temporaryFolder(context);
+  const findings = new KeptFindings({ cacheDirectory, name: 'a', keeps: false });
+  const found = ['1', '2'].map((text) => findings.once({}, () => digestOf(text)));
+  assert.deepEqual([found, await readdir(cacheDirectory)], [['1', '1'].map(digestOf), []]);
 });

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
@@ -37,7 +38,6 @@ test('an ETag that is an MD5 is taken as it is, any other is hashed', () => {
   const md5 = '0123456789abcdef0123456789abcdef';
   assert.equal(etagLook(`"${md5}"`), md5);
   for (const other of [`"${md5}-2"`, `W/"${md5}"`, md5]) {
-    assert.match(etagLook(other), /^[0-9a-f]{32}$/);
-    assert.notEqual(etagLook(other), md5);
+    assert.equal(etagLook(other), createHash('sha256').update(other).digest('hex').slice(0, 32));
   }
 });

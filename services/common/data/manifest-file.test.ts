@@ -95,3 +95,23 @@ test('paths that are the ids are stored once, and a set that the job lacks is na
   assert.equal(sets.validation.paths, sets.validation.ids);
   assert.throws(() => columnsOf({ sets }, 'retention'), /the job has no set "retention"/);
 });
+
+test('what is read for a sample is known by its content, or by a look that no other file has', () => {
+  const { offsets: _offsets, stretches, ...looked } = { ...stretched, looks: ['00', '00'] };
+  assert.equal(fileIdentityOf({ ...listed, contents, stretches }, 1), contents[1]);
+  assert.equal(fileIdentityOf(looked, 1), identityOf(looked, 1));
+  assert.notEqual(fileIdentityOf({ ...looked, stretches }, 0), fileIdentityOf({ ...looked, stretches }, 1));
+  assert.notEqual(
+    fileIdentityOf({ ...looked, stretches }, 0),
+    fileIdentityOf({ ...looked, stretches, looks: ['01'] }, 0),
+  );
+});
+
+test('a manifest that was read is written to the same bytes, with its skeleton and the digest of its looks', () => {
+  const more = { skeleton: { names: ['nose'], mirrored: [0], sigmas: [0.5], links: [] }, looksDigest: 'sha256:looks' };
+  const train = { ...stretched, contents: contents.toReversed() };
+  const written = writeManifest({ ...manifest, ...more, sets: { ...manifest.sets, train } });
+  const read = readManifest(written);
+  assert.deepEqual({ skeleton: read.skeleton, looksDigest: read.looksDigest }, more);
+  assert.deepEqual([[...(read.sets.train.contents ?? [])], writeManifest(read)], [train.contents, written]);
+});

@@ -116,3 +116,8 @@ test('run lengths are written as pycocotools writes them', () => {
   const [counts, text] = [[3, 40, 5, 38, 21], '3X15N`0'];
   assert.deepEqual([runsText(counts), runsIn(text)], [text, counts]);
 });
+
+test('run lengths begin outside of the object, and end with its last run where that is the last pixel', () => {
+  assert.deepEqual(countsOf({ height, borders: [0, 3, 30, 35] }, width), [0, 3, 27, 5]);
+  assert.ok(isInOutline({ height, borders: [0, 3] }, 0, 0));
+});

@@ -49,3 +49,17 @@ test('tags get other numbers in rising order, and an answer has no classes', () 
   const answer: Regions = { kind: 'answer', width: 8, height: 1, first: 2, last: 3, right: ['Ada'] };
   assert.deepEqual([relabelled(answer, () => 9), classesIn(packRegions(answer)).size], [answer, 0]);
 });
+
+test('boxes get other numbers and keep their places', () => {
+  const expected = boxes.boxes.map((box, i) => ({ ...box, label: [301, 1][i] }));
+  assert.deepEqual(
+    relabelled(boxes, (label) => label + 1),
+    { ...boxes, boxes: expected },
+  );
+});
+
+test('a mask that has lost a run is not filled up', () => {
+  const mask = { kind: 'mask', width: 3, height: 1, classes: Uint8Array.of(1, 1, 2) } as const;
+  const torn = packRegions({ kind: 'mask', width: 3, height: 1, mask }).subarray(0, -2);
+  assert.throws(() => unpackRegions(torn), /runs of 2 places in a mask of 3$/);
+});

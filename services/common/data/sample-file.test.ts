@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdtemp, readdir, readlink, rm, truncate, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readlink, rm, stat, truncate, utimes, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
@@ -120,4 +120,19 @@ test('the file of a sample is that of its row, from the root of the data', () =>
   assert.deepEqual(sample, { file: '/data/b.tar', bytes: 5, content: 'bb', offset: 9 });
   assert.deepEqual(openedPlace(sample), { file: '/data/b.tar', bytes: 5, offset: 9 });
   assert.equal(openedPlace({ ...sample, offset: undefined }), '/data/b.tar');
+});
+
+test('the look of a file has its inode, its length and both of its times', async () => {
+  await utimes(file, 1000, 2000);
+  const { ino, ctimeMs } = await stat(file);
+  const piece = { file, bytes: 5, content: undefined, offset: 8 };
+  assert.equal(await lookOfSample(piece), `${ino} 13 2000000 ${ctimeMs}`);
+  await assert.rejects(lookOfSample({ ...piece, bytes: 6 }), /found 5 bytes; expected the 6/);
+});
+
+test('a piece of a file is taken up from an offset of its own', async () => {
+  const pieces: string[] = [];
+  const sample = { file, bytes: 6, content: undefined, offset: 4 };
+  for await (const piece of readSamplePieces(sample, { offset: 1, pieceBytes: 3 })) pieces.push(String(piece));
+  assert.deepEqual(pieces, ['wo ', 'th']);
 });

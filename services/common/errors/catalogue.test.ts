@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { errorCatalogue, errorCodeOf } from './catalogue.ts';
+import { errorCatalogue, errorCodeOf, lostTouchCodes } from './catalogue.ts';
 
 for (const [text, code] of [
   ['BrokerLost', 'BrokerLost'],
@@ -18,4 +18,8 @@ it('another try can help only where something is away, full or not there yet', (
     ...['BlobCorrupt', 'BlobNotFound', 'BrokerLost', 'ClusterFailed', 'CoordinatorLost'],
     ...['NotUploaded', 'OutOfMemory', 'StorageFailed', 'TrainerLost'],
   ]);
+});
+
+it('a trainer has only lost touch where its coordinator is gone or replaced, or a blob that it was told of', () => {
+  assert.deepEqual(lostTouchCodes.toSorted(), ['BlobNotFound', 'CoordinatorLost', 'TermSuperseded']);
 });

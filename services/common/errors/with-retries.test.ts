@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { withoutPauses } from '../../cli/testing/scripted-processes.ts';
 import { storageFailed } from './storage-failed.ts';
 import { ThawError } from './thaw-error.ts';
 import { withRetries } from './with-retries.ts';
 
-test('what fails by chance is tried three times in all, and the last reason is said', async () => {
+test('what fails by chance is tried three times in all, and the last reason is said', async (context) => {
+  const pauses = withoutPauses(context);
   let attempts = 0;
   const failing = (error: () => unknown) => async () => {
     attempts += 1;
@@ -32,6 +34,7 @@ test('what fails by chance is tried three times in all, and the last reason is s
     withRetries(blame, async () => (stumbles-- > 0 ? Promise.reject(new Error('stumbled')) : 'read')),
   ]);
   assert.equal(attempts, 12);
+  assert.deepEqual(pauses, [...Array(5).fill(200), ...Array(5).fill(400)]);
   assert.deepEqual([text.message, text.cause, late], ['a.png cannot be read (3 attempts): refused', 'refused', 'read']);
   assert.deepEqual([plain.code, named.code, full.code], ['SourceNotFound', 'DataInvalid', 'OutOfMemory']);
   assert.match(plain.message, /a\.png cannot be read \(3 attempts\): stumbled$/);

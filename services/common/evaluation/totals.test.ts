@@ -72,3 +72,8 @@ it('rounds each amount to the nearest unit, and has no cell for a count of nothi
     kept: {},
   });
 });
+
+it('writes the same text whichever part has named a figure first', () => {
+  const parts = ['b', 'a'].map((name) => ({ sums: { [name]: 1 }, counts: {}, kept: {} }));
+  assert.equal(JSON.stringify(addTotals(parts)), JSON.stringify(addTotals(parts.toReversed())));
+});

@@ -146,6 +146,16 @@ const refused: readonly (readonly [what: string, changes: Fields, message: strin
     split({ folders }),
     'spec.data.split: found fractions and folders; expected one of the two',
   ],
+  ...Object.keys(fractionsGone).map((set): (typeof refused)[number] => [
+    `a fraction for ${set} beside folders`,
+    split({ ...fractionsGone, folders, [set]: 0.5 }),
+    'spec.data.split: found fractions and folders; expected one of the two',
+  ]),
+  [
+    'fractions that add up to more than all',
+    split({ train: 0.5, validation: 0.5, test: 0.25 }),
+    'spec.data.split: found fractions that add up to 1.25; expected 1',
+  ],
   [
     'a group beside folders',
     split({ ...fractionsGone, folders, group: 'patient' }),
@@ -342,6 +352,10 @@ test('a job that repeats beside folds is pointed at by its key', () => {
 const accepted: readonly (readonly [what: string, changes: Fields])[] = [
   ['fractions whose sum is rounded', split({ train: 0.7, validation: 0.2, test: 0.1 })],
   ['the last of two folds', split({ fold: '2/2' })],
+  ['the last of a hundred folds', split({ fold: '100/100' })],
+  ['a known code page', { spec: { data: { encoding: 'windows-1252' } } }],
+  ['a file that is named after a builtin', { spec: { model: { source: 'file:builtin:vgg16' } } }],
+  ['a warm-up before a curve without one', stages({ ...head, warmup: 3, curve: 'cosine' })],
   ['a stage that leaves open that it trains adapters', adapted({ stages: [{ name: 'all', epochs: 1 }] })],
   ['a preset that trains adapters', adapted({ stages: undefined, preset: 'lp-ft' })],
   ['a loss that should fall', stages({ ...head, advanceOn: { metric: 'loss', mode: 'min' } })],

@@ -87,6 +87,12 @@ const cases: readonly (readonly [what: string, from: string, to: string, message
     'job.yaml:20:20: spec.train.schedule.stages[0].onWorse: found 5; expected keep, rollback',
   ],
   [
+    'no value for one of some words',
+    'epochs: 2',
+    'epochs: 2\n          onWorse: null',
+    'job.yaml:20:20: spec.train.schedule.stages[0].onWorse: found null; expected keep, rollback',
+  ],
+  [
     'a word for true or false',
     'units: 8',
     'units: 8, useBias: no',

@@ -72,7 +72,11 @@ test('auto trains the head, then one ranked block more a stage, each from the be
 });
 
 test("a preset's epochs are those of the job", () => {
-  for (const preset of presets) assert.deepEqual(stagesOf(preset, 7).at(-1)?.length, { kind: 'epochs', epochs: 7 });
+  for (const preset of presets) {
+    // The first stage of fastai always has one epoch.
+    const stages = stagesOf(preset, 7).slice(preset === 'fastai' ? 1 : 0);
+    for (const { length } of stages) assert.deepEqual(length, { kind: 'epochs', epochs: 7 }, preset);
+  }
 });
 
 test('every preset trains the head in every stage', () => {
@@ -148,4 +152,12 @@ test("a language model learns at 0.3 of a stage's rate, and ends sooner only whe
   };
   assert.deepEqual(lastOf('last-blocks'), [0.3, 3, { metric: 'loss', patience: 1, minDelta: 0.01 }]);
   assert.deepEqual(lastOf('ulmfit'), [3, 1, undefined]);
+});
+
+test('every stage that may end early does so by the rule of its task, where that has one', () => {
+  const plateau = { metric: 'accuracy', patience: 9 } as const;
+  for (const preset of ['linear-probe', 'last-blocks', 'lp-ft', 'full', 'auto'] as const) {
+    const stages = presetStages(preset, { epochs: undefined, learningRate: 1, blocks: 3, hasHead: true, plateau });
+    for (const { advanceOn } of stages) assert.deepEqual(advanceOn, plateau, preset);
+  }
 });

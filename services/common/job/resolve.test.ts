@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { resolvedTinyJob, someLabels } from '../../../test/support/fixtures/resolved-tiny-job.ts';
+import type { Fields } from '../../../test/support/fixtures/tiny-job.ts';
 import { digestOf } from '../data/digest.ts';
 import { ThawError } from '../errors/thaw-error.ts';
 import { jobDigest } from './job-digest.ts';
@@ -290,4 +291,58 @@ test('samples of a job that repeats keep their sets', () => {
   const job = resolvedTinyJob({ spec: { data: { split }, repeat: { schedule: '@daily' } } });
   assert.deepEqual(job.data.split, { kind: 'hash', ...split, isStable: true });
   assert.deepEqual(job.repeat, { serve: 'ifBetter', keep: 7 });
+});
+
+test('training has each of its settings under the right name', () => {
+  const same = {
+    ...{ seed: 3, microBatch: 6, gradientClip: { norm: 2 }, gradientPrecision: 'int16', l2: 0.25 },
+    ...{ onNonFinite: 'skipStep', mixup: { alpha: 0.3, at: 'boundary' }, cutmix: { alpha: 0.7, at: 'pixels' } },
+  };
+  const focal = { gamma: 3, alpha: 0.5, labelSmoothing: 0.1 };
+  const train = { ...same, loss: { focal }, classWeights: { perClass: { stripes: 3, circle: 1, square: 2 } } };
+  const expected = { ...same, loss: { kind: 'focal', ...focal }, classWeights: [1, 2, 3] };
+  assert.deepEqual(resolvedTinyJob({ spec: { train } }).train, expected);
+});
+
+test('a run that is taken up keeps its micro-batch, unless the job names one', () => {
+  const sizesOf = (microBatch: number | undefined) => {
+    const { train, stages } = resolvedTinyJob({ spec: { train: { microBatch } } }, { overrides: { microBatch: 5 } });
+    return [train.microBatch, stages[0]?.microBatch];
+  };
+  assert.deepEqual(
+    [sizesOf(undefined), sizesOf(7)],
+    [
+      [5, 5],
+      [7, 7],
+    ],
+  );
+});
+
+test("the job's own formats and cut come before those that suit its network", () => {
+  const chosen = (spec: Fields) => {
+    const { output, model } = resolvedTinyJob({ spec }, { facts: { formats: ['safetensors'], defaultCut: 'last' } });
+    return [output.formats, model.cut];
+  };
+  assert.deepEqual(chosen({}), [['safetensors'], 'last']);
+  assert.deepEqual(chosen({ output: { formats: ['onnx'] }, model: { cut: 'mine' } }), [['onnx'], 'mine']);
+});
+
+test('each layer of a head keeps its kind and its settings, and features without places are not pooled', () => {
+  const layers = {
+    convolution: { filters: 8, size: 5, activation: 'elu' },
+    batchNormalization: { momentum: 0.5, epsilon: 0.25 },
+    attentivePooling: { heads: 2 },
+    dropout: { rate: 0.2 },
+    dense: { units: 4, activation: 'tanh', useBias: false },
+  };
+  const head = [
+    ...Object.entries(layers).map(([kind, own]) => ({ [kind]: own })),
+    { activation: { function: 'gelu' } },
+  ];
+  assert.deepEqual(resolvedTinyJob({ spec: { model: { head } } }).model.head.slice(0, -1), [
+    ...Object.entries(layers).map(([kind, own]) => ({ kind, ...own })),
+    { kind: 'activation', activation: 'gelu' },
+  ]);
+  const ofTokens = resolvedTinyJob({ spec: { model: { head: undefined } } }, { facts: { features: [5, 8] } });
+  assert.equal(ofTokens.model.head.length, 1);
 });

@@ -101,4 +101,7 @@ test('texts are mixed at the boundary alone', () => {
   }
   assert.deepEqual(ofMixing('textClassification', { mixup: { at: 'boundary' } }), []);
   assert.deepEqual(ofMixing('imageClassification', { mixup: {}, cutmix: {} }), []);
+  assert.deepEqual(ofMixing('tokenClassification', { mixup: {} }), [
+    'train.mixup: found mixup; expected none, because the task is tokenClassification',
+  ]);
 });
