@@ -55,6 +55,7 @@ const tars: readonly (readonly [what: string, entries: readonly Buffer[], member
     ['h is a link', 's is a link'],
   ],
   ['another tar before it', [tarFile({ a: 'one' })], ['a one']],
+  ['a first name that begins as a file of another kind does', [tarEntry('PAR1_a.png', 'one')], ['PAR1_a.png one']],
 ];
 
 for (const [what, entries, members] of tars) {
@@ -98,5 +99,6 @@ test('a header with a wrong sum or without a length is none, and pax records end
 test('small members are read several at a time, and of large ones little more than the header', async () => {
   const entries = (bytes: number) => ['a', 'b', 'c', 'd', 'e'].map((name) => tarEntry(name, 'x'.repeat(bytes)));
   assert.deepEqual((await membersOf(entries(512))).reads, [4096, 4096]);
+  assert.deepEqual((await membersOf([...entries(512), ...entries(512), ...entries(512)])).reads, Array(4).fill(4096));
   assert.deepEqual((await membersOf(entries(5000))).reads, [4096, 512, 512, 512, 512]);
 });

@@ -40,7 +40,8 @@ export async function* tarMembers(tar: OpenTar): AsyncGenerator<TarMember> {
   while (position < tar.bytes && zeros < zerosMax) {
     const block = await read(position, blockBytes);
     position += blockBytes;
-    const known = position === blockBytes ? knownFile(block) : null;
+    // A tar begins with the name of its first member, which may begin as a file of another kind does.
+    const known = position === blockBytes && !readHeader(block) ? knownFile(block) : null;
     if (known) throw new ThawError('DataInvalid', `${tar.shown}: found ${known.what}; ${packedRemedy}`);
     if (block.length < blockBytes) throw cutShort(tar, `its last header, at byte ${position - blockBytes}`);
     if (block.every((byte) => byte === 0)) {
