@@ -125,3 +125,26 @@ test('a conversation that the model would see only the beginning of is doubtful,
   assert.deepEqual([doubtful.map(({ id }) => id), isEnough], [['chat.jsonl:7'], true]);
   assert.match(doubtful[0]?.reason ?? '', /^is cut off after 40 tokens/);
 });
+
+test('texts are read in the code page that the job names', async (context) => {
+  const folder = await temporaryFolder(context);
+  const names = ['train', 'val', 'test'].flatMap((set) => [`${set}/ham/1.txt`, `${set}/spam/1.txt`]);
+  await writeFiles(
+    folder,
+    Object.fromEntries(names.map((name) => [`set/${name}`, Buffer.from(`Käfer ${name}`, 'latin1')])),
+  );
+  const unreadableIn = async (more: string) => {
+    const job = `
+apiVersion: thaw.dev/v1alpha1
+kind: FineTuneJob
+metadata: { name: texts }
+spec:
+  task: textClassification
+  model: { source: "file:model" }
+  data: { source: "file:set"${more} }
+`;
+    const places = { baseDirectory: folder, cacheDirectory: `${folder}/cache` };
+    return (await checkData(parseJobFile(job, 'job.yaml').job.spec, places, () => {})).unreadable.length;
+  };
+  assert.deepEqual([await unreadableIn(''), await unreadableIn(', encoding: windows-1252')], [6, 0]);
+});

@@ -76,6 +76,7 @@ const jobs: readonly (readonly [what: string, files: Files, expected: string])[]
   ],
   ['questions', { 'train.jsonl': JSON.stringify(asked) }, 'questionAnswering: 1 question with answers'],
   ['conversations', { 'train.jsonl': '{"question": "Who?", "answer": "Ada"}' }, 'chat: 1 conversation'],
+  ['conversations in NDJSON', { 'train.ndjson': '{"question": "Who?", "answer": "Ada"}' }, 'chat: 1 conversation'],
   [
     'texts with entities',
     { 'train.jsonl': '{"text": "It is Ada", "entities": [[6, 9, "PER"]]}' },
@@ -199,8 +200,8 @@ test('time lines of annotation tools are moments, and a table of stretches may b
     'list.csv': ['path,start,end,label', ...rows].join('\n'),
   });
   for (const name of ['export.json', 'boris.csv']) {
-    const { task, found } = await guessJob(path.join(folder, name));
-    assert.equal(`${task}: ${found}`, 'actionDetection: 2 videos with 2 moments', name);
+    const job = { task: 'actionDetection', model: 'hf:timm/resnet18.a1_in1k', found: '2 videos with 2 moments' };
+    assert.deepEqual(await guessJob(path.join(folder, name)), { ...job, missing: undefined }, name);
   }
   const { task, hasMoments } = await guessJob(path.join(folder, 'list.csv'));
   assert.deepEqual([task, hasMoments], ['videoClassification', true]);

@@ -103,6 +103,8 @@ test('two columns of 0 and 1, or two with several values in a cell, are not cert
 
 const tables: readonly (readonly [what: string, header: string, cells: readonly string[], task: string, columns?: object])[] = [
   ['an empty column holds no files', 'text,notes,label', ['Hi #,,a', 'Buy #,,b'], 'textClassification'],
+  ['a text that ends like a picture is a text', 'text,label', ['Hi #,a', 'See #.png,b'], 'textClassification'],
+  ['two texts beside a picture are no pair', 'path,text,text_pair,label', ['#.png,Hi #,Yes #,a', '#.png,Buy #,No #,b'], 'imageClassification'],
   ['files under another name are named', 'picture,label', ['#.png,a', '#.png,b'], 'imageClassification', { path: 'picture', label: 'label' }],
   ['a pair has one class, and is named', 'text,text_pair,label', ['Hi #,Yes #,a|b', 'Buy #,No #,a'], 'textClassification', { text: 'text', textPair: 'text_pair', label: 'label' }],
   ['as many labels as combinations are labels', 'path,label', ['#.png,a|b', '#.png,a'], 'imageTagging'],

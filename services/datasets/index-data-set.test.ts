@@ -4,6 +4,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
 import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
+import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { tarFile } from '../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
@@ -413,4 +414,53 @@ test('a folder may have its format named, and each file as a group of its own', 
   } as const;
   const { listed } = await findSamples(spec, { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') });
   assert.deepEqual([...listed.ids], ['a/0.png', 'b/0.png']);
+});
+
+test("a spreadsheet's error is no class, unless a run of earlier rules has learned it", async (context) => {
+  const rows = splitNames.flatMap((set) => [`${set}-1.png,a,${set},p`, `${set}-2.png,#N/A,${set},p`]);
+  const folder = await folderWith(context, csvRows(rows));
+  const spec = { source: 'file:set.csv', split: byHash, of: anySample };
+  const by = (dataRules: 2 | 3) =>
+    indexDataSet(spec, { baseDirectory: folder, cacheDirectory: `${folder}/cache`, dataRules });
+  await assert.rejects(by(3), { code: 'DataInvalid', message: /set\.csv:3: found the label "#N\/A"/ });
+  assert.deepEqual((await by(2)).manifest.classes, ['#N/A', 'a']);
+});
+
+test('several labels of a sample become the classes, and a set that lacks one is a warning', async (context) => {
+  const folder = await folderWith(
+    context,
+    csvRows(['1.png,run|fly,train,p', '2.png,run|fly,val,p', '3.png,run,test,p']),
+  );
+  const { manifest, warnings } = await indexed(folder, { source: 'file:set.csv', labels: 'tags' });
+  assert.deepEqual(manifest.classes, ['fly', 'run']);
+  assert.deepEqual(warnings, ['no test sample has fly: the test says nothing about that']);
+});
+
+test('a data set says whether its samples are pairs of texts', async (context) => {
+  const rows = splitNames.flatMap((set) => ['a', 'b'].map((label) => `It is ${label}.,So ${set}.,${label},${set}`));
+  const arePairsWith = async (second: string) => {
+    const folder = await folderWith(context, { 'set.csv': [`text,${second},label,split`, ...rows].join('\n') });
+    return (await indexed(folder, { source: 'file:set.csv', of: texts })).arePairs;
+  };
+  assert.deepEqual([await arePairsWith('text_pair'), await arePairsWith('note')], [true, undefined]);
+});
+
+test('jobs that read a list in different ways do not write its texts into one file', async (context) => {
+  const list = 'text,title,label\nIt rains.,Rain,1';
+  const folder = await folderWith(context, { 'a.csv': list, 'b.csv': list });
+  const fileOf = async (spec: Partial<DataSpec>, rules: { readonly dataRules?: 3 } = {}) => {
+    const options = { baseDirectory: folder, cacheDirectory: `${folder}/cache`, ...rules };
+    return (await findSamples({ source: 'file:a.csv', split: byHash, of: texts, ...spec }, options)).listed.at(0)?.file;
+  };
+  const files = [await fileOf({}), await fileOf({}, { dataRules: 3 })];
+  for (const spec of [
+    { source: 'file:b.csv' },
+    { columns: { text: 'title' } },
+    { encoding: 'windows-1252' },
+    { split: { ...byHash, group: 'title' } },
+    { labels: 'none' },
+    { endMark: '</s>' },
+  ] as const)
+    files.push(await fileOf(spec));
+  assert.deepEqual([new Set(files).size, await fileOf({})], [files.length, files[0]]);
 });

@@ -92,3 +92,28 @@ test('the format that a job names does not matter for labels that stand in no co
   });
   assert.equal(format, 'imageFolder');
 });
+
+test('sets keep the lines, the form and the column of groups of their lists', async (context) => {
+  const row = (i: number) => JSON.stringify({ path: `${i}.jpg`, label: `class ${i}`, group: 'farm' });
+  const { samples, areParts } = await listed(context, 'jsonl', [row(1), row(2), row(3)], { of: pictures });
+  assert.deepEqual(
+    [path.basename(samples.placeOf('class 2')), samples.labelForm, samples.groupColumn, areParts],
+    ['b.jsonl:1', 'doccano', 'group', undefined],
+  );
+});
+
+test('three large texts are parts, and the moments of three lists are counted together', async (context) => {
+  assert.equal((await listed(context, 'txt', ['One.', 'Two.', 'Three.'], { labels: 'none' })).areParts, true);
+  const list = (i: number) => `path,start,end,label,video_duration${`\n${i}.jpg,1,2,run,9`.repeat(i)}`;
+  const { samples } = await listed(context, 'csv', [list(1), list(2), list(3)], { of: pictures, labels: 'moments' });
+  assert.equal(samples.momentCount, 6);
+});
+
+test('conversations of three lists that have a group in common are known to be alike', async (context) => {
+  const asked = (prompt: string) => JSON.stringify({ prompt, completion: 'Yes', group: 'one' });
+  const both = `${asked('Is it?')}\n${asked('Was it?')}`;
+  const { samples } = await listed(context, 'jsonl', [both, asked('Will it?'), asked('May it?')], {
+    labels: 'replies',
+  });
+  assert.match(samples.alike ?? '', /^of conversations that have a group/);
+});

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type ListedSample, SampleList } from './sample-list.ts';
+import { type ListedSample, SampleList, stretchesOf } from './sample-list.ts';
 
 const samples: ListedSample[] = [
   { id: 'b/1.png', file: '/data/b/1.png', label: 'b', set: 'test' },
@@ -75,4 +75,10 @@ test('stretches are kept to the millisecond, and pieces by their first byte', ()
     bytes: 9,
   });
   assert.deepEqual([list.at(1)?.stretch, list.at(1)?.offset, list.at(2)], [{ start: 3 }, 70, undefined]);
+});
+
+test('samples have a column of milliseconds only where they are stretches', () => {
+  const stretches = samples.map((sample, i) => ({ ...sample, stretch: { start: i, end: i + 0.5 } }));
+  assert.deepEqual(stretchesOf(stretches), { stretches: [0, 500, 1000, 1500, 2000, 2500] });
+  assert.deepEqual(stretchesOf(samples), {});
 });

@@ -55,3 +55,29 @@ test('eight samples are looked at evenly over a set, wherever they lie, and none
   );
   assert.deepEqual(found, ['train 0.png 1.png 3.png 4.png 6.png 7.png 9.png 10.png', 'validation 1.png', 'test']);
 });
+
+test('a sample is looked at with its id and its stretch, and as the piece of its file that it is', async () => {
+  const none: SampleColumns = { ids: [], paths: [], labels: [], byteLengths: [] };
+  const train = {
+    ids: ['a'],
+    paths: ['0.tar'],
+    labels: [0],
+    byteLengths: [7],
+    offsets: [512],
+    stretches: [1500, 2000],
+  };
+  const found = await sampleWarnings(
+    {
+      warnings: (_, samples) =>
+        Promise.all(
+          samples.map(async ({ id, stretch, read }) => `${id} ${stretch?.start}-${stretch?.end} ${await read()}`),
+        ),
+    },
+    {
+      sets: { train, validation: none, test: none },
+      root: '/',
+      remote: { read: async ({ path, offset, bytes }) => Buffer.from(`${path} ${offset}+${bytes}`) },
+    },
+  );
+  assert.deepEqual(found, ['a 1.5-2 0.tar 512+7']);
+});

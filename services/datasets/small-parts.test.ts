@@ -7,6 +7,7 @@ import { temporaryFolder, writeFiles } from '../../test/support/fixtures/tempora
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { dataSpecOf } from './data-spec.ts';
 import { FactColumn } from './digests/digest-files.ts';
+import { eachAhead } from './each-ahead.ts';
 import { eachOnce } from './each-once.ts';
 import { locate } from './locate-source.ts';
 import { readLabels } from './read-labels.ts';
@@ -35,10 +36,13 @@ test('a job says how its data is listed: lists in lines are lists, and any forma
   const { split, labels, missingMax, source } = specOf({ maxBadSamples: 0.25 });
   assert.deepEqual([source, labels, missingMax], ['file:images', 'classes', 0.25]);
   assert.deepEqual(split, { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 });
+  const { columns, encoding } = specOf({ columns: { label: 'kind' }, encoding: 'windows-1252' });
+  assert.deepEqual([columns, encoding], [{ label: 'kind' }, 'windows-1252']);
   for (const [format, found] of [
     ['jsonl', 'csv'],
     ['csv', 'csv'],
     ['imageFolder', 'imageFolder'],
+    ['webdataset', 'webdataset'],
     [undefined, undefined],
   ]) {
     assert.equal(specOf({ format }).format, found);
@@ -88,4 +92,18 @@ test('a file that is only looked at has its look at each of its samples', async 
       ['aa', 'aa', 'bb'],
     ],
   );
+});
+
+test('the data of a job that repeats is divided so that samples keep their sets', () => {
+  const { spec } = parseJobFile(aTinyJob({ spec: { repeat: { schedule: '@daily' } } }), 'job.yaml').job;
+  assert.deepEqual(dataSpecOf(spec).split, { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1, isStable: true });
+});
+
+test('work that fails ahead fails at its turn, after the results before it', async () => {
+  const results: number[] = [];
+  const work = async (item: number) => (item === 3 ? assert.fail('the third') : item);
+  await assert.rejects(async () => {
+    for await (const result of eachAhead([1, 2, 3, 4], work)) results.push(result);
+  }, /the third/);
+  assert.deepEqual(results, [1, 2]);
 });

@@ -107,3 +107,21 @@ test('each kind of labels has the columns, tars and writers that fit it', () => 
     ['folders csv doccano labelstudio', 'doccano conll labelstudio', ''],
   );
 });
+
+test('labels are read from the formats that can hold them, the most telling one first', () => {
+  const titlesOf = (kind: keyof typeof formats) => formats[kind].map(({ title }) => title).join(', ');
+  assert.deepEqual((['boxes', 'points', 'outlines', 'masks'] as const).map(titlesOf), [
+    'COCO, Pascal VOC, YOLO, LabelMe, masks as PNG, CVAT',
+    'COCO, YOLO',
+    'COCO, LabelMe, YOLO, CVAT',
+    'COCO, masks as PNG, LabelMe, YOLO, Pascal VOC, CVAT',
+  ]);
+  assert.deepEqual(formats.numbers, formats.classes);
+});
+
+test('texts without labels in folders that are sets are refused, so that nobody trains on the test set', async (context) => {
+  await assert.rejects(listed(context, 'languageModeling', { 'train/a.txt': '', 'test/b.txt': '', 'c.txt': '' }), {
+    code: 'DataInvalid',
+    message: /found the folders test, train, which are sets/,
+  });
+});

@@ -5,6 +5,7 @@ import type { DataManifest, SampleColumns } from '@thaw/common/data/manifest.ts'
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { comparedSamples } from './compared-samples.ts';
 import { keepSplitCheck, readSplitCheck } from './kept-check.ts';
+import { checkSplits } from './split-check.ts';
 
 const megabyte = 2 ** 20;
 
@@ -86,4 +87,23 @@ test('a cache folder that keeps no search fails no job', async (context) => {
   await writeFiles(folder, { lookalikes: 'a file where the folder would be' });
   await keepSplitCheck(folder, manifest, check);
   assert.equal(await readSplitCheck(folder, manifest), null);
+});
+
+test('stretches of one file are compared by what each of them shows', async (context) => {
+  const dataRoot = await temporaryFolder(context);
+  await writeFiles(dataRoot, { 'a.mp4': '' });
+  const from = (set: 'train' | 'test', start: number) => ({
+    set,
+    id: `${set} ${start}`,
+    path: 'a.mp4',
+    stretch: { start },
+  });
+  const { check } = await checkSplits([from('train', 1), from('test', 1), from('test', 2)], {
+    fingerprints: { of: async (_, stretch) => stretch?.start, likeness: (one, other) => (one === other ? 1 : null) },
+    dataRoot,
+  });
+  assert.deepEqual(
+    check.listed.map(({ id, other }) => [id, other.id]),
+    [['test 1', 'train 1']],
+  );
 });

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
 import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { findSamples } from '../index-data-set.ts';
+import { findSamples, indexDataSet } from '../index-data-set.ts';
 import type { DataSpec } from '../list-samples.ts';
 import { listRemote } from './remote-source.ts';
 import { smallBucket } from './testing/small-bucket.ts';
@@ -27,7 +28,14 @@ async function listed(context: TestContext, objects: Parameters<typeof smallBuck
 
 test('classes of a bucket are listed over several pages, with the size of each sample', async (context) => {
   const cats = Object.fromEntries([1, 2, 3, 4, 5].map((i) => [`cat/${i}.png`, 'x'.repeat(i)]));
-  const others = { 'cat/6.tga': '', 'cat/.7.png': '', '.git/8.png': '', '.9.png': '', 'dog/deep/1.jpg': 'a dog' };
+  const others = {
+    'cat/6.tga': '',
+    'cat/.7.png': '',
+    '.git/8.png': '',
+    '.9.png': '',
+    'notes.doc': '',
+    'dog/deep/1.jpg': 'a dog',
+  };
   const { lines, looked, warnings, told } = await listed(context, { ...cats, ...others });
   assert.deepEqual(lines, [...Object.keys(cats).map((id) => `${id} cat`), 'dog/deep/1.jpg dog']);
   assert.deepEqual([[...looked.bytes], told], [[1, 2, 3, 4, 5, 5], ['the list of s3://data']]);
@@ -37,7 +45,13 @@ test('classes of a bucket are listed over several pages, with the size of each s
 const tar = tarFile({ 'a.jpg': 'picture', 'a.cls': '1' });
 
 test('tars of a bucket lie in folders of sets, or one is named', async (context) => {
-  const objects = { 'train/0.tar': tar, 'val/0.tar': tar, 'old/0.tar': tar, 'classes.txt': 'cat\ndog' };
+  const objects = {
+    'train/0.tar': tar,
+    'val/0.tar': tar,
+    'val/old/0.tar': tar,
+    'old/0.tar': tar,
+    'classes.txt': 'cat\ndog',
+  };
   const { lines, told, remote } = await listed(context, objects);
   assert.deepEqual(lines, ['train/0.tar/a.jpg dog train', 'val/0.tar/a.jpg dog validation']);
   assert.deepEqual(told, ['the headers of 2 tars in s3://data']);
@@ -123,6 +137,14 @@ const refusals: readonly (readonly [what: string, Record<string, string>, Partia
       'DataInvalid',
       /found no picture in "a", "b", "c", "d", "e"; expected/,
     ],
+    ['a bucket without folders', { '1.png': '' }, {}, 'DataInvalid', /found no folder with files; expected/],
+    [
+      'folders that are sets',
+      { 'train/1.png': '', 'test/1.png': '' },
+      {},
+      'DataInvalid',
+      /found the folders test, train, which are sets/,
+    ],
     [
       'a packed tar',
       { '0.tar.gz': '' },
@@ -167,4 +189,52 @@ test('refused of a web server: a folder, boxes, and texts that stand in their li
     ],
   ] as const)
     await assert.rejects(findSamples({ split, of: pictures, ...spec }, places), { code, message });
+});
+
+const names = ['cat', 'dog'].flatMap((label) => [1, 2, 3, 4, 5].map((i) => `${label}/${i}.png`));
+const filesWith = (content: string) => Object.fromEntries(names.map((name) => [name, content]));
+const list = ['path,label', ...names.map((name) => `${name},${name.slice(0, 3)}`)].join('\n');
+
+for (const [what, source, objectsWith] of [
+  ['folders', 's3://data', filesWith],
+  ['a list', 's3://data/a.csv', (content: string) => ({ ...filesWith(content), 'a.csv': list })],
+  ['tars', 's3://data', (content: string) => ({ '0.tar': tarFile(filesWith(content)) })],
+] as const) {
+  test(`a bucket with ${what} has another digest once a sample has other bytes of the same length`, async (context) => {
+    const places = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
+    const indexed = async (content: string) =>
+      indexDataSet(
+        { source, split, of: pictures },
+        { ...places, s3: { endpoint: await smallBucket(context, objectsWith(content)) } },
+      );
+    const [before, after] = [await indexed('old'), await indexed('new')];
+    assert.notEqual(after.manifest.digest, before.manifest.digest);
+    assert.deepEqual([after.warnings, after.remote?.hasEtags], [[], true]);
+  });
+}
+
+test('a tar of a bucket that was replaced by one of the same length is read again, for the labels that the job names', async (context) => {
+  const cacheDirectory = await temporaryFolder(context);
+  for (const label of ['cat', 'dog']) {
+    const endpoint = await smallBucket(context, { '0.tar': tarFile({ 'a.jpg': '', 'a.cls': '1', 'a.kind': label }) });
+    const spec = { source: 's3://data', split, of: pictures, columns: { label: 'kind' } };
+    assert.deepEqual((await listRemote(spec, { s3: { endpoint }, cacheDirectory })).samples.labels, [label]);
+  }
+});
+
+test('a list on a web server is read in the columns and the code page of the job, and its files are known by it', async (context) => {
+  const lists = {
+    'a.csv': Buffer.from('Bild,Art\n1.png,Käfer\n2.png,Käfer', 'latin1'),
+    'b.csv': 'Bild,Art\n1.png,Café\n2.png,Cafe\u0301',
+  };
+  const address = `${await smallBucket(context, lists)}/data`;
+  const spec = { split, of: pictures, columns: { path: 'Bild', label: 'Art' } };
+  const places = { baseDirectory: '/', cacheDirectory: await temporaryFolder(context) };
+  const latin = await findSamples({ ...spec, source: `${address}/a.csv`, encoding: 'windows-1252' }, places);
+  const twoWays = await findSamples({ ...spec, source: `${address}/b.csv` }, places);
+  assert.deepEqual([latin.listed.labels, twoWays.listed.labels], [['Käfer'], ['Café']]);
+  const files = await latin.filesOf();
+  assert.ok('looks' in files);
+  const look = createHash('sha256').update(lists['a.csv']).digest('hex').slice(0, 32);
+  assert.deepEqual([[...files.looks], files.isOfServer, latin.remote?.hasEtags], [[look, look], true, false]);
 });

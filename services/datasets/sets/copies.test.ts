@@ -36,7 +36,12 @@ describe('files in more than one set', () => {
 });
 
 it('a picture with two labels is said once, wherever it lies', () => {
-  const both = [file('a/1', 'train', 'x'), { ...file('b/1', 'train', 'x'), label: 'b' }, file('a/2', 'train', 'x')];
+  const both = [
+    file('a/1', 'train', 'x'),
+    { ...file('b/1', 'train', 'x'), label: 'b' },
+    { ...file('c/1', 'train', 'x'), label: 'c' },
+    file('a/2', 'train', 'x'),
+  ];
   assert.deepEqual(copiesWarnings(both), [
     '1 file is in more than one class, byte for byte, so that one label or the other is wrong: a/1 (a) is b/1 (b)',
   ]);

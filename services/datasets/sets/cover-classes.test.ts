@@ -45,14 +45,14 @@ test('a small class among large ones is in each set', () => {
   assert.equal(new Set(sets.filter((_, place) => labels[place] === 'rare')).size, 3);
 });
 
-/** Groups of one sample, written as `train:ab` for one in the training set with the classes a and b. */
+/** Groups written as `train:ab:5` for five samples in the training set with the classes a and b; one sample by default. */
 function groupsOf(written: string) {
-  const groups = written.split(' ').map((group) => group.split(':') as [SplitName, string]);
+  const groups = written.split(' ').map((group) => group.split(':') as [SplitName, string, string?]);
   const classesOf = (group: number): string => groups[group]?.[1] ?? '';
   return {
     sets: groups.map(([set]) => set),
     order: Uint32Array.from(groups.keys()),
-    sizes: groups.map(() => 1),
+    sizes: groups.map(([, , size = 1]) => Number(size)),
     classesOf,
   };
 }
@@ -87,3 +87,37 @@ test('a set goes without a class whose groups training needs for other classes',
   coverClasses(sets, groups, { train: 2, validation: 1, test: 0 });
   assert.equal(sets.join(' '), 'train train validation');
 });
+
+for (const [what, before, [train, validation, tested], after] of [
+  [
+    'a class with fewer groups than sets stays where it is',
+    'train:a train:a train:b train:b train:b',
+    [3, 1, 1],
+    'train train validation test train',
+  ],
+  ['a set takes the group that fits its size', 'train:a:5 train:a:2 train:a', [6, 2, 0], 'train validation train'],
+  [
+    'the rarest class chooses first',
+    'train:xy train:xd train:ay train:a train:a',
+    [3, 2, 0],
+    'validation train train validation train',
+  ],
+  [
+    'validation may give up a class that the test gains with another',
+    'train:acd validation:ac validation:ad',
+    [1, 1, 1],
+    'train test validation',
+  ],
+  [
+    'a set keeps a group that it would miss more than it is too large',
+    'train:a:4 train:b train:b validation:a:4 validation:a:4',
+    [6, 8, 0],
+    'train validation train validation validation',
+  ],
+] as const) {
+  test(what, () => {
+    const { sets, ...groups } = groupsOf(before);
+    coverClasses(sets, groups, { train, validation, test: tested });
+    assert.equal(sets.join(' '), after);
+  });
+}

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { packRegions } from '@thaw/common/data/regions.ts';
 import { clips } from '@thaw/common/modalities/clips/clips.ts';
+import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { type ListedSample, SampleList } from '../sample-list.ts';
 import { type Divided, divideSamples } from './divide-samples.ts';
@@ -212,10 +213,11 @@ test('pictures of a rare object are spread over the folds, and only a label amon
     list.regionNames = ['usual', 'rare'];
     return list;
   };
-  const setsOf = (count: number, labels: 'boxes' | 'tags', number = 1) =>
+  const setsOf = (count: number, labels: Objective['labels'], number = 1) =>
     divideSamples(withRare(count), { split: inFold(number, 4), of: anySample, labels }).sets;
   for (const number of [1, 2, 3, 4]) assert.equal(countsOf(setsOf(4, 'boxes', number).slice(0, 4))[2], 1);
-  assert.throws(() => setsOf(1, 'boxes'), /found the class "rare" in one fold alone/);
+  for (const labels of ['boxes', 'points', 'outlines', 'masks', 'entities', 'moments'] as const)
+    assert.throws(() => setsOf(1, labels), /found the class "rare" in one fold alone/, labels);
   assert.equal(countsOf(setsOf(1, 'tags'))[2], 6);
   // Without folds the objects decide nothing.
   const plain = (count: number) => divideSamples(withRare(count), { split, of: anySample, labels: 'boxes' }).sets;
@@ -241,4 +243,11 @@ test('half of the validation videos test the model, also where each shows an act
   list.regionNames = ['dive', 'fall'];
   for (const labels of ['moments', 'tags'] as const)
     assert.deepEqual(countsOf(divideSamples(list, { split, of: anySample, labels }).sets), [4, 1, 1]);
+});
+
+test('a missing set takes its share of each class', () => {
+  const list = samples(41, (i) => ({ label: `class ${i % 10}`, set: i < 40 ? 'validation' : 'train' }));
+  const { sets } = divideSamples(list, { split, of: anySample });
+  const tested = [...sets.keys()].filter((i) => sets[i] === 'test').map((i) => i % 10);
+  assert.equal(tested.sort().join(''), '00112233445566778899');
 });

@@ -97,3 +97,15 @@ test('of several classes in one fold alone the first by name is said', () => {
     );
   }
 });
+
+test('the largest group is dealt first, and a group goes where its classes have the least of their shares', () => {
+  for (const name of 'pqrstu') {
+    const foldsOf = (...groups: readonly string[]): string => {
+      const samples = groups.flatMap((labels, i) => lettered(labels).map((one) => ({ ...one, group: `${name}${i}` })));
+      return [...foldOfEach(samples, 2)].join('');
+    };
+    assert.equal(foldsOf('a', 'a', 'a', 'aaa'), '222111');
+    // The last group adds 6 / 7² to the squared shares of the first fold, and 3 / 4² to those of the second.
+    assert.equal(foldsOf('aaaaaa', 'bbb', 'ab'), '11111122211');
+  }
+});

@@ -49,3 +49,9 @@ test('five of the labels that a set lacks are named', () => {
   const five = shownTags(listed([all, all, ['f', 'g']]), ['train', 'validation', 'test'], 'list.csv');
   assert.deepEqual(five.warnings, ['no test sample has a, b, c, d, e: the test says nothing about that']);
 });
+
+test('labels that differ by their case alone are warned of', () => {
+  const both = ['Run', 'run'];
+  const { warnings } = shownTags(listed([both, both, both]), ['train', 'validation', 'test'], 'list.csv');
+  assert.match(warnings.join(), /^"Run" and "run": classes that differ only in letter case/);
+});

@@ -70,6 +70,7 @@ test('classes too small to be divided each by itself fill every set together', (
     [100, 7, [560, 70, 70]],
     [100, 5, [400, 50, 50]],
     [10, 2, [16, 2, 2]],
+    [8, 2, [12, 2, 2]],
     [2, 2, [2, 1, 1]],
     [1, 3, [1, 1, 1]],
     // Large enough: class by class.
@@ -94,6 +95,16 @@ test('classes too small to be divided each by itself fill every set together', (
 test('few groups leave no set empty', () => {
   const samples = Array.from({ length: 50 }, (_, i) => ({ id: `${i}`, file: '', label: 'a', group: `${i % 5}` }));
   assert.equal(new Set(setsOf(samples, fractions).values()).size, 3);
+  assert.equal(
+    new Set(
+      splitSamples(
+        samples.filter(({ group }) => group !== '4'),
+        fractions,
+        3,
+      ),
+    ).size,
+    3,
+  );
 });
 
 test('a hundred thousand samples of one class take a few seconds at most', () => {
@@ -140,4 +151,30 @@ test('a set with half of its share stays as it is, and one with less is filled',
     return splitSamples(samples, { train: 6, validation: 1, test: 1 }).filter((set) => set === 'test').length;
   };
   assert.deepEqual([tested(8), tested(9)], [1, 2]);
+});
+
+/** How many samples of each class a set gets, of classes with so many samples. */
+function countsIn(set: string, sizes: readonly number[], shares: Fractions): number[] {
+  const samples = sizes.flatMap((length, label) =>
+    Array.from({ length }, (_, i) => ({ id: `${label}/${i}`, label: `${label}` })),
+  );
+  const sets = splitSamples(samples, shares);
+  return sizes.map((_, label) => samples.filter((one, i) => one.label === `${label}` && sets[i] === set).length);
+}
+
+test('without a test set, validation has its share of each class, and one sample of a rare class', () => {
+  const shares = { train: 0.8, validation: 0.2, test: 0 };
+  assert.deepEqual(countsIn('validation', [90, 10], shares), [18, 2]);
+  assert.equal(countsIn('validation', [90, 2], shares)[1], 1);
+});
+
+test('a test set that is too small for all classes does not grow for them', () => {
+  assert.deepEqual(countsIn('test', [31, 3, 3, 3], { train: 0.65, validation: 0.3, test: 0.05 }), [2, 0, 0, 0]);
+});
+
+test('a sample whose middle lies on a border belongs to the later set', () => {
+  const counts = ['train', 'validation', 'test'].flatMap((set) =>
+    countsIn(set, [10], { train: 11, validation: 4, test: 5 }),
+  );
+  assert.deepEqual(counts, [5, 2, 3]);
 });

@@ -61,6 +61,7 @@ test('states of BORIS are moments, and its point events are left out with a warn
   const { lines, warnings } = await taken('events.csv', [header, ...rows].join('\n'));
   assert.deepEqual(lines, ['a.mp4 groom 1.8-8.125']);
   assert.deepEqual(warnings, ['1 point event of BORIS left out: only states have a start and an end']);
+  assert.deepEqual((await taken('states.csv', [header, rows[0]].join('\n'))).warnings, []);
 });
 
 const entry = (subset: string, ...labels: string[]) => {
@@ -152,7 +153,7 @@ test('a column tells the length of a video only where its file does not', async 
   assert.deepEqual([column.missing, [...(column.lists[0]?.lines ?? [])]], [['gone.mp4'], [2, 3]]);
   await assert.rejects(lasting(65_536), {
     code: 'DataInvalid',
-    message: /a\.mp4 lasts .*; expected at most .*: divide the video$/,
+    message: /a\.mp4 lasts 18:12:16; expected at most 18:12:15: divide the video$/,
   });
 });
 
@@ -266,6 +267,8 @@ test('times of BORIS begin at the offset, and go on over the videos of the first
 test('a list with some names of BORIS or of Label Studio is an ordinary one', async () => {
   const table = 'path,label,Behavior,Behavior type,Start (s),Stop (s)\na.mp4,run,blink,POINT,1,2';
   assert.deepEqual((await taken('own.csv', table)).lines, ['a.mp4 run 1-2']);
+  const times = 'video,label,Start (s),Stop (s)\na.mp4,run,1,2';
+  assert.deepEqual((await taken('times.csv', times)).lines, ['a.mp4 run 1-2']);
   const object = { path: 'a.mp4', start: 1, end: 2, labels: 'run' };
   assert.deepEqual((await taken('own.jsonl', object)).lines, ['a.mp4 run 1-2']);
 });
@@ -316,4 +319,22 @@ test('the first object tells a time line by ranges with labels, and a database b
     [{}, null, 'pets'].map((database) => segmentDatabase.begins?.({ database })),
     [true, false, false],
   );
+});
+
+test('two classes at the same time are two moments, and a start alone is a mistake', async () => {
+  const { lines, column } = await taken('both.csv', 'path,start,end,label\na.mp4,1,2,run\na.mp4,1,2,call\na.mp4,3,,');
+  assert.deepEqual(lines, ['a.mp4 run 1-2', 'a.mp4 call 1-2']);
+  assert.deepEqual(column.misplaced, [{ id: 'both.csv:4', reason: 'has no "label"' }]);
+});
+
+test('a database names only the secret sets that it has, and has no lines', async () => {
+  const { warnings, column } = await taken('two.json', {
+    database: { a: entry('training', 'run'), b: entry('testing') },
+  });
+  assert.deepEqual([warnings, column.lists], [['1 video left out: the test set has no labelled moment'], []]);
+});
+
+test('the moments of JSON-MIN are the objects in its lists', async () => {
+  const task = { video: 'a.mp4', meta: { start: 1, end: 2, labels: ['note'] }, tricks: [null, sound.value] };
+  assert.deepEqual((await taken('min.json', [task])).lines, ['a.mp4 call 3-4']);
 });

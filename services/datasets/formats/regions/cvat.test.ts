@@ -47,6 +47,13 @@ const shapes: readonly (readonly [what: string, shapes: string, lines: readonly 
     ['cat 1 2 5 6', 'cat 6 1 8 3', 'cat 0 0 1 1'],
   ],
   ['an empty element with single quotes', "<box label='cat' xtl='1' ytl='2' xbr='5' ybr='6'/>", ['cat 1 2 5 6']],
+  [
+    'each of two groups, and of two polygons in none,',
+    ['group_id="4"', 'group_id="5"', '', '']
+      .map((group, x) => shape('polygon', `points="${x},1;${x + 2},1;${x},3" ${group}`))
+      .join('\n'),
+    ['cat 0 1 2 3', 'cat 1 1 3 3', 'cat 2 1 4 3', 'cat 3 1 5 3'],
+  ],
   ['signs in a name', shape('box', 'xtl="1" ytl="2" xbr="5" ybr="6"', 'a &lt;b&gt; &amp; c'), ['a <b> & c 1 2 5 6']],
 ];
 
@@ -245,4 +252,16 @@ test('shapes are scaled from the listed size, where it has two sides, and all th
     assert.deepEqual([boxLines(found), found.warnings.length], [[`a.jpg cat ${edges}`], warned], size);
     assert.equal(found.warnings[0], '2 shapes left out, which are neither boxes nor outlines: cuboid');
   }
+});
+
+test('a subset tells the set without a folder of its own, and a copy beside annotations.xml is not read', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, {
+    'annotations.xml': exported(['name="a.jpg" subset="Train"', box], ['name="b.jpg" subset="Test"', box]),
+    'backup.xml': exported(['name="a.jpg"', box.replace('cat', 'dog')]),
+    'images/a.jpg': picture,
+    'images/b.jpg': picture,
+  });
+  const { taken, names } = await takePictures(root);
+  assert.deepEqual([taken.map(({ set }) => set), names], [['train', 'test'], ['cat']]);
 });

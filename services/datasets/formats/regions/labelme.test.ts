@@ -187,3 +187,16 @@ test('the box of a mask is around its pixels, and not around its picture', async
   await writeFiles(root, { 'a.json': drawn([shape]), 'a.jpg': picture });
   assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 3 1 4 2']);
 });
+
+test('shapes without a field for their group stay apart, and the runs of a mask end with its rows', async (context) => {
+  const root = await temporaryFolder(context);
+  const png = await sharp(Buffer.alloc(4, 255), { raw: { width: 2, height: 2, channels: 1 } })
+    .png()
+    .toBuffer();
+  const shapes = [
+    square('cat', 0, 1, { group_id: undefined }),
+    square('cat', 2, 4, { group_id: undefined, shape_type: 'mask', mask: png.toString('base64') }),
+  ];
+  await writeFiles(root, { 'a.json': drawn(shapes), 'a.jpg': picture });
+  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 0 1 1 3', 'a.jpg cat 2 1 4 3']);
+});

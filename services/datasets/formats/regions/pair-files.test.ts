@@ -67,3 +67,11 @@ test('labels go to the picture of their name, and those that fit it less well do
     { picture: 'img_c.jpg', labels: 'c_gt.txt' },
   ]);
 });
+
+test('labels with a mark in their names are known by their folders too, in any letter case', () => {
+  const { labelled } = pairFiles(['north/1.jpg', 'south/1.jpg'], ['South/1_mask.png', 'North/1_mask.png']);
+  assert.deepEqual(labelled, [
+    { picture: 'north/1.jpg', labels: 'North/1_mask.png' },
+    { picture: 'south/1.jpg', labels: 'South/1_mask.png' },
+  ]);
+});

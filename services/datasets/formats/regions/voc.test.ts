@@ -133,6 +133,7 @@ test('what has no one meaning is refused', async (context) => {
     ],
     [annotation(`<name>cat</name><polygon>${'<x>1</x><y>2</y>'.repeat(3)}<x>3</x></polygon>`), /found "cat" without/],
     [annotation(box(1, 2, 3, 4)), /a\.xml: object 1: found no name; expected both, as Pascal VOC has them/],
+    [annotation(`<name>cat</name>${box('', 2, 3, 4)}`), /found "cat" without the four numbers of a bndbox/],
   ];
   for (const [text, refused] of cases) {
     const root = await temporaryFolder(context);
@@ -154,4 +155,13 @@ test('boxes are scaled from the size that VOC or LabelMe lists, where it has two
     const found = await takePictures(root);
     assert.deepEqual([boxLines(found), found.warnings.length], [[`a.jpg cat ${edges}`], warned], size);
   }
+});
+
+test('boxes without polygons make no masks', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'a.xml': annotation(`<name>cat</name>${box(1, 2, 5, 6)}`), 'a.jpg': picture });
+  await assert.rejects(takePictures(root, 'masks'), {
+    code: 'DataInvalid',
+    message: /found 1 boxes and no outline in 1 picture/,
+  });
 });

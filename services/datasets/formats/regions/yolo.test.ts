@@ -135,7 +135,7 @@ test('what has no one meaning is refused with its line', async (context) => {
 
 test('lines may have blanks and ends of Windows, a box twice the size of its picture, and classes gaps', async (context) => {
   const root = await temporaryFolder(context);
-  const yaml = 'names: {1: dog, 3: a, 4: b, 5: c, 6: d, 7: e, 8: background}';
+  const yaml = 'names: {1: dog, 3: a, 4: b, 5: c, 6: d, 7: e, 8: background, 9: __ignore__}';
   await writeFiles(root, { 'data.yaml': yaml, 'a.jpg': picture, 'a.txt': ' 1 0.5 0.5 2 0.5 \r\n\r\n' });
   const found = await takePictures(`${root}/a.txt`);
   assert.deepEqual(
@@ -148,6 +148,7 @@ test('captions are no labels, nor are empty texts without classes, but texts wit
   for (const [files, message] of [
     [{ 'a.txt': 'A dog.', 'classes.txt': 'dog' }, /expected labels that have places/],
     [{ 'a.txt': '' }, /expected labels that have places/],
+    [{ 'a.txt': '', 'b.txt': 'A dog.', 'b.jpg': picture, 'classes.txt': 'dog' }, /expected labels that have places/],
     [{ 'a.txt': ' \n', 'classes.txt': 'dog' }, /found no object in 1 picture/],
     [{ 'b.txt': box, 'classes.txt': 'dog' }, /found none of 1 labelled pictures, such as the picture of b\.txt/],
   ] as const) {

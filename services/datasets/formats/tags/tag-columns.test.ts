@@ -111,3 +111,9 @@ test('rows without a file are not joined, and an empty one gets no labels', () =
   const cells = ['a.png ["run","jump"]', ' ["sit"]', ' ', 'b.png []', ' ["fly"]'];
   assert.deepEqual(cellsOf(taggedRows(list, columns, { file })), cells);
 });
+
+test('equal texts without an id are samples of their own', () => {
+  const list = listOf('text,label', 'So good,joy', 'So good,love');
+  const cells = cellsOf(taggedRows(list, { ...columns, holdsSamples: true }, { file }));
+  assert.deepEqual(cells, ['So good ["joy"]', 'So good ["love"]']);
+});

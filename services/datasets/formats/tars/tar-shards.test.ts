@@ -104,7 +104,7 @@ test('what is no whole sample is named', async (context) => {
   const { lines, lacking, warnings } = await listed(root);
   assert.deepEqual(lines, ['0.tar/a.jpg cat']);
   assert.deepEqual(lacking, ['0.tar/b.jpg', '0.tar/e.jpg']);
-  assert.match(warnings.join('\n'), /left out, because Thaw does not read them: .*1 \.heif2/);
+  assert.match(warnings.join('\n'), /^2 of 3 files in .* are left out, because Thaw does not read them: .*1 \.heif2/);
 });
 
 test('tars that cannot be read are refused with the place', async (context) => {
@@ -237,4 +237,32 @@ test('what is found in a tar is kept only two seconds after its last change, wha
     return existsSync(cacheDirectory);
   };
   assert.deepEqual([await isKeptAfter(2000), await isKeptAfter(2001)], [false, true]);
+});
+
+test('a dot in a folder does not end the name of a sample', async (context) => {
+  const tar = { 'x/v1.0/a.jpg': '', 'x/v1.0/a.cls': 'cat', 'x/v1.0/b.jpg': '', 'x/v1.0/b.cls': 'dog' };
+  const { lines } = await listed(await written(context, { '0.tar': tar }));
+  assert.deepEqual(lines, ['0.tar/x/v1.0/a.jpg cat', '0.tar/x/v1.0/b.jpg dog']);
+});
+
+test('folders are labels only where all samples lie in one, and tars have their labels in the same files', async (context) => {
+  for (const [tars, message] of [
+    [{ '0.tar': { 'cat/a.jpg': '', 'b.jpg': '' } }, /found no labels, as beside 0\.tar\/cat\/a\.jpg/],
+    [
+      { '0.tar': { 'a.jpg': '', 'a.cls': 'cat' }, '1.tar': { 'a.jpg': '', 'a.txt': 'dog' } },
+      /1\.tar has its labels in \.txt, and 0\.tar in \.cls;/,
+    ],
+  ] as const)
+    await assert.rejects(listed(await written(context, tars)), refused(message));
+});
+
+test('a tar that was replaced by one of the same length is read again', async (context) => {
+  const root = await temporaryFolder(context);
+  context.mock.method(systemClock, 'wall', () => Date.now() + 60_000);
+  for (const [time, label] of ['cat', 'dog'].entries()) {
+    await writeFiles(root, { '0.tar': tarFile({ 'a.jpg': '', 'a.cls': label }) });
+    await utimes(`${root}/0.tar`, time, time);
+    const { lines } = await listed(`${root}/0.tar`, { cacheDirectory: `${root}/cache` });
+    assert.deepEqual(lines, [`0.tar/a.jpg ${label}`]);
+  }
 });

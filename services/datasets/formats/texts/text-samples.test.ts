@@ -69,6 +69,7 @@ test('a language model takes every text below a folder, and what else lies there
   const data = await indexed(context, files, { labels: 'none' });
   assert.deepEqual(Object.keys(await contentsOf(data)).sort(), ['a.txt', 'b/c.txt', 'b/d/e.md', 'f.txt']);
   assert.deepEqual(data.warnings, ['1 of 5 files in set are left out, because Thaw does not read them: 1 .html']);
+  assert.equal(data.areParts, undefined);
 });
 
 test('one large text becomes parts of whole paragraphs that make the text again', async (context) => {
@@ -139,6 +140,7 @@ test('a few files with marks become their texts, and a file without any stays wh
   ]);
   assert.equal(contents['d.txt part 000001'], `${long}<|endoftext|>`);
   assert.deepEqual(data.warnings, ['2 of 3 files are divided at the marks between texts, which makes 5 texts']);
+  assert.equal(data.areParts, true);
   const before = await contentsOf(await indexed(context, files, { labels: 'none', dataRules: 3 }));
   assert.deepEqual(Object.keys(before).sort(), ['a.txt', 'b/c.txt', 'd.txt']);
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { classListIn, isClassList } from './class-list.ts';
+import { temporaryFolder, writeFiles } from '../../../../../test/support/fixtures/temporary-folder.ts';
+import { classListIn, findClassList, isClassList } from './class-list.ts';
 
 const listIn = (text: string, file = 'data.yaml') => classListIn(Buffer.from(text, 'latin1'), file);
 
@@ -49,4 +50,16 @@ test('lists of classes are known by the names that tools give them', () => {
   const lists = [...texts, 'obj.names', '_classes.csv', 'pets.yml', 'pets.yaml', '_darknet.labels'];
   const others = ['my_labels.txt', 'classes.txt.bak', 'classes.csv', 'a.labels'];
   assert.deepEqual([...lists, ...others].filter(isClassList), lists);
+});
+
+test('of several lists the likeliest is taken, and one in the folder before its like above it', async (context) => {
+  const folder = await temporaryFolder(context);
+  const files = ['data.yaml', 'classes.txt', 'obj.names', '_classes.csv', 'pets.yaml', '_darknet.labels'];
+  await writeFiles(folder, Object.fromEntries(files.map((file) => [`set/${file}`, 'names: [cat]'])));
+  const listAmong = async (some: readonly string[]) =>
+    (await findClassList({ root: `${folder}/set`, files: some }))?.file;
+  for (const [i, file] of files.entries())
+    assert.equal(await listAmong(files.slice(i).reverse()), `${folder}/set/${file}`);
+  await writeFiles(folder, { 'classes.txt': 'dog' });
+  assert.equal(await listAmong(['classes.txt']), `${folder}/set/classes.txt`);
 });

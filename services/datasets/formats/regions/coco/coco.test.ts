@@ -284,6 +284,7 @@ test('a list with a usual name is read alone, and without one all that have pict
     'draft.json': list({ annotations: [{ ...dog, category_id: 3 }] }),
     'draft.json.bak': list(),
     'image_info.json': list({ annotations: undefined }),
+    'task.json': list({ images: undefined }),
     'a.jpg': picture,
   });
   assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 1 2 4 4']);
@@ -300,4 +301,32 @@ test('pictures of one name are told apart by the folder that their list is calle
     'images/train/a.jpg train',
     'val/a.jpg validation',
   ]);
+});
+
+test('a class may be its own supercategory, and ids may be texts', async (context) => {
+  const root = await temporaryFolder(context);
+  const text = list({
+    images: [{ id: 'first', file_name: 'a.jpg' }],
+    categories: [{ id: 'p', name: 'person', supercategory: 'person' }],
+    annotations: [{ ...dog, image_id: 'first', category_id: 'p' }],
+  });
+  await writeFiles(root, { 'result.json': text, 'a.jpg': picture });
+  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg person 1 2 4 4']);
+});
+
+test('each of two exports has the pictures of its own folder', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'one/result.json': list(), 'one/images/a.jpg': picture });
+  await writeFiles(root, { 'two/result.json': list(), 'two/images/a.jpg': picture });
+  assert.deepEqual(boxLines(await takePictures(root)), [
+    'one/images/a.jpg dog 1 2 4 4',
+    'two/images/a.jpg dog 1 2 4 4',
+  ]);
+});
+
+test('lists whose sets are not kept may have a picture in common', async (context) => {
+  const root = await temporaryFolder(context);
+  const cats = list({ annotations: [{ ...dog, category_id: 3 }] });
+  await writeFiles(root, { 'instances_more.json': cats, 'instances_train.json': list(), 'a.jpg': picture });
+  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg cat 1 2 4 4', 'a.jpg dog 1 2 4 4']);
 });

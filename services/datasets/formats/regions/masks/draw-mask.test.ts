@@ -78,3 +78,9 @@ test('polygons, boxes and run lengths of any scale are compared by their areas',
     for (const large of forms(1, 0, 4))
       assert.deepEqual([...drawMask({ width: 5, height: 1 }, [small, large], 0).classes], [1, 1, 1, 2, 0]);
 });
+
+test('run lengths of a large object lie behind a small box in a high picture too', () => {
+  const large = { value: 1, runs: { width: 1, height: 4, counts: [0, 3, 1] } };
+  const small = { value: 2, edges: [0, 1, 1, 2] as const };
+  assert.deepEqual([...drawMask({ width: 1, height: 4 }, [small, large], 0).classes], [1, 2, 1, 0]);
+});

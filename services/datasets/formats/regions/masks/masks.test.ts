@@ -56,6 +56,29 @@ const sets: readonly (readonly [
     ['bddb', '?ccb'],
   ],
   [
+    'greys that a list of colours names',
+    {
+      'images/a.jpg': picture,
+      'masks/a.png': await grey(0, 100, 100, 0, 0, 255, 255, 0),
+      'labelmap.txt': 'background:0,0,0::\ncat:100,100,100::\ndog:255,255,255::\n',
+    },
+    ['bccb', 'bddb'],
+  ],
+  [
+    'a mask beside one whose picture is gone',
+    { 'a.jpg': picture, 'a_mask.png': numbers, 'b_mask.png': numbers, 'classes.txt': 'cat\ndog' },
+    ['bccb', 'bdd?'],
+  ],
+  [
+    'names from 1, in masks without a background',
+    {
+      'images/a.jpg': picture,
+      'masks/a.png': await grey(1, 1, 1, 1, 2, 2, 2, 2),
+      'data.yaml': 'names: {1: cat, 2: dog}',
+    },
+    ['cccc', 'dddd'],
+  ],
+  [
     'numbers with names',
     { 'images/a.jpg': picture, 'masks/a.png': numbers, 'classes.txt': 'background\ncat\ndog' },
     ['bccb', 'bdd?'],
@@ -163,6 +186,7 @@ test('what has no one meaning is refused', async (context) => {
       /found the mask masks\/a\.jpg, in which the values .* are not what they were; expected masks saved as PNG/,
     ],
     [{ 'masks/a.webp': picture }, /found the mask masks\/a\.webp; expected masks saved as PNG$/],
+    [{ 'images/a_mask.jpg': picture }, /found the mask images\/a_mask\.jpg, in which/],
     [
       { 'masks/a.png': await grey(0, 0, 0, 0, 0, 0, 0, 0) },
       /found no object .*; expected masks that show more than background$/,

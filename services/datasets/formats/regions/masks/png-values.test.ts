@@ -146,3 +146,8 @@ test('grey with opacity is its level, and 0 where it is transparent', async () =
   const { kind, values } = await pngValues(pngOf([[0, 9, 40, 8, 0]], { width: 2, type: 4 }));
   assert.deepEqual([kind, ...values], ['grey', 9, 0]);
 });
+
+test('the opacity of a PNG in colours is levels of grey', async () => {
+  const { kind, white, values } = await pngValues(pngOf([[0, 1, 2, 3, 40]], { type: 6 }), undefined, 'alpha');
+  assert.deepEqual([kind, white, ...values], ['grey', 255, 40]);
+});

@@ -156,6 +156,7 @@ test('the masks that were examined decide what a grey of another one is', async 
   const [hard, soft] = [maskValues([0, 255]), maskValues([0, 100, 255])];
   const withArea = maskValues(Array(9).fill(100), { width: 3 });
   assert.deepEqual(await readAfter([soft, withArea], soft), [0, 100, 255]);
+  assert.deepEqual(await readAfter([soft], withArea), Array(9).fill(100));
   assert.deepEqual(await readAfter([soft], maskValues([0, 63])), [0, 0]);
   assert.deepEqual(await readAfter([hard], maskValues([0, 63])), [0, 63]);
   assert.deepEqual(await readAfter([hard], maskValues([0, 64])), [0, 0]);
@@ -193,5 +194,12 @@ test('opacity is the mask where all is black and some of it transparent, from ha
       maskValues(part === 'alpha' ? opacity : values, { hasAlpha: true });
     const { examples } = await maskReader(['a.png'], read);
     assert.deepEqual([...(examples[0]?.values ?? [])], expected);
+  }
+});
+
+test('a square of grey that lacks any of its nine places is an edge', async () => {
+  for (let lacking = 0; lacking < 9; lacking++) {
+    const mask = maskValues([...Array(9).fill(100).with(lacking, 0), 0, 0, 255], { width: 3 });
+    assert.deepEqual(await readAfter([mask], mask), [...Array(11).fill(0), 255], `place ${lacking}`);
   }
 });

@@ -52,3 +52,14 @@ test('a class that the list of colours has no room for is refused', () => {
     message: /found the class "road: wet"; expected names without a colon/,
   });
 });
+
+test('the list of colours begins with one black background, and goes on with those of Pascal VOC', async () => {
+  const files = [
+    ...maskWriter.write([sampleOf('in/a.jpg', Array(places).fill(0))], {
+      model: 'm',
+      classes: ['cat', '_background_', 'dog'],
+    }),
+  ];
+  const [colours, listed] = await Promise.all(files.map(({ content }) => content));
+  assert.deepEqual([colours, listed], ['background:0,0,0::\ncat:128,0,0::\ndog:0,128,0::\n', 'in/a\n']);
+});

@@ -37,7 +37,7 @@ const fish = {
 const coco = (...annotations: readonly object[]) => ({
   'list.json': JSON.stringify({
     images: [{ id: 1, file_name: 'a.jpg', width: 10, height: 8 }],
-    categories: [fish, { id: 2, name: 'stone' }],
+    categories: [fish, { id: 2, name: 'stone' }, { id: 3, name: 'unseen', keypoints: ['beak'] }],
     annotations: annotations.map((one, id) => ({ id, image_id: 1, category_id: 1, bbox: [id, 1, 4, 5], ...one })),
   }),
 });
@@ -152,7 +152,8 @@ test("a body has COCO's sigmas, by the names of its points or by their pairs", (
   const { mirrored, sigmas } = settleSkeleton([named(...cocoPerson.names)]);
   assert.deepEqual(sigmas, cocoPerson.sigmas);
   assert.deepEqual(settleSkeleton([{ place: 'a', count: 17, mirrored }]), { ...cocoPerson, mirrored });
-  assert.equal(settleSkeleton([{ place: 'a', count: 17 }]).sigmas[0], 0.05);
+  const { names, sigmas: usual, links } = settleSkeleton([{ place: 'a', count: 17 }]);
+  assert.deepEqual([names[0], usual[0], links], ['1', 0.05, []]);
 });
 
 test('lists with other points than the first one are refused, and so are too many', () => {

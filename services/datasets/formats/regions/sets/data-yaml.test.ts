@@ -113,11 +113,14 @@ test('a run of the last release keeps the sets that it had', async (context) => 
 
 test('the folder of the data is the nearest one that has all sets', async (context) => {
   const root = await temporaryFolder(context);
-  await writeFiles(root, { 'pets/images/a/1.jpg': '', 'pets/more/b/1.jpg': '' });
+  await writeFiles(root, { 'pets/images/a/1.jpg': '', 'pets/more/b/1.jpg': '', 'pets/lists/a.txt': '' });
+  await writeFiles(root, { 'images/fish/images/1.jpg': '', 'images/fish/labels/1.txt': '' });
   for (const [yaml, folder] of [
     ['path: ../pets/images\ntrain: a', `${root}/pets/images`],
     ['train: ../pets/images/a\nval: ../pets/more/b', `${root}/pets`],
     ['path: ..\ntrain: .', root],
+    ['train: ../pets/lists/a.txt', `${root}/pets/lists`],
+    ['path: ../images/fish/images\ntrain: .', `${root}/images/fish`],
   ] as const) {
     await writeFiles(root, { 'cfg/data.yaml': yaml });
     assert.equal(await dataFolderOf(`${root}/cfg/data.yaml`, 'data'), folder, yaml);
@@ -144,4 +147,29 @@ test('a data.yaml above the folder names its classes, and not its sets', async (
   await writeFiles(root, { ...labelled('one/images/a/1.jpg', 'one/images/b/1.jpg'), 'data.yaml': yaml });
   const { taken, names } = await takePictures(`${root}/one`);
   assert.deepEqual([names, taken.map(({ set }) => set)], [['cat'], [undefined, undefined]]);
+});
+
+test('a place counts for its first set, and is looked for beside the file or within the folder of the data', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'a/1.jpg': '', 'cfg/a/1.jpg': '', 'pets/a/1.jpg': '' });
+  for (const [yaml, within, folder] of [
+    ['train: a\nval: a', undefined, 'cfg/a'],
+    ['train: ../a', undefined, 'cfg/a'],
+    ['path: ..\ntrain: a', undefined, 'a'],
+    ['path: /of/another/machine/pets\ntrain: a', root, 'pets/a'],
+    ['train: a', `${root}/pets`, 'pets/a'],
+  ] as const) {
+    await writeFiles(root, { 'cfg/data.yaml': yaml });
+    const expected = [{ set: 'train', place: `${root}/${folder}`, isFolder: true }];
+    assert.deepEqual(await setPlacesIn(`${root}/cfg/data.yaml`, within), expected, yaml);
+  }
+});
+
+test('sets that have no folder in common are refused', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'a/1.jpg': '', 'data.yaml': 'path: .\ntrain: a\nval: /' });
+  await assert.rejects(dataFolderOf(`${root}/data.yaml`, 'data'), {
+    code: 'DataInvalid',
+    message: `data: ${root}/data.yaml: found the sets ${root}/a and /; expected one folder that has all sets`,
+  });
 });

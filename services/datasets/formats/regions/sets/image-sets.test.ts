@@ -139,8 +139,29 @@ test('the source itself may be a set, with another one in a folder of it', async
     { set: 'train', place: '/data', isFolder: true },
     { set: 'test', place: '/data/late', isFolder: true },
   ] as const;
-  const pictures = ['a.jpg', 'late/b.jpg', 'later/c.jpg'];
+  const pictures = ['a.jpg', 'late/b.jpg', 'later/c.jpg', 'too/late/d.jpg'];
   const source = { root: '/data', files: [], wanted: 'boxes', isAsBefore: false } as const;
   const { setOf } = await readImageSets(source, { pictures, places });
-  assert.deepEqual(pictures.map(setOf), ['train', 'test', 'train']);
+  assert.deepEqual(pictures.map(setOf), ['train', 'test', 'train', 'train']);
+});
+
+test('a picture is left out that the lists of data.yaml lack, and not one that a list of no set has', async (context) => {
+  const root = await temporaryFolder(context);
+  const texts = { 'ImageSets/train.txt': 'a', 'ImageSets/val.txt': 'b', 'ImageSets/mine.txt': 'c' };
+  await writeFiles(root, texts);
+  const source = { root, files: Object.keys(texts), wanted: 'boxes', isAsBefore: false } as const;
+  const pictures = ['a.jpg', 'b.jpg', 'c.jpg', 'd.jpg'];
+  assert.deepEqual(pictures.filter((await readImageSets(source, { pictures })).isInNone), ['d.jpg']);
+  const places = [
+    { set: 'train', place: `${root}/ImageSets/train.txt`, isFolder: false },
+    { set: 'test', place: `${root}/ImageSets/mine.txt`, isFolder: false },
+  ] as const;
+  assert.deepEqual(pictures.filter((await readImageSets(source, { pictures, places })).isInNone), ['b.jpg', 'd.jpg']);
+});
+
+test('the last release read no lists in the folders of its source', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'in/train.txt': 'a' });
+  const source = { root, files: ['in/train.txt'], wanted: 'boxes', isAsBefore: true } as const;
+  assert.equal((await readImageSets(source, { pictures: ['in/a.jpg'] })).setOf('in/a.jpg'), undefined);
 });
