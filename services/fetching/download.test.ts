@@ -5,23 +5,30 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { listeningPort } from '../../test/support/loopback-proxy.ts';
-import { download } from './download.ts';
+import { type DownloadOptions, download } from './download.ts';
 import { parseAddress } from './remote-address.ts';
 
 type Answer = readonly [status: number, headers?: OutgoingHttpHeaders, body?: string];
 
 /** Goes on with a file of just the largest size, of which `begun` is there. Gives its content, and the ranges asked for. */
-async function continued(context: TestContext, begun: string, ...answers: readonly Answer[]) {
+async function continued(
+  context: TestContext,
+  begun: string,
+  answers: readonly Answer[],
+  options: Partial<DownloadOptions> = {},
+) {
   const ranges: string[] = [];
-  const server = createServer(({ headers: { range = 'all' } }, response) => {
-    const [status, headers, body] = answers[ranges.push(range) - 1] ?? [404];
+  const server = createServer(({ headers: { range = 'all', 'if-range': etag } }, response) => {
+    const [status, headers, body] = answers[ranges.push(etag === undefined ? range : `${range} of ${etag}`) - 1] ?? [
+      404,
+    ];
     response.writeHead(status, headers).end(body);
   });
   const address = parseAddress(`http://127.0.0.1:${await listeningPort(context, server)}/net.h5`);
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { part: begun, 'part.etag': '"a"' });
   const part = path.join(folder, 'part');
-  await download(address, { part, known: null, limits: { bytesMax: 7, pauseMilliseconds: 0 } });
+  await download(address, { part, known: null, limits: { bytesMax: 7, pauseMilliseconds: 0 }, ...options });
   return [await readFile(part, 'utf8'), ...ranges];
 }
 
@@ -30,13 +37,35 @@ const whole: Answer = [200, { 'content-length': 7 }, 'weights'];
 test('a part is completed by a server that names neither its ETag nor its whole length', async (context) => {
   for (const length of [{ 'content-length': 4 }, {}]) {
     const rest: Answer = [206, { 'content-range': 'bytes 3-6/*', ...length }, 'ghts'];
-    assert.deepEqual(await continued(context, 'wei', rest), ['weights', 'bytes=3-']);
+    assert.deepEqual(await continued(context, 'wei', [rest]), ['weights', 'bytes=3- of "a"']);
   }
 });
 
 test('a download starts anew where its part is empty, or the server has no such part', async (context) => {
-  assert.deepEqual(await continued(context, '', whole), ['weights', 'all']);
+  assert.deepEqual(await continued(context, '', [whole]), ['weights', 'all']);
   for (const status of [412, 416]) {
-    assert.deepEqual(await continued(context, 'old', [status], whole), ['weights', 'bytes=3-', 'all']);
+    assert.deepEqual(await continued(context, 'old', [[status], whole]), ['weights', 'bytes=3- of "a"', 'all']);
   }
+});
+
+test('a part with another ETag begins the download anew, unless the file never changes', async (context) => {
+  const rest: Answer = [206, { 'content-range': 'bytes 3-6/7', etag: '"b"' }, 'ghts'];
+  assert.deepEqual(await continued(context, 'old', [rest, whole]), ['weights', 'bytes=3- of "a"', 'all']);
+  assert.deepEqual(await continued(context, 'wei', [rest], { isFixed: true }), ['weights', 'bytes=3-']);
+});
+
+test('a server that sends less than the rest is asked for what is still missing', async (context) => {
+  const parts: Answer[] = [
+    [206, { 'content-range': 'bytes 3-4/7', etag: '"a"' }, 'gh'],
+    [206, { 'content-range': 'bytes 5-6/7', etag: '"a"' }, 'ts'],
+  ];
+  assert.deepEqual(await continued(context, 'wei', parts), ['weights', 'bytes=3- of "a"', 'bytes=5- of "a"']);
+});
+
+test('a file that has changed is not taken for the known one while its part is completed', async (context) => {
+  assert.deepEqual(await continued(context, 'wei', [[304], whole], { known: '"old"' }), [
+    'weights',
+    'bytes=3- of "a"',
+    'all',
+  ]);
 });

@@ -118,6 +118,12 @@ describe('a file from the web', () => {
     assert.match(first.warning ?? '', said);
   });
 
+  it('is known by its whole address, so that another query is another file', async () => {
+    answers = [file(content, '"one"'), file(other, '"one"')];
+    await fetchIt();
+    assert.equal((await fetchIt('&version=2')).sha256, sha256(other));
+  });
+
   it('is fetched anew when its copy in the cache was damaged', async () => {
     answers = [file(content)];
     const { file: place } = await fetchIt(pin);

@@ -50,7 +50,7 @@ test('a source is being uploaded until the upload is whole', async (context) => 
 
 test('the account of the environment comes before the one that is logged in', async (context) => {
   const folder = await temporaryFolder(context);
-  await writeFiles(folder, { token: ' hf_login\n', empty: '\n' });
+  await writeFiles(folder, { token: ' hf_login\n', empty: '\n', torn: 'a\nb' });
   const tokenFile = `${folder}/token`;
   assert.deepEqual(await hubAccount({ token: 'hf_own', tokenFile }), {
     token: 'hf_own',
@@ -61,6 +61,10 @@ test('the account of the environment comes before the one that is logged in', as
   const none = [{}, { tokenFile: `${folder}/empty` }, { tokenFile: `${folder}/missing` }];
   assert.deepEqual(await Promise.all(none.map(hubAccount)), [null, null, null]);
   await assert.rejects(hubAccount({ token: 'a\nb' }), { code: 'SetupMissing' });
+  await assert.rejects(hubAccount({ tokenFile: `${folder}/torn` }), {
+    code: 'SetupMissing',
+    message: /torn \(of `hf auth login`\)/,
+  });
 });
 
 test('what the hub refuses is explained by who asked', async () => {
@@ -77,6 +81,8 @@ test('what the hub refuses is explained by who asked', async () => {
   assert.match(await reason(403, { 'x-error-code': 'GatedRepo' }, account), /has no access/);
   assert.match(await reason(404, { 'x-error-code': 'RevisionNotFound' }), /no revision "v9"/);
   assert.match(await reason(403), /gives no access/);
+  assert.match(await reason(403, { 'x-error-code': 'RepoNotFound' }), /there is no model owner\/model/);
+  assert.match(await reason(403, { 'x-error-message': 'Invalid credentials' }, account), /gives no access/);
   assert.match(await reason(401, { 'x-error-message': 'Invalid credentials' }), /there is no model owner\/model/);
   assert.match(await reason(401, { 'x-error-message': 'The token has expired' }, account), /does not accept HF_TOKEN/);
   assert.match(await reason(418), /the hub says 418/);

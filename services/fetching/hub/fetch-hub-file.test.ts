@@ -48,3 +48,15 @@ test('a large file is hashed once when it is fetched, and not again when it is f
     assert.equal(Math.floor(hashed / large.length), 1, `after the ${run} run`);
   }
 });
+
+test('other bytes than the hub lists leave nothing for the next run to go on from', async (context) => {
+  const { endpoint, commit, close } = await smallHub({ [name]: Buffer.from('WEIGHTS') });
+  context.after(close);
+  const cacheDirectory = await temporaryFolder(context);
+  const hub = await openHub({ repository, revision: commit }, { endpoint });
+  await assert.rejects(fetchHubFile({ name, bytes: 7, sha256, blob }, { hub, repository, commit, cacheDirectory }), {
+    code: 'ModelInvalid',
+    message: new RegExp(`; expected 7 with sha256=${sha256}$`),
+  });
+  assert.deepEqual(await readdir(path.join(cacheDirectory, 'sources', sha256)), []);
+});

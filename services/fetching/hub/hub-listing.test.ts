@@ -35,6 +35,8 @@ test('a licence is a name, or none', async (context) => {
 test('a mirror that gives no reason is asked whether the model or its revision is missing', async (context) => {
   await assert.rejects(commitOf(await hubWith(context, { '': {} }), name), /owner\/net has no revision "v1"/);
   await assert.rejects(commitOf(await hubWith(context, {}), name), /there is no model owner\/net/);
+  const forbidden = await hubWith(context, { '': {}, '/revision/v1': 403 });
+  await assert.rejects(commitOf(forbidden, name), /the hub gives no access to owner\/net/);
 });
 
 test('a server that answers otherwise is no hub', async (context) => {

@@ -208,3 +208,22 @@ it('a download is announced from a megabyte on', async () => {
   for (const name of Object.keys(hub.files)) await snapshot.fetch(name);
   assert.deepEqual(said, ['hf:owner/net (large)']);
 });
+
+it('a busy hub is neither waited for nor asked again where a commit is known', async () => {
+  await open();
+  hub.busy.push(1);
+  assert.match((await open()).warning ?? '', /is taken as it was .* it takes requests again in 1 s$/);
+  hub.busy.push(0);
+  assert.match((await open('hf:owner/net', { asking: { triesMax: 4 } })).warning ?? '', /is taken as it was/);
+});
+
+it('what is noted of a model serves no other one, nor another folder of it', async () => {
+  hub.files = { 'config.json': config, 'onnx/a.onnx': config };
+  const namesOf = async (...asked: Parameters<typeof open>) => (await open(...asked)).files.map(({ name }) => name);
+  assert.deepEqual(await namesOf(`hf:owner/net@${hub.commit}`), ['config.json']);
+  assert.deepEqual(await namesOf(`hf:owner/net@${hub.commit}`, { below: 'onnx/a.onnx' }), [
+    'config.json',
+    'onnx/a.onnx',
+  ]);
+  await assert.rejects(open(`hf:owner/other@${hub.commit}`), /there is no model owner\/other/);
+});
