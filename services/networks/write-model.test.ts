@@ -1,12 +1,17 @@
 import assert from 'node:assert/strict';
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
+import { pixelPresets } from '@thaw/common/modalities/pictures/settings.ts';
+import { replaceHead } from '@thaw/common/model/head.ts';
+import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { dividing } from '../../test/support/fixtures/made-decoders.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { tinyGraph } from '../../test/support/fixtures/tiny-graph.ts';
 import { byteTokenizer, writeTinyTexts } from '../../test/support/fixtures/tiny-texts.ts';
+import { openModelSource } from './sources/open-model-source.ts';
 import { writeModel } from './write-model.ts';
 
 test('a result names the token that ends a text, unless a chat template might write it then', async (context) => {
@@ -56,4 +61,37 @@ test('a chat model tells transformers where answers end, and keeps a tokenizer w
   await writeFiles(folder, { 'config.json': ofAnotherClass });
   await writeModel(folder, network, { formats: [], endedAt: 0 });
   assert.equal(await readFile(tokenizerConfig, 'utf8'), ofAnotherClass);
+});
+
+test('each format has a file of its own, and those of layers note the classes, the pixels and the cut', async (context) => {
+  const out = await temporaryFolder(context);
+  await mkdir(resultFiles(out).modelFolder);
+  const head = [{ kind: 'dense', units: 2, activation: 'softmax', useBias: true }] as const;
+  const graph = replaceHead(layerChain([2, 2, 3], ['flat', 'Flatten']), { cut: 'flat', head, inputShape: [2, 2, 3] });
+  const preprocessing = { ...pixelPresets.tf, height: 2, width: 2, resize: 'squash' };
+  const network = {
+    graph,
+    weights: initialWeights(graph.layers, 1),
+    weightsDigest: '',
+    classes: ['cat', 'dog'],
+    preprocessing,
+    temperature: 1,
+  };
+  await writeModel(
+    out,
+    { ...network, task: 'imageClassification' },
+    { formats: ['tfjs', 'safetensors', 'h5', 'keras', 'savedModel'], endedAt: 0 },
+  );
+  assert.deepEqual((await readdir(path.join(out, 'model'), { recursive: true })).sort(), [
+    ...['graph.json', 'model.h5', 'model.json', 'model.keras', 'model.safetensors'],
+    ...['saved_model', 'saved_model/saved_model.pb', 'weights.bin'],
+  ]);
+  for (const name of ['model.json', 'model.h5', 'model.keras']) {
+    const read = await openModelSource(`file:model/${name}`, { baseDirectory: out });
+    assert.deepEqual(
+      [read.labels, read.preprocessing, read.defaultCut],
+      [network.classes, preprocessing, 'flat'],
+      name,
+    );
+  }
 });

@@ -6,6 +6,7 @@ import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { architectureOf, architectures } from './architectures.ts';
 import { builtinTopology } from './builtin-model.ts';
+import { timmMobilenets, timmMobilenetV2 } from './mobilenet-v2.ts';
 import { type BuildOptions, roundedFilters } from './network.ts';
 
 function built(name: string, options: Partial<BuildOptions> & { readonly published?: boolean } = {}): Graph {
@@ -191,4 +192,41 @@ test('filters are rounded to multiples of 8, and lose no more than their share',
 test('a network is built for the pictures of a sample, also of a clip, or else for its own', () => {
   const sizeFor = (...inputShape: number[]) => builtinTopology('vgg16', inputShape).graph.layers[0]?.outputShape.join();
   assert.deepEqual([sizeFor(32, 64, 3), sizeFor(8, 32, 64, 3), sizeFor()], ['32,64,3', '32,64,3', '224,224,3']);
+});
+
+// From model.summary() of keras.applications with its classifier. Layers without weights change no number of parameters.
+for (const [name, count, end] of [
+  ['vgg16', 23, 'MaxPooling2D Flatten Dense Dense Dense'],
+  ['vgg19', 26, 'MaxPooling2D Flatten Dense Dense Dense'],
+  ['resnet50', 177, 'Activation GlobalAveragePooling2D Dense'],
+  ['inceptionV3', 313, 'Concatenate GlobalAveragePooling2D Dense'],
+  ['mobilenetV2', 156, 'ReLU GlobalAveragePooling2D Dense'],
+  ['efficientnetB0', 240, 'Activation GlobalAveragePooling2D Dropout Dense'],
+] as const) {
+  test(`${name} has the ${count} layers that it has in Keras, each of which is read`, () => {
+    const { layers, output } = built(name, { classes: 1000 });
+    const read = new Set([output, ...layers.flatMap(({ inputs }) => inputs)]);
+    const last = layers.slice(-end.split(' ').length).map(({ kind }) => kind);
+    assert.deepEqual([layers.length, read.size, last.join(' ')], [count, count, end]);
+  });
+}
+
+test('MobileNetV2 has the widths and depths of timm', () => {
+  const sizes = Object.entries(timmMobilenets).map(([name, variant]) => {
+    const { layers } = timmMobilenetV2(variant, { height: 32, width: 32 });
+    const convolutions = layers.filter(({ path, kind }) => kind === 'Conv2D' && /(Conv1|_project|Conv_1)$/.test(path));
+    const filters = convolutions.map(({ config }) => config.filters);
+    return `${name}: ${filters[0]}, ${filters.length - 2} blocks up to ${filters.at(-2)}, ${filters.at(-1)}`;
+  });
+  assert.deepEqual(sizes, [
+    'mobilenetv2_050: 16, 17 blocks up to 160, 1280',
+    'mobilenetv2_100: 32, 17 blocks up to 320, 1280',
+    'mobilenetv2_110d: 32, 22 blocks up to 352, 1280',
+    'mobilenetv2_120d: 32, 26 blocks up to 384, 1280',
+    'mobilenetv2_140: 48, 17 blocks up to 448, 1792',
+  ]);
+});
+
+test('a name that every object has is no network', () => {
+  assert.equal(architectureOf('constructor'), undefined);
 });

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { createServer } from 'node:http';
 import { test } from 'node:test';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { floats, hdf5Bytes, putLegacyLayer, putTexts } from '../../../test/support/fixtures/hdf5-bytes.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { listeningPort } from '../../../test/support/loopback-proxy.ts';
 import { readStoredWeights } from './builtin-weights.ts';
@@ -44,4 +45,33 @@ test('weights from the web are called by their address, and warned of unless a d
   assert.deepEqual([layers.map(({ name }) => name), what], [['conv'], address]);
   assert.match(warnings.join(), /a\.safetensors is taken as it is today \(its server gives no ETag\)/);
   assert.deepEqual((await read(`#sha256=${createHash('sha256').update(file).digest('hex')}`)).warnings, []);
+});
+
+test('tensors are grouped by all but the last part of their names, and only the head itself is left out', async (context) => {
+  const baseDirectory = await temporaryFolder(context);
+  await writeFiles(baseDirectory, {
+    'a.safetensors': fileOf(
+      'backbone/a/conv/bias',
+      'backbone/a/conv/kernel',
+      'backbone/head/bias',
+      'fc.bias',
+      'head/output/bias',
+    ),
+  });
+  const { layers } = await readStoredWeights('file:a.safetensors', { baseDirectory });
+  assert.deepEqual(
+    layers.map(({ name, arrays }) => `${name}: ${arrays.map((array) => array.name)}`),
+    ['a/conv: bias,kernel', 'head: bias', ': fc.bias'],
+  );
+});
+
+test('weights may lie in a file of Keras', async (context) => {
+  const baseDirectory = await temporaryFolder(context);
+  const file = await hdf5Bytes((root) => {
+    putTexts(root, 'layer_names', ['conv']);
+    putLegacyLayer(root, 'conv', { 'conv/bias:0': floats([1]) });
+  });
+  await writeFiles(baseDirectory, { 'a.h5': file });
+  const { layers, what } = await readStoredWeights('file:a.h5', { baseDirectory });
+  assert.deepEqual([layers.map(({ name }) => name), what], [['conv'], 'a.h5']);
 });

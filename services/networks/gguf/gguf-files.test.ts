@@ -126,3 +126,16 @@ it('looks at the tokenizer where there is one, and names only the families that 
   assert.equal(ggufProblem({ graph: network.graph, transformersConfig: network.transformersConfig }), null);
   assert.doesNotMatch(ggufProblem({ graph: network.graph }) ?? 'BERT', /BERT|ViT/);
 });
+
+it('tells Ollama where the answers of a chat model end, and what its system says', async (context) => {
+  const { out, network } = await finished(context, madeDecoders.Qwen2);
+  const { modelFolder, modelfile } = resultFiles(out);
+  await mkdir(modelFolder);
+  const { vocab } = JSON.parse(await readFile(network.tokenizer?.tokenizer ?? '', 'utf8')).model;
+  const preprocessing = { tokens: 8, chat: { end: vocab['<over>'], system: 'Be short.' } };
+  await writeFormats(out, { ...network, task: 'chat', preprocessing }, { formats: ['gguf'], endedAt: 0 });
+  assert.match(
+    await readFile(modelfile, 'utf8'),
+    /\nSYSTEM "{3}Be short\."{3}\nPARAMETER stop "<\/s>"\nPARAMETER stop "<over>"\n/,
+  );
+});

@@ -33,6 +33,7 @@ for (const [name, switches, begin, why] of [
   it(`tells llama.cpp that the tokenizer of ${name} ${why}`, async (context) => {
     const found = await settingsOf(context, madeDecoders[name]);
     assert.deepEqual([found.switches, found.begin, found.token('bos')], [switches, begin, '<s>']);
+    assert.equal('tokenizer.chat_template' in found.settings, 'template' in madeDecoders[name]);
   });
 }
 

@@ -12,6 +12,7 @@ const groups: readonly (readonly [place: string, name: string | null, arrays: nu
   ['layers/dense_2', null, 1],
   ['layers/functional', 'base', 0],
   ['layers/functional/part', 'inner', 1],
+  ['layers/functional/unnamed', null, 1],
   ...['optimizer', 'metrics', '_metrics', 'compile_metrics', 'loss_tracker', 'layers/dense/seed_generator'].map(
     (place) => [place, 'of training', 1] as const,
   ),
@@ -39,6 +40,7 @@ test('layers are named by their groups, else by the config, else not at all; the
       ['second', 'dense', 1, [0]],
       [null, 'dense', 2, [0]],
       ['base/inner', 'part', 0, [0]],
+      [null, 'unnamed', 0, [0]],
     ],
   );
 });

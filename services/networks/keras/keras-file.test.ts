@@ -382,3 +382,22 @@ test('hard_sigmoid of Keras 2 is read, and the same weights in another network h
   };
   assert.notEqual(await digestWith('hard_sigmoid'), await digestWith('relu'));
 });
+
+test('the digest of weights alone follows the names of their layers and arrays, and their shapes', async (context) => {
+  const file = path.join(await temporaryFolder(context), 'm.h5');
+  const digests = new Set<string>();
+  for (const [layer, array, shape] of [
+    ['a', 'bias', [2]],
+    ['b', 'bias', [2]],
+    ['a', 'gamma', [2]],
+    ['a', 'bias', [1, 2]],
+  ] as const) {
+    const write: Write = (root) => {
+      putTexts(root, 'layer_names', [layer]);
+      putLegacyLayer(root, layer, { [array]: floats(shape) });
+    };
+    await writeFile(file, await hdf5Bytes(write));
+    digests.add((await readKerasWeights(file)).digest);
+  }
+  assert.equal(digests.size, 4);
+});

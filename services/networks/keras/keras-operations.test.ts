@@ -33,6 +33,7 @@ for (const [what, layer, config] of [
   ['x / 4 of Keras 2', lambda('math.truediv', 'input', { y: 4, name: null }), { scale: 0.25, offset: 0 }],
   ['x - 1', operation('Subtract', 'o', tensor('input'), 1), { scale: 1, offset: -1 }],
   ['x * 3', operation('Multiply', 'o', tensor('input'), 3), { scale: 3, offset: 0 }],
+  ['x * a list of one number', lambda('math.multiply', 'input', { y: [3] }), { scale: 3, offset: 0 }],
   ['3 * x', operation('Multiply', 'o', 3, tensor('input')), { scale: 3, offset: 0 }],
   ['3 + x', operation('Add', 'o', 3, tensor('input')), { scale: 1, offset: 3 }],
   ['divide(x, 4)', operation('Divide', 'o', tensor('input'), 4), { scale: 0.25, offset: 0 }],
@@ -110,6 +111,7 @@ test('a function of one tensor is an activation', () => {
     assert.deepEqual([kind, config?.activation, inputs], ['Activation', name.toLowerCase(), ['b/input']]);
   }
   assert.throws(() => read(lambda('nn.elu', 'input', { alpha: 2 })), /layer class "TFOpLambda"/);
+  assert.throws(() => read(operation('Sqrt', 'o', tensor('input'))), /layer class "Sqrt"/);
 });
 
 const ellipsis = { class_name: '__ellipsis__' };
@@ -181,6 +183,8 @@ test('an operation with operands that it cannot have is refused, not guessed at'
     operation('Stack', 'o', tensor('input')),
     operation('Multiply', 'o', tensor('input'), []),
     operation('Multiply', 'o', 2, 3),
+    operation('Multiply', 'o', tensor('input'), 2, 3),
+    operation('Multiply', 'o', tensor('input'), [2, null, 3]),
     operation('Relu', 'o', 2),
     operation('GetItem', 'o', 2, [ellipsis, backwards]),
     { ...operation('Relu', 'o'), inbound_nodes: [{}] },
@@ -188,4 +192,12 @@ test('an operation with operands that it cannot have is refused, not guessed at'
   ]) {
     assert.throws(() => read(odd), { code: 'ModelInvalid', message: /^b\/(o|nn\.relu)\b/ }, JSON.stringify(odd));
   }
+});
+
+test('other operations with the operands of a slice or of a stack are no order of channels', () => {
+  assert.throws(() => read(operation('Roll', 'o', tensor('input'), [ellipsis, backwards])), { code: 'ModelInvalid' });
+  const layers = stacked([2, 1, 0]).map((layer) =>
+    layer.name === 'stack' ? { ...layer, class_name: 'Vstack' } : layer,
+  );
+  assert.throws(() => read(...layers), { code: 'ModelInvalid' });
 });

@@ -79,7 +79,14 @@ for (const [what, change, code, message] of refused) {
 
 test('refused: a manifest that is no list of groups with paths and weights', async (context) => {
   const folder = await temporaryFolder(context);
-  for (const weightsManifest of [{}, [null], [{ paths: [] }], [{ weights: [] }], [{ paths: [1], weights: [] }]]) {
+  for (const weightsManifest of [
+    {},
+    [null],
+    [{ paths: [] }],
+    [{ weights: [] }],
+    [{ paths: ['a', 1], weights: [] }],
+    [{ paths: [1], weights: [] }],
+  ]) {
     await writeFiles(folder, { 'model.json': JSON.stringify({ modelTopology: {}, weightsManifest }) });
     await assert.rejects(readLayersModelFile('.', folder), {
       code: 'ModelInvalid',
@@ -100,4 +107,20 @@ test('weight files are joined as they are listed, and notes are read only of a m
   assert.deepEqual([Buffer.from(weightBytes).toString(), labels], ['CAB', ['cat']]);
   assert.equal((await read('keras', ['cat'])).labels, undefined);
   await assert.rejects(read('thaw', 'cat'), /model\.json: userDefinedMetadata\.labels: /);
+});
+
+test('refused: a model without a topology, a graph-model, and files of other kinds by their names', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, {
+    'bare.json': '{"weightsManifest": []}',
+    'graph.json': '{"format": "graph-model"}',
+    'a.json.gz': '',
+  });
+  for (const [name, code, message] of [
+    ['bare.json', 'ModelInvalid', /found no modelTopology/],
+    ['graph.json', 'NotSupported', /found a tfjs graph-model, which cannot be trained/],
+    ['a.json.gz', 'NotSupported', /"a\.json\.gz" is not supported yet/],
+    ['a.pth', 'NotSupported', /found a PyTorch pickle/],
+  ] as const)
+    await assert.rejects(readLayersModelFile(name, folder), { code, message });
 });

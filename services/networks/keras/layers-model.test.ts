@@ -140,6 +140,7 @@ const shared = { ...convolution('conv', []), inbound_nodes: [[['input', 0, 0, {}
 const refused: readonly (readonly [what: string, model: unknown, message: RegExp])[] = [
   ['nothing', null, /the model: found no class_name and config; expected a Keras model/],
   ['a list', [], /found no class_name and config/],
+  ['a config without a class', { config: {} }, /the model: found no class_name and config/],
   ['a shared layer', withInput(shared), /backbone\/conv: the layer is called 2 times; expected once/],
   [
     'layers in a circle',

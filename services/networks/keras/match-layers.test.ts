@@ -43,6 +43,11 @@ const matched: readonly (readonly [what: string, names: readonly string[], layer
     [stored('conv2d_2', 2), stored('conv2d_1', 1, first), stored('conv2d_3', 3)],
   ],
   [
+    'automatic names of which only the first is the same',
+    ['conv2d', 'conv2d_1'],
+    [stored('conv2d_5', 2), stored('conv2d', 1, first)],
+  ],
+  [
     'automatic names count as numbers',
     ['conv2d', 'conv2d_1', 'conv2d_2'],
     [stored('conv2d_10', 2), stored('conv2d_11', 3), stored('conv2d_9', 1, first)],
@@ -96,6 +101,7 @@ test('arrays are matched by name, and by place where the names are not ours', ()
   };
   assert.deepEqual(valuesFor('moving_variance', 'beta', 'moving_mean', 'gamma'), [3, 1, 2, 0]);
   assert.deepEqual(valuesFor('0', '1', '2', '3'), [0, 1, 2, 3]);
+  assert.deepEqual(valuesFor('gamma', 'beta', 'running_mean', 'running_std'), [0, 1, 2, 3]);
   assert.throws(() => valuesFor('0', '1', '2'), /bn: found 3 arrays \(0 \[3\], .*expected gamma, beta, moving_mean/);
 });
 

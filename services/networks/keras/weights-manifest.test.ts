@@ -89,6 +89,7 @@ const refused: readonly (readonly [what: string, specs: unknown, bytes: Uint8Arr
   ],
   ['a size that is not whole', [float('a', 0.5, 2)], bytesOf(1), /^w: found the weight entry /],
   ['an entry without a type', [{ name: 'a', shape: [1] }], bytesOf(1), /^w: found the weight entry /],
+  ['an entry without a name', [{ shape: [1], dtype: 'float32' }], bytesOf(1), /^w: found the weight entry /],
   ['a huge size', [float('a', 2 ** 40, 2 ** 40)], bytesOf(1), /^w is truncated/],
 ];
 

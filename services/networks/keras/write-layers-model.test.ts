@@ -28,3 +28,31 @@ test('layers that TensorFlow.js lacks are written as others that compute the sam
     ['x_layer0/moving_mean', 'x_layer0/moving_variance'],
   ]);
 });
+
+test('layers name those that they read, and the one shard has the weights in the order of the manifest', () => {
+  const numbers = Float32Array.of(9, 1, 2, 3);
+  const weights = new Map([
+    ['x/layer0/bias', { shape: [1], data: numbers.subarray(3) }],
+    ['x/layer0/kernel', { shape: [2, 1], data: numbers.subarray(1, 3) }],
+  ]);
+  const { modelJson, weightData } = writeLayersModel(chain('x', [['Dense', { units: 1 }]], [2]).graph, weights, {
+    cut: 'a',
+  });
+  const { modelTopology, ...rest } = Object(modelJson);
+  const specs = [
+    { name: 'x_layer0/kernel', shape: [2, 1], dtype: 'float32' },
+    { name: 'x_layer0/bias', shape: [1], dtype: 'float32' },
+  ];
+  assert.deepEqual(rest, {
+    ...{ format: 'layers-model', generatedBy: 'thaw', convertedBy: null, userDefinedMetadata: { cut: 'a' } },
+    weightsManifest: [{ paths: ['weights.bin'], weights: specs }],
+  });
+  assert.deepEqual([...new Float32Array(new Uint8Array(weightData).buffer)], [1, 2, 3]);
+  const {
+    layers: [input, dense],
+    input_layers,
+    output_layers,
+  } = modelTopology.model_config.config;
+  assert.deepEqual([input.inbound_nodes, dense.inbound_nodes], [[], [[['x_input', 0, 0, {}]]]]);
+  assert.deepEqual([input_layers, output_layers], [[['x_input', 0, 0]], [['x_layer0', 0, 0]]]);
+});

@@ -26,3 +26,16 @@ test('a file is filled to its last byte', () => {
   for (const length of [1024, 1024]) external.put(new Uint8Array(length));
   assert.deepEqual([...external.files.keys()], ['model.onnx_data']);
 });
+
+test('the gap before a constant counts for the size of its file, and a tensor says that it lies elsewhere', () => {
+  const external = externalData('model.onnx', 1028 + 1024);
+  external.put(new Uint8Array(1028));
+  assert.deepEqual(external.put(new Uint8Array(1024)), {
+    dataLocation: 1,
+    externalData: [
+      { key: 'location', value: 'model.onnx_data_1' },
+      { key: 'offset', value: '0' },
+      { key: 'length', value: '1024' },
+    ],
+  });
+});

@@ -7,6 +7,9 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { chain, type Step } from '../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
+import { transformerFacts } from '../transformers/families.ts';
+import type { TextFacts } from '../transformers/family.ts';
+import { textGraph } from '../transformers/text-graph.ts';
 import { onnxFilesOf, writeOnnx } from './onnx-files.ts';
 import { decodeModel } from './reading/onnx-model.ts';
 import type { SourceInput } from './source-names.ts';
@@ -76,4 +79,21 @@ test('there is a config.json only where a pipeline would give the model’s own 
     const { processor, config } = await written(context, task, wishes);
     assert.deepEqual([processor, config !== null], expected, `${task} ${JSON.stringify(wishes)}`);
   }
+});
+
+test('a language model with a table of places has no file for whole texts where its weights would not fit', () => {
+  const filesWith = (tokens: number) => {
+    const config = { model_type: 'gpt2', n_layer: 1, n_head: 2, n_embd: 1024, n_positions: 16, vocab_size: tokens };
+    const graph = textGraph(transformerFacts(config, 'a test') as TextFacts, { places: 4, isPooled: false });
+    const about = {
+      task: 'languageModeling',
+      classes: [],
+      weightsDigest: '',
+      preprocessing: {},
+      temperature: 1,
+    } as const;
+    return onnxFilesOf('/out', { ...about, graph, weights: new Map() });
+  };
+  assert.deepEqual(filesWith(10), ['/out/model/model.onnx', '/out/model/onnx/model.onnx']);
+  assert.deepEqual(filesWith(1_000_000), ['/out/model/onnx/model.onnx']);
 });

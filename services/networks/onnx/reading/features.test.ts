@@ -24,6 +24,24 @@ const networks: readonly (readonly [what: string, cut: string, ...layers: Chaine
   ['what a convolution reads that is called classifier', 'map', conv('map'), conv('classifier.1'), mean],
   ['the last convolution of any other name', 'last', conv('map'), conv('last'), mean],
   ['the output, where that is normalised', 'norm', conv('map'), mean, dense, ['norm', 'LayerNormalization']],
+  [
+    'the map before a classifier that reads a normalisation',
+    'norm',
+    conv('map'),
+    ['norm', 'LayerNormalization'],
+    mean,
+    dense,
+  ],
+  ['the map before a classifier with a softmax', 'map', conv('map'), mean, dense, ['softmax', 'Softmax']],
+  [
+    'the output, where that is wider than the last product',
+    'wide',
+    conv('map'),
+    mean,
+    dense,
+    reshape('pixel', 1, 1, 5),
+    ['wide', 'ZeroPadding2D', { padding: 1 }],
+  ],
 ];
 
 for (const [what, cut, ...layers] of networks) {

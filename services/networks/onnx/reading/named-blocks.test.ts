@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Layer } from '@thaw/common/model/graph.ts';
+import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { moduleOf } from './modules.ts';
 import { withBlocks } from './named-blocks.ts';
 import type { OnnxNode } from './onnx-model.ts';
@@ -65,6 +66,25 @@ test('finds the module of a node in what each exporter keeps', () => {
     [{ name: 'node_Conv_312', output: ['backbone/layer3.0.conv1/conv'] }, 'layer3.0.conv1'],
     [{ name: '/model/backbone/stem/Conv', output: ['/model/backbone/stem/Conv_output_0'] }, 'model.backbone.stem'],
     [{ name: 'Conv_7' }, ''],
+    [{ name: '/blocks.0/Mul', opType: 'Mul', input: ['x', 'scale.weight'] }, 'blocks.0'],
+    [{ opType: 'Gemm', input: ['x', 'fc.weight'] }, 'fc'],
+    [{ opType: 'MatMul', input: ['x', 'mlp.fc1.weight'] }, 'mlp.fc1'],
   ];
   for (const [node, module] of nodes) assert.equal(moduleOf({ ...plain, ...node }), module);
+});
+
+test('only layers with weights and a module are in a block', () => {
+  const graph = layerChain(
+    [2],
+    ['a.0.fc1', 'Dense', { units: 2 }],
+    ['a.0.act', 'ReLU'],
+    ['a.0.norm', 'LayerNormalization'],
+    ['a.0.fc2', 'Dense', { units: 2 }],
+    ['a.1.norm', 'LayerNormalization'],
+    ['a.1.fc', 'Dense', { units: 2 }],
+    ['unknown', 'Dense', { units: 2 }],
+  );
+  const modules = new Map(graph.layers.slice(1, -1).map(({ path }) => [path, path.replace('backbone/', '')]));
+  const blocks = withBlocks(graph.layers, modules).map(({ config }) => config.block ?? '-');
+  assert.equal(blocks.join(' '), '- a.0 - a.0 a.0 a.1 a.1 -');
 });

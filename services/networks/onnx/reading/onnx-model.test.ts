@@ -18,7 +18,7 @@ test('only what the output depends on is read, and weights are no inputs', () =>
   const { nodes, tensors, inputs } = decoded({
     nodes: [
       { name: 'aside', input: ['other', 'spare'], output: ['unused', ''] },
-      { name: 'first', input: ['x', 'kernel'], output: ['map'] },
+      { name: 'first', input: ['x', 'kernel'], output: ['map', 'indices'] },
       { name: 'last', input: ['map', ''], output: ['y'] },
     ],
     tensors: named('kernel', 'spare'),

@@ -211,6 +211,7 @@ const refusals: readonly (readonly [FileWishes, RegExp, Beside?])[] = [
   [{ nodes: [['lost', 'Relu', 'y']] }, /found the input "y"|found no input/],
   [placed, /\(Add\): found the shapes .* exported for pictures of 8 x 8; leave/, { inputShape: [6, 6, 3] }],
   [{ ...placed, input: [1, 3, 0, 0] }, /\(Add\): found the shapes (?!.*exported)/, { inputShape: [6, 6, 3] }],
+  [{ ...placed, input: [1, 3, 6, 6] }, /\(Add\): found the shapes (?!.*exported)/],
 ];
 
 test('refusals name the file, what was found and what would be right', async (context) => {

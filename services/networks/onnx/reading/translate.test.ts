@@ -6,7 +6,15 @@ import { anOnnxFile, type NodeRow } from './testing/an-onnx-file.ts';
 import { translate } from './translate.ts';
 
 // The convolution has as many filters as the picture has rows and columns.
-const weights = { kernel: [8, 3, 1, 1], vector: [8], channels: [1, 8, 1, 1], deeper: [1, 1, 8, 1, 1], high: [] };
+const weights = {
+  kernel: [8, 3, 1, 1],
+  vector: [8],
+  channels: [1, 8, 1, 1],
+  deeper: [1, 1, 8, 1, 1],
+  high: [],
+  matrix: [8, 8],
+  table: [1, 8, 8, 1],
+};
 const modelOf = (...nodes: readonly NodeRow[]): OnnxModel => decodeModel(anOnnxFile({ nodes, weights }), 'net.onnx');
 const networkOf = (model: OnnxModel) =>
   translate(model, { input: pictureInput(model, 'net.onnx'), size: [8, 8], files: new Map() });
@@ -55,4 +63,33 @@ test('a refusal keeps its code, and names a node without a name by its output', 
   ] as const) {
     assert.throws(() => networkOf(nameless(model)), { code, message });
   }
+});
+
+test('a sum behind a MatMul or a Gemm is its bias, but not behind a Conv that another node passes on', () => {
+  const flat: NodeRow[] = [
+    ['y', 'Conv', 'x kernel'],
+    ['mean', 'GlobalAveragePool', 'y'],
+    ['flat', 'Flatten', 'mean'],
+  ];
+  for (const operation of ['MatMul', 'Gemm'])
+    assert.equal(
+      kindsOf(...flat, ['product', operation, 'flat matrix'], ['sum', 'Add', 'product vector']).at(-1),
+      'Dense',
+    );
+  const passedOn = kindsOf(
+    ['y', 'Conv', 'x kernel'],
+    ['same', 'Identity', 'y'],
+    ['sum', 'Add', 'same channels'],
+    ['z', 'Mul', 'sum y'],
+  );
+  assert.deepEqual(passedOn, ['Conv2D', 'Arithmetic', 'Multiply']);
+});
+
+test('a product is added to another one, and to a table that has more than its channels', () => {
+  assert.deepEqual(kindsOf(['y', 'Conv', 'x kernel'], ['z', 'Conv', 'x kernel'], ['sum', 'Add', 'y z']), [
+    'Conv2D',
+    'Conv2D',
+    'Add',
+  ]);
+  assert.deepEqual(kindsOf(['y', 'Conv', 'x kernel'], ['sum', 'Add', 'y table']), ['Conv2D', 'Arithmetic']);
 });

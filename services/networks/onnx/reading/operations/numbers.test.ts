@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Case, flowingInput, testCases, testRefusals, translated, whole } from '../testing/an-operation.ts';
+import {
+  assertNear,
+  type Case,
+  flowingInput,
+  testCases,
+  testRefusals,
+  translated,
+  whole,
+} from '../testing/an-operation.ts';
 import { startNetwork } from '../values/network.ts';
 
 const x = [-4, -1, 0, 0.5, 2, 5];
@@ -17,6 +25,7 @@ testCases('arithmetic stretches its operands, whichever of them depends on the s
   ['Add', [[1, 2], 3], [4, 5]],
   ['Sub', [[[1], [2]], [10, 20]], [[-9, -19], [-8, -18]]],
   ['Sub', [[1, 2], 3], [-2, -1]],
+  ['Sub', [3, [1, 5]], [2, -2]],
   ['Mul', [[1, 2], 3], [3, 6]],
   ['Div', [[1, 2], 4], [0.25, 0.5]],
   ['Div', [[1, 6], [4, 2]], [0.25, 3]],
@@ -71,6 +80,7 @@ const powers = (bases: readonly number[], exponents: readonly number[]): Case[] 
 testCases('whole powers up to the eighth take bases below 0, and all others those above', [
   ...powers([-2, 0.5], [1, 2, 3, 8, -1, -2]),
   ...powers([4, 0.5], [0, 0.5, -0.5, 1.5, 9]),
+  ...powers([0], [0.5]),
   ['Pow', [[2, 3], [3, 2]], [8, 9]],
 ]);
 
@@ -81,6 +91,7 @@ testCases('whole numbers are cut towards 0, and truth values are 0 or 1', [
   ['Div', [whole([7, -7]), whole(2)], [3, -3]],
   ['Div', [whole([7, -7]), 2], [3.5, -3.5]],
   ['Pow', [whole([2, 5]), 0.5], [1, 2]],
+  ['Pow', [[-2, -3], [3, 2]], [-8, 9]],
   ['Cast', [[1.7, -1.7]], [1, -1], { to: 7 }],
   ['Cast', [[0.5, 0, -3]], [1, 0, 1], { to: 9 }],
   ['CastLike', [[1.7], whole(0)], [1]],
@@ -124,3 +135,23 @@ testRefusals('neither whole numbers nor conditions may depend on the sample', 'N
   ['Where', [flowingInput([2]), 1, 2], /its input "input0" depends on the picture/],
   ['Clip', [x, flowingInput([1])], /its input "input1" depends on the picture/],
 ]);
+
+test('an activation that Thaw has is one layer, and of a constant it is a constant', () => {
+  for (const [operation, attributes, activation] of [
+    ['HardSigmoid', { alpha: 1 / 6 }, 'hard_sigmoid6'],
+    ['Elu', {}, 'elu'],
+  ] as const) {
+    const net = startNetwork();
+    translated(operation, [flowingInput([2], net)], { attributes, net });
+    assert.deepEqual(
+      [...net.layers.values()].slice(1).map(({ config }) => config.activation),
+      [activation],
+    );
+  }
+  assertNear(translated('Sigmoid', [[0, Math.log(3)]])[0], [0.5, 0.75]);
+  assertNear(translated('Tanh', [[0, Math.log(2)]])[0], [0, 0.6]);
+});
+
+test('a choice between whole numbers is whole', () => {
+  assert.deepEqual(translated('Where', [whole([1, 0]), whole(3), whole([4, 5])]), [whole([3, 5])]);
+});

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { flowingInput, testCases, testRefusals, translated } from '../testing/an-operation.ts';
+import { assertNear, flowingInput, testCases, testRefusals, translated } from '../testing/an-operation.ts';
 import { reshaped } from '../values/move.ts';
 import { startNetwork } from '../values/network.ts';
 
@@ -61,4 +61,26 @@ test('what depends on the sample is neither the kernel nor the bias of a Gemm', 
   assert.equal(net.latest().kind, 'Add');
   translated('Gemm', [row, row], { net, attributes: { transB: 1 } });
   assert.equal(net.latest().kind, 'MatrixProduct');
+});
+
+test('a product with a constant matrix on either side is a Dense layer, and one of constants is a constant', () => {
+  const net = startNetwork();
+  const sample = flowingInput([2, 2], net);
+  for (const [operation, inputs, attributes] of [
+    ['MatMul', [ab, sample], {}],
+    ['Gemm', [sample, ab], { alpha: 2 }],
+  ] as const)
+    translated(operation, inputs, { attributes, net });
+  assert.equal([...net.layers.values()].filter(({ kind }) => kind === 'Dense').length, 2);
+  for (const operation of ['MatMul', 'Gemm']) assertNear(translated(operation, [a, b])[0], ab);
+});
+
+test('rows are multiplied with rows as they lie', () => {
+  const isTransposed = (transB: number): unknown => {
+    const net = startNetwork();
+    const sample = flowingInput([2, 2], net);
+    translated('Gemm', [sample, sample], { net, attributes: { transB } });
+    return net.latest().config.transposed;
+  };
+  assert.deepEqual([isTransposed(1), isTransposed(0)], [true, false]);
 });

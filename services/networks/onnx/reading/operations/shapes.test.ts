@@ -64,6 +64,8 @@ testCases('tensors are padded with a number or with their own, and cropped by a 
   ['Pad', [[1, 2, 3], whole([2, 1])], [1, 1, 1, 2, 3, 3], { mode: 'edge' }],
   ['Pad', [[1, 2, 3], whole([2, 2])], [3, 2, 1, 2, 3, 2, 1], { mode: 'reflect' }],
   ['Pad', [[1, 2, 3], whole([2, 1])], [2, 3, 1, 2, 3, 1], { mode: 'wrap' }],
+  ['Pad', [[1, 2], whole([3, 0])], [2, 1, 2, 1, 2], { mode: 'wrap' }],
+  ['Pad', [[1, 2], whole([2, 0])], [0, 0, 1, 2]],
 ]);
 
 test('a padded list of sizes is one of whole numbers still', () => {
@@ -79,6 +81,8 @@ testCases('channels become blocks of pixels, and blocks channels', [
   ['DepthToSpace', [deep], wide, { blocksize: 2 }],
   ['DepthToSpace', [deep], [[[[0, 1, 10, 11], [2, 3, 12, 13]], [[4, 5, 14, 15], [6, 7, 16, 17]]]], { blocksize: 2, mode: 'CRD' }],
   ['SpaceToDepth', [wide], deep, { blocksize: 2 }],
+  ['DepthToSpace', [[[0, 1, 2, 3].map((channel) => [[channel]])]], [[[[0, 1], [2, 3]]]], { blocksize: 2, mode: 'CRD' }],
+  ['DepthToSpace', [[[0, 1, 2, 3].map((channel) => [[channel]])]], [[[[0, 1], [2, 3]]]], { blocksize: 2 }],
 ]);
 
 testRefusals('shapes, orders and indices that do not fit are refused', 'ModelInvalid', [

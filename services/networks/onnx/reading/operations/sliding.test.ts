@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { someNumbers } from '../testing/an-onnx-file.ts';
 import { flowingInput, type Nested, testCases, testRefusals, translated } from '../testing/an-operation.ts';
+import { transposed } from '../values/move.ts';
 import { startNetwork } from '../values/network.ts';
 
 /** One sample, or one filter, with these channels. */
@@ -50,6 +52,7 @@ testCases('a padding is never the largest number of a window', [
 // biome-ignore format: a table
 testCases('a mean counts the padding only if it is told to, and never what a last window overhangs', [
   ['AveragePool', [square], of([[5]]), { kernel_shape: [3, 3] }],
+  ['AveragePool', [of([3, 6, 9])], of([4.5, 6, 7.5]), { kernel_shape: [3], pads: [1, 1] }],
   ['AveragePool', [square], of([[2], [5], [8]]), { kernel_shape: [1, 3] }],
   ['AveragePool', [square], of([[1, 1.5, 2.5], [2.5, 3, 4], [5.5, 6, 7]]), { kernel_shape: [2, 2], pads: [1, 1, 0, 0] }],
   ['AveragePool', [line], of([1.5, 2, 3, 4, 4.5]), { kernel_shape: [3], pads: [1, 1] }],
@@ -69,3 +72,22 @@ testRefusals('only pictures and lines are slid over, and poolings have no gaps',
 testRefusals('a kernel for another number of channels is refused', 'ModelInvalid', [
   ['Conv', [line, digits], /found a kernel of \[1,1,2\] in 2 groups/, { group: 2 }],
 ]);
+
+test('a window becomes one layer with its own strides where TensorFlow slides and pads as the file does', () => {
+  const same = { kernel_shape: [3, 3], pads: [1, 1, 1, 1] };
+  const kernel = someNumbers([2, 1, 2, 2]);
+  for (const [operation, weights, attributes, expected] of [
+    ['Conv', [someNumbers([2, 2, 2, 2])], { strides: [2, 1] }, 'Conv2D'],
+    ['Conv', [kernel], { group: 2, strides: [2, 2] }, 'DepthwiseConv2D'],
+    ['MaxPool', [], same, 'MaxPooling2D'],
+    ['AveragePool', [], same, 'AveragePooling2D'],
+    ['AveragePool', [], { kernel_shape: [4, 4] }, 'GlobalAveragePooling2D'],
+    ['AveragePool', [], { ...same, count_include_pad: 1 }, 'ZeroPadding2D AveragePooling2D'],
+  ] as const) {
+    const net = startNetwork();
+    const picture = transposed(flowingInput([1, 4, 4, 2], net), [0, 3, 1, 2]);
+    translated(operation, [picture, ...weights], { attributes, net });
+    const kinds = [...net.layers.values()].map(({ kind }) => kind);
+    assert.equal(kinds.join(' '), `InputLayer Reshape ${expected}`);
+  }
+});

@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Attributes, flowingInput, testCases, testRefusals, translated, whole } from '../testing/an-operation.ts';
+import {
+  type Attributes,
+  assertNear,
+  flowingInput,
+  testCases,
+  testRefusals,
+  translated,
+  whole,
+} from '../testing/an-operation.ts';
 import { startNetwork } from '../values/network.ts';
 
 const x = [[3, -4], [-12, 5]]; // biome-ignore format: a matrix
@@ -30,6 +38,7 @@ testCases('a softmax is along one axis, and before opset 13 over all from that o
   ['Softmax@13', [logarithms], [[[0.25, 0.75], [0.25, 0.75]]]],
   ['Softmax', [logarithms], [[[0.2, 0.2], [0.8, 0.8]]], { axis: 1 }],
   ['Softmax@12', [logarithms], [[[0.05, 0.15], [0.2, 0.6]]]],
+  ['Softmax@12', [[...logarithms, ...logarithms]], Array(2).fill([[0.05, 0.15], [0.2, 0.6]])],
   ['Softmax', [[1000, 1000]], [0.5, 0.5]],
   ['LogSoftmax', [[0, Math.log(3)]], [Math.log(0.25), Math.log(0.75)]],
 ]);
@@ -73,4 +82,24 @@ testRefusals('normalisations by the batch, and by other lengths than Euclid’s,
 
 test('in older files a normalisation by the batch is told by its further outputs', () => {
   assert.throws(() => translated('BatchNormalization@9', [flowingInput([1, 1])], { outputs: 5 }), /by its batch/);
+});
+
+test('a softmax of the sample is one layer, and a normalisation of a constant is a constant', () => {
+  const net = startNetwork();
+  translated('Softmax', [flowingInput([2], net)], { net });
+  assert.deepEqual(
+    [...net.layers.values()].map(({ kind }) => kind),
+    ['InputLayer', 'Softmax'],
+  );
+  assertNear(
+    translated(
+      'LayerNormalization',
+      [
+        [1, 7],
+        [10, 5],
+      ],
+      { attributes: { epsilon: 16 } },
+    )[0],
+    [-6, 3],
+  );
 });

@@ -9,6 +9,7 @@ import fc from 'fast-check';
 import { outputOf, someNumbers } from '../testing/an-onnx-file.ts';
 import { product, sum } from './arithmetic.ts';
 import { arranged } from './arrange.ts';
+import { fractions, integers } from './constants.ts';
 import { joined, padded, reshaped, taken, transposed } from './move.ts';
 import { type Network, startNetwork } from './network.ts';
 import { maxAlong, meanAlong } from './reduce.ts';
@@ -103,4 +104,19 @@ test('a merged axis lies where its innermost part does', () => {
   const { net, x } = started();
   const merged = reshaped(net, transposed(x, [0, 2, 1]), [12, 6]) as Flowing;
   assert.deepEqual(storedOrder(merged), [1, 0]);
+});
+
+test('taking all entries and padding by nothing add no layer, and one order is made once', () => {
+  const { net, x } = started();
+  assert.equal(padded(net, taken(net, x, 2, [0, 1, 2]), 0, [0, 0]), x);
+  assert.equal(arranged(net, x, [2, 0, 1]), arranged(net, x, [2, 0, 1]));
+});
+
+test('an axis of size 1 that is kept follows the axis before it', () => {
+  const { net, x } = started();
+  assert.deepEqual(storedOrder(reshaped(net, x, [4, 6, 1, 3]) as Flowing, [2]), [0, 1, 2, 3]);
+});
+
+test('fractions that are joined with whole numbers stay fractions', () => {
+  assert.deepEqual(joined(startNetwork(), [integers([1]), fractions([0.5])], 0), fractions([1, 0.5]));
 });

@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { constantValue, inputValue } from '../program/values.ts';
+import { graphBuilder } from './graph-builder.ts';
+
+test('a value is turned once, however often it is wanted in its other layout', () => {
+  for (const [held, wanted, perm] of [
+    ['last', 'first', [0, 3, 1, 2]],
+    ['first', 'last', [0, 2, 3, 1]],
+  ] as const) {
+    const [builder, x] = [graphBuilder(['x']), inputValue({ name: 'x', shape: [1, 4, 5, 3] })];
+    builder.hold(x, held, 'x');
+    const turned = `x/channels_${wanted}`;
+    assert.deepEqual(
+      [wanted, held, wanted].map((layout) => builder.nameOf(x, layout)),
+      [turned, 'x', turned],
+    );
+    assert.deepEqual(
+      builder.nodes.map((node) => Object(node).attribute[0].ints),
+      [perm],
+    );
+  }
+});
+
+test('a constant is stored once for each layout in which it is wanted', () => {
+  const [builder, bias] = [graphBuilder([]), constantValue({ name: 'bias', shape: [2] }, () => Float32Array.of(1, 2))];
+  for (const layout of ['last', 'first', 'last', 'first'] as const) builder.nameOf(bias, layout);
+  assert.deepEqual(
+    builder.constants.map(({ shape }) => shape),
+    [[2], [2, 1, 1]],
+  );
+});

@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
+import { type ChainedLayer, layerChain } from '@thaw/common/testing/layer-chain.ts';
+import { onnxProgram } from './onnx-program.ts';
+import { decodeModel } from './reading/onnx-model.ts';
+import { onnxFile } from './write-onnx.ts';
+
+const conv = (name: string): ChainedLayer => [name, 'Conv2D', { filters: 4, kernel_size: 1 }];
+const dense: ChainedLayer = ['dense', 'Dense', { units: 2 }];
+
+const networks: readonly (readonly [what: string, turns: number, ...layers: ChainedLayer[]])[] = [
+  ['a normalisation and an activation', 0, ['norm', 'BatchNormalization'], ['relu', 'ReLU'], conv('next')],
+  ['a mean that keeps its axes', 0, ['mean', 'GlobalAveragePooling2D', { keepdims: true }], conv('next')],
+  ['a mean over height and width', 0, ['mean', 'GlobalAveragePooling2D'], dense],
+  ['a flattening', 1, ['flat', 'Flatten'], dense],
+];
+
+// A turn moves every number of a map, which takes about as long as a small convolution.
+for (const [what, turns, ...layers] of networks) {
+  test(`the channels of a convolution are turned ${turns} times for ${what}`, () => {
+    const graph = layerChain([3, 2, 3], conv('first'), ...layers);
+    const about = { task: 'regression', preprocessing: { channelOrder: 'rgb' }, temperature: 1 } as const;
+    const program = onnxProgram({ graph, weights: initialWeights(graph.layers, 1), ...about });
+    const { nodes } = decodeModel(Buffer.concat(onnxFile(program, {})), 'net.onnx');
+    assert.equal(nodes.filter(({ opType }) => opType === 'Transpose').length, turns);
+  });
+}

@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { someNumbers } from '../testing/an-onnx-file.ts';
+import { assertNear, flowingInput } from '../testing/an-operation.ts';
+import { combined, rescaled } from './arithmetic.ts';
+import { learns } from './arrange.ts';
+import { erf, fractions } from './constants.ts';
+import { transposed } from './move.ts';
+import { startNetwork } from './network.ts';
+
+const stored = (...shape: number[]) => ({ ...someNumbers(shape), weight: 'w' });
+
+for (const [what, operation, constant, kind, isLearned, weights] of [
+  ['a stored factor for each channel', 'mul', stored(3), 'Scale', undefined, { gamma: 'w' }],
+  ['a stored factor for each place', 'mul', stored(2, 1), 'Arithmetic', true, { table: 'w' }],
+  ['a stored divisor for each channel', 'div', stored(3), 'Arithmetic', true, { table: 'w' }],
+  [
+    'a stored table that is turned and added',
+    'add',
+    transposed(stored(3, 2), [1, 0]),
+    'Arithmetic',
+    true,
+    { table: 'w' },
+  ],
+  ['a stored table that is multiplied', 'mul', stored(2, 3), 'Arithmetic', false, { table: 'w' }],
+  ['a computed factor for each channel', 'mul', someNumbers([3]), 'Arithmetic', false, undefined],
+] as const) {
+  test(`${what} ${isLearned === false ? 'stays as it is' : 'learns under its name'}`, () => {
+    const net = startNetwork();
+    combined(net, operation, flowingInput([2, 3], net), constant);
+    const { kind: found, config } = net.latest();
+    assert.deepEqual([found, config.learns, config.onnx], [kind, isLearned, weights && { weights }]);
+  });
+}
+
+test('a stored vector is a parameter whatever its numbers, and a table unless it has two values as a mask has', () => {
+  const isParameter = (values: readonly number[], ...shape: number[]) =>
+    learns({ ...fractions(values, shape), weight: 'w' });
+  assert.deepEqual(
+    [isParameter([1, 1], 2), isParameter([0, 1, 2, 0], 2, 2), isParameter([0, 0, 1, 0], 2, 2), isParameter([5], 1)],
+    [true, true, false, false],
+  );
+});
+
+test('a constant is rescaled at once, and its error function is whole far from 0', () => {
+  assertNear(rescaled(startNetwork(), fractions([1, 2]), { scale: 3, offset: 10 }), [13, 16]);
+  assert.deepEqual([-20, 20].map(erf), [-1, 1]);
+});
