@@ -70,3 +70,20 @@ it('jobs are counted by state, and those that should have no coordinator miss no
   assert.match(await registry.metrics(), /^thaw_operator_jobs\{state="Queued"\} 2$/m);
   assert.match(await registry.metrics(), /^thaw_operator_job_info\S+state="Training",reason="Training"\} 1$/m);
 });
+
+it('sweeps are told beside jobs, and a job that has failed by the reason of its end', async () => {
+  const conditions = [
+    { type: 'Running', status: 'False', reason: 'Forbidden' },
+    { type: 'Failed', status: 'True', reason: 'NonFinite' },
+  ];
+  const jobs = new Map([['team/digits', aJob({}, { state: 'Failed', conditions } as never)]]);
+  const registry = new Registry();
+  operatorMetrics(registry, {
+    jobs: () => jobs,
+    sweeps: () => new Map([['team/digits', aJob() as never]]),
+    requests: () => 0,
+  });
+  const text = await registry.metrics();
+  assert.match(text, /^thaw_operator_job_info\S+reason="NonFinite"\} 1$/m);
+  assert.match(text, /^thaw_operator_sweep_info\{finetunesweep="digits"/m);
+});

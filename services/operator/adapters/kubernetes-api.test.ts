@@ -19,6 +19,7 @@ describe('requests to an API server', () => {
   const seen: Seen[] = [];
   let answer = { status: 200, body: '{}' };
   let api: KubernetesApi;
+  const budget = requestBudget(() => performance.now());
   let close = (): void => undefined;
 
   before(async () => {
@@ -43,10 +44,7 @@ describe('requests to an API server', () => {
       { name: 'test', server: `https://127.0.0.1:${port}`, skipTLSVerify: true },
       { name: 'test', token: 'a-token' },
     );
-    api = kubernetesApi(
-      config,
-      requestBudget(() => performance.now()),
-    );
+    api = kubernetesApi(config, budget);
   });
   beforeEach(() => seen.splice(0));
   after(() => close());
@@ -107,6 +105,12 @@ describe('requests to an API server', () => {
         ['DELETE /d', 'application/json', { propagationPolicy: 'Background' }],
       ],
     );
+  });
+
+  it('are counted by the budget, and fail when they are broken off', async () => {
+    const taken = budget.taken;
+    await assert.rejects(api.stream('/any?watch=true', AbortSignal.abort()), { name: 'AbortError' });
+    assert.equal(budget.taken, taken + 1);
   });
 
   it('that create or remove pass on every other refusal', async () => {

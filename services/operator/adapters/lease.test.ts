@@ -93,6 +93,8 @@ describe('a lease that is taken', () => {
       assert.deepEqual([held()?.holderIdentity, held()?.leaseTransitions], ['me', transitions]);
       assert.equal(held()?.acquireTime === acquireTime, before === 'me');
       assert.match(held()?.acquireTime ?? '', /:\d\d\.\d{6}Z$/);
+      const { leaseDurationSeconds, renewTime } = Object(held());
+      assert.deepEqual([leaseDurationSeconds, renewTime > acquireTime], [30, true]);
       await lease.release();
       assert.deepEqual([held()?.holderIdentity, held()?.leaseTransitions], ['', transitions]);
     }

@@ -28,6 +28,13 @@ const problem = { reason: 'OutOfMemory', message: 'too much' };
 const failing = { name: 'pod-1', isReady: false, isRunning: false, problem };
 const evicted = aGonePod('coordinator', { name: 'pod-0', at: startedAt, problem });
 const withoutCoordinator = { says: null, pods: [aPod('broker')], gone: [evicted] };
+const over = { says: { state: 'Failed', reason: 'NonFinite', message: 'the loss is NaN' } };
+const suspended = { job: aJob({ suspend: true }) };
+const unheard = { job: aJob({}, reconcile(someFacts()).status), says: null };
+const pausing = {
+  job: annotated({ [annotations.pause]: '{"stage":0,"epochs":1,"comparedBy":"loss"}' }),
+  says: { standing: { epochs: 1, value: 0.5, loss: 0.5, hasValue: true, isTrained: false } },
+};
 
 says('Running', [
   ...['Training', 'Evaluating', 'Storing', 'Exporting'].map(
@@ -63,9 +70,46 @@ says('Running', [
     { ...withoutCoordinator, now: startedAt + 600_000 },
     'False Starting: the pods of coordinator and broker are starting',
   ],
+  [
+    'that lost a trainer, whose coordinator starts',
+    { ...withoutCoordinator, gone: [aGonePod('trainer')] },
+    'False Starting: the pods of coordinator and broker are starting',
+  ],
+  [
+    'whose coordinator has found the data that it waited for',
+    { says: null, pods: [aPod('coordinator', { problem: { reason: 'NotUploaded', message: 'photos' } })] },
+    'False Preparing: the coordinator reads the model and the data',
+  ],
+  [
+    'whose coordinator is silent',
+    unheard,
+    'Unknown CoordinatorUnreachable: the coordinator does not answer; trainers go on with what they were told',
+  ],
+  [
+    'whose coordinator is replaced',
+    { ...unheard, pods: [aPod('broker')] },
+    'Unknown CoordinatorUnreachable: the coordinator is started again; trainers go on with what they were told',
+  ],
+  ['that is suspended', suspended, 'False Suspended: spec.suspend is true'],
+  ['that pauses', pausing, 'False Paused: it waits while its sweep compares it with other trials'],
+  ['that is over', over, 'False NonFinite: the job is over'],
+]);
+
+says('Failed', [['has the words of its coordinator', over, 'True NonFinite: the loss is NaN']]);
+
+says('Suspended', [
+  ['that trains', {}, 'False NotAsked: spec.suspend is false'],
+  [
+    'whose pods are yet to start',
+    { ...suspended, pods: [] },
+    'False Suspending: training is stored, for 60 s at most; then the pods go',
+  ],
+  ['that is over', { ...suspended, ...over }, 'False Over: the job is over'],
 ]);
 
 says('Resizing', [
+  ['that is over', over, 'False NotTraining: no trainers are wanted now'],
+  ['that is suspended', suspended, 'False NotTraining: no trainers are wanted now'],
   ['that exports', { says: { state: 'Exporting', trainersReady: 0 } }, 'False NotTraining: no trainers are wanted now'],
   [
     'that lacks a trainer which fails',
@@ -89,5 +133,10 @@ says('Degraded', [
   ['whose pod was started again', restarted(1), 'True OutOfMemory: pod-1 was started again once: too much'],
   ['whose pod keeps failing', restarted(2), 'True OutOfMemory: pod-1 was started again 2 times: too much'],
   ['whose pod was replaced', { gone: [evicted] }, 'True OutOfMemory: pod-0 had to be replaced: too much'],
+  [
+    'whose second pod fails',
+    { pods: [aPod('broker', { restarts: 1 }), aPod('trainer', { ...failing, restarts: 1 })] },
+    'True OutOfMemory: pod-1 was started again once: too much',
+  ],
   ['that is over', { ...restarted(2), says: { state: 'Succeeded' } }, 'False AllWell: no pod keeps failing'],
 ]);

@@ -162,3 +162,25 @@ it('pods that are gone come newest first, by the last thing that was reported of
   const told = livingAndGone(pods, now).gone.map((one) => `${(now - one.at) / 1000} ${one.problem.reason}`);
   assert.deepEqual(told, ['10 Evicted', '20 Evicted', '30 PodEnded', '60 Evicted']);
 });
+
+it('a lost pod is news for as long as it is listed, and without a volume nothing has to be freed', () => {
+  const problem = { reason: 'NodeLost', message: 'its node node-7 does not answer' };
+  assert.deepEqual(livingAndGone([pod('coordinator', running, at(-40))], now).gone, [
+    {
+      name: 'digits-0a1b2-coordinator-z',
+      role: 'coordinator',
+      at: now,
+      hasEndedSoon: false,
+      isOverLimit: false,
+      problem,
+    },
+  ]);
+});
+
+it('only an evicted pod counts as over its limit', () => {
+  const pods = ['Evicted', 'OutOfcpu'].map((reason) => pod('trainer', ended(reason, 'usage exceeds the limit')));
+  assert.deepEqual(
+    livingAndGone(pods, now).gone.map(({ isOverLimit }) => isOverLimit),
+    [true, false],
+  );
+});

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { annotations } from '@thaw/common/cluster/names.ts';
-import { aJob, annotated, aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts';
-import type { PodFacts } from './facts.ts';
+import { aGonePod, aJob, annotated, aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts';
+import type { GonePod, PodFacts } from './facts.ts';
 import { outcomeOf } from './outcome.ts';
 
 function endWith(reason: string, pod: Partial<PodFacts> = {}, changes: SomeFacts = {}): string | null {
@@ -62,6 +62,7 @@ it('a job fails in the second in which its deadline is reached', () => {
   const after = (activeSeconds: number) =>
     outcomeOf(someFacts({ job: aJob({ activeDeadlineSeconds: 100 }, { conditions: [], activeSeconds } as never) }));
   assert.deepEqual([after(99), after(100)?.reason], [null, 'DeadlineExceeded']);
+  assert.equal(after(150)?.message, 'it has run for longer than activeDeadlineSeconds, which is 100');
 });
 
 it('a cancelled job ends at once where it has no coordinator that could store anything', () => {
@@ -71,4 +72,21 @@ it('a cancelled job ends at once where it has no coordinator that could store an
     [without, withOne],
     [{ type: 'Failed', reason: 'Cancelled', message: 'cancelled by its user' }, null],
   );
+});
+
+it('a job fails when the last seven trainers were evicted for their limit, whatever became of other pods', () => {
+  const over = aGonePod('trainer', { isOverLimit: true, problem: { reason: 'Evicted', message: 'too large' } });
+  const six = Array(6).fill(over);
+  const endAfter = (...gone: GonePod[]) => outcomeOf(someFacts({ gone, pods: [], says: null }))?.message;
+  const message = '7 trainers in a row were evicted: too large';
+  assert.equal(endAfter(aGonePod('broker'), ...six, over, aGonePod('trainer')), message);
+  assert.equal(endAfter(...six, aGonePod('trainer'), over), undefined);
+});
+
+it('the reason that a user gives, and the end that a status holds, are kept word for word', () => {
+  const job = annotated({ [annotations.cancelled]: 'enough' });
+  assert.equal(outcomeOf(someFacts({ job, replicas: { coordinator: 0 } }))?.message, 'enough');
+  const end = { type: 'Failed', reason: 'NonFinite', message: 'the loss is NaN' };
+  const ended = aJob({}, { conditions: [{ ...end, status: 'True' }] } as never);
+  assert.deepEqual(outcomeOf(someFacts({ job: ended, says: { state: 'Succeeded' } })), end);
 });

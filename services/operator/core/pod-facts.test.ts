@@ -225,3 +225,22 @@ it('of a long log the last three lines are shown, without the greeting of Tensor
   const log = 'one\ntwo\nthree\nI0000 00:00:1.5 device found\nfour\n';
   assert.equal(problem(ended(3, log))?.message, 'ended with exit code 3: two / three / four');
 });
+
+it('a pod is ready by its condition Ready alone', () => {
+  const isReady = (status: string) => {
+    const conditions = [
+      { type: 'PodScheduled', status: 'True' },
+      { type: 'Ready', status },
+    ];
+    return podFacts({ apiVersion: 'v1', kind: 'Pod', metadata, status: { conditions } }).isReady;
+  };
+  assert.deepEqual(['True', 'False'].map(isReady), [true, false]);
+});
+
+it('a container that ended well has no problem, and one that printed two errors has the last, with its braces', () => {
+  assert.equal(problem(ended(0, 'done')), null);
+  const log = 'error [BrokerLost] away\nerror [JobInvalid] found\nflip: {}\n{"level":30}';
+  assert.deepEqual(problem(ended(1, log)), { reason: 'JobInvalid', message: 'found\nflip: {}' });
+  const other = 'found {"a":"b"} here\n{"level":50,"msg":"cut o';
+  assert.equal(problem(ended(3, other))?.message, 'ended with exit code 3: found {"a":"b"} here');
+});

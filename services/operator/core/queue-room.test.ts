@@ -54,6 +54,11 @@ describe('the room of a job', () => {
     ['is asked to grow by what is missing', { replicas: 5 }, add(3)],
     ['is not asked to grow before the job trains', { replicas: 5, first: { hasStarted: false } }, 'start'],
     ['is asked for once', { replicas: 4, more: [waiting] }, null],
+    [
+      'is not asked to grow for a suspended job',
+      { replicas: 5, facts: { job: aJob({ suspend: true, trainers: { ...aJob().spec.trainers, replicas: 5 } }) } },
+      null,
+    ],
     ['is asked to grow further behind the older request', { replicas: 5, more: [waiting] }, add(1)],
     ['loses its newest request first', { replicas: 4, more: [waiting, waiting] }, to('withdraw', 'more-2')],
     ['loses a request that is too large', { replicas: 3, more: [{ state: 'reserved' }] }, to('withdraw')],
@@ -126,6 +131,13 @@ describe('a job that asks for more trainers', () => {
       null,
       2,
       /Workload more-1.* other nodes; to queue for 4, suspend the job/,
+    ],
+    [
+      'says that somebody has stopped its request',
+      { replicas: 4, more: [{ ...waiting, isActive: false }] },
+      null,
+      2,
+      /Workload more-1\) was stopped/,
     ],
   ];
   for (const [what, situation, scale, pods, said] of cases) {

@@ -43,6 +43,13 @@ describe('a job that waits in a queue', () => {
     assert.deepEqual([needsObjects, replicas], [true, { broker: 1, coordinator: 1, trainer: 0 }]);
   });
 
+  it('has all its trainers once it has left the queue, whatever its Workload says', () => {
+    for (const workload of [{}, { ...admitted, trainers: 1 }]) {
+      const { status, ask } = decided(inQueue(workload, null));
+      assert.deepEqual([status.state, status.trainers.readyOfWanted, ask], ['Training', '2/2', null]);
+    }
+  });
+
   it('is suspended when its room is taken back, and goes on from what it has stored', () => {
     const evicted = inQueue({ state: 'evicted', problem: { reason: 'Preempted', message: 'for another' } });
     const first = decided(evicted);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aJob, someFacts, startedAt } from '../testing/some-facts.ts';
+import { aJob, annotated, someFacts, startedAt } from '../testing/some-facts.ts';
 import { activeSeconds, activeTime } from './active-time.ts';
 import { conditionsOf } from './conditions.ts';
 import type { ProgressWords } from './facts.ts';
@@ -110,4 +110,35 @@ test('progress names the phases that people know, and the time left in whole sec
   assert.deepEqual([phases, 'now' in shown({ phase: 'other' })], [['loading', 'evaluation'], false]);
   const left = [0.4, 0.6].map((remainingSeconds) => shown({ remainingSeconds }).estimatedRemaining);
   assert.deepEqual(left, [undefined, '1s']);
+});
+
+test('the minute of a cancelled job begins when it is cancelled, however long it has waited before', () => {
+  const conditions = conditionsOf(someFacts({ now: startedAt, says: { state: 'Gathering' } }), null);
+  const job = annotated({ 'thaw.dev/cancelled': '' }, aJob({}, { conditions } as never));
+  const [running] = conditionsOf(someFacts({ job, now: startedAt + 500 * second }), null);
+  assert.deepEqual([running?.reason, running?.lastTransitionTime], ['Cancelling', at(500)]);
+});
+
+test('a status has only what there is to tell: no figures before the first, and no advice or phase after the end', () => {
+  const progress = { ...(someFacts().coordinator.said?.progress as ProgressWords), metrics: {}, remainingSeconds: 0 };
+  const facts = someFacts({ says: { progress, advice: { trainers: 6, savedSeconds: 600, limit: 'decoding' } } });
+  const reached = { stage: 'head', epoch: 2, step: 40, percent: 25 };
+  const { advice, ...running } = statusOf(facts, null).progress ?? assert.fail('no progress');
+  assert.deepEqual(running, { ...reached, now: 'steps' });
+  assert.equal(advice, '+4 trainers would save 10 min; limit: decoding');
+  const failed = statusOf(facts, { type: 'Failed', reason: 'NonFinite', message: '' });
+  assert.deepEqual([failed.progress, failed.result, failed.activeSince], [reached, undefined, undefined]);
+});
+
+test('the times, the result and what is served outlive the coordinator', () => {
+  const outcome = { type: 'Complete', reason: 'Trained', message: '' } as const;
+  const serving = { isServed: true, reason: 'it is the first', before: '' };
+  const status = statusOf(someFacts({ says: { weightsDigest: 'sha256:w', serving } }), outcome);
+  const job = aJob({}, { ...status, startTime: at(1) });
+  const later = statusOf(someFacts({ job, says: null, now: startedAt + 900 * second }), outcome);
+  assert.deepEqual(
+    [later.startTime, later.completionTime, later.result?.weightsDigest, later.serving?.served],
+    [at(1), at(60), 'sha256:w', 'digits'],
+  );
+  assert.equal(statusOf(someFacts({ says: null }), outcome).result, undefined);
 });

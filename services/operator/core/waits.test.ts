@@ -34,3 +34,11 @@ it('a broker that has been ready for ten seconds should have been reached', () =
     reconcile({ ...facts, pods: [aPod('broker', { readyAt: facts.now - milliseconds })], coordinator }).status.reason;
   assert.deepEqual([9999, 10_000].map(reasonAfter), ['Starting', 'BrokerUnreachable']);
 });
+
+it('missing data are told also while the broker starts', () => {
+  assert.equal(decided('NotUploaded', false)[1], 'NotUploaded');
+});
+
+it('a job is pending until its coordinator runs, whatever its broker does', () => {
+  assert.equal(reconcile(someFacts({ pods: [aPod('broker')], says: null })).status.state, 'Pending');
+});

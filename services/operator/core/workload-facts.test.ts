@@ -214,3 +214,42 @@ describe('an addition', () => {
     assert.equal(queueFacts(aJob(), undefined, [addition])?.additions.length, 1);
   });
 });
+
+it('an admitted Workload has room for the trainers that were let in, and says when they have started', () => {
+  const job = queued({ [kueueLabels.queue]: 'team', [kueueLabels.priorityClass]: 'urgent' });
+  const admission = {
+    podSetAssignments: [
+      { name: 'broker', count: 5 },
+      { name: 'trainer', count: 1 },
+    ],
+  };
+  const workload = { ...workloadOf(job, settings, 7), status: { conditions: [reserved, is('Admitted')], admission } };
+  const { problem: _problem, ...facts } = queueFacts(job, started(workload, now))?.workload ?? assert.fail('no facts');
+  assert.deepEqual(facts, {
+    name: 'digits-0a1b2',
+    state: 'admitted',
+    trainers: 1,
+    hasStarted: true,
+    isActive: true,
+    isAsAsked: true,
+    canGrow: true,
+  });
+  assert.equal(queueFacts(job, workload)?.workload?.hasStarted, false);
+  const { apiVersion, spec } = workload;
+  assert.deepEqual(
+    [apiVersion, spec.priority, spec.priorityClassRef],
+    ['kueue.x-k8s.io/v1beta2', 7, { group: 'kueue.x-k8s.io', kind: 'WorkloadPriorityClass', name: 'urgent' }],
+  );
+});
+
+it('an addition is elsewhere as soon as one of its resources has another flavor', () => {
+  const withCards = (gpu: string): Workload => {
+    const podSetAssignments = [{ name: 'trainer', flavors: { cpu: 'spot', gpu } }];
+    return { ...aWorkload(), status: { admission: { podSetAssignments } } };
+  };
+  const { additions = [] } = queueFacts(queued(), withCards('a100'), ['a100', 'h100'].map(withCards)) ?? {};
+  assert.deepEqual(
+    additions.map(({ isElsewhere }) => isElsewhere),
+    [false, true],
+  );
+});

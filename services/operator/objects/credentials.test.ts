@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers';
 import { it } from 'node:test';
 import { connect, createServer } from 'node:tls';
 import { expectRole } from '@thaw/common/certificates/role.ts';
+import { userName } from '@thaw/common/network/broker-config.ts';
 import { aJob } from '../testing/some-facts.ts';
 import { certificateKeys, makeCredentials, operatorAccess } from './credentials.ts';
 import { operatorKey } from './operator-key.ts';
@@ -31,6 +32,13 @@ it('an operator with the same key is let in a month later; with another key, or 
   assert.equal(trainer?.host, 'digits-0a1b2-broker.team.svc:4222');
   assert.notEqual(trainer?.username, coordinator?.username);
   assert.notEqual(trainer?.password, coordinator?.password);
+  assert.deepEqual(
+    [coordinator?.username, trainer?.username],
+    [userName(job.metadata.uid, 'coordinator'), userName(job.metadata.uid, 'trainer')],
+  );
+  for (const part of [trainer?.password, coordinator?.password, '4222', '8222', '/data', '/certs/broker-key.pem']) {
+    assert.ok(part && stringData['nats.conf']?.includes(part), part);
+  }
   const otherJob = { ...job, metadata: { ...job.metadata, uid: 'another' } };
   for (const other of [
     await operatorAccess(job, aKey(2), new Date()),

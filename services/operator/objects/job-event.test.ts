@@ -67,3 +67,12 @@ it('the steps of an ordinary life are no warnings, unless a pod fails or nobody 
   for (const reason of ['Evaluating', 'Storing']) assert.deepEqual(eventFor({ reason }), {}, reason);
   assert.deepEqual([eventFor({ type: 'Degraded' }).type, eventFor({ status: 'Unknown' }).type], ['Warning', 'Warning']);
 });
+
+it('a condition is told again only with another reason', () => {
+  const statusWith = (state: string) => reconcile(someFacts({ says: { state } })).status;
+  const job = aJob({}, statusWith('Preparing'));
+  assert.deepEqual(
+    ['Preparing', 'Gathering'].map((state) => eventsOf(job, statusWith(state), new Date(0)).length),
+    [0, 1],
+  );
+});

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { aJob } from '../testing/some-facts.ts';
+import { brokerObjects } from './broker.ts';
 import { coordinatorAddress, coordinatorObjects, pausingTemplate } from './coordinator.ts';
 import { certificateKeys } from './credentials.ts';
 import type { Deployment } from './kubernetes.ts';
@@ -24,7 +25,12 @@ test('what the settings leave open has defaults, and what they name wrongly is r
   });
   const images = { image: 'a', trainerImage: 'b' };
   assert.deepEqual(settingsOf({ ...images, imagePullSecrets: ' x, ,y ' }, 'n').imagePullSecrets, ['x', 'y']);
-  const wrong = [{ image: 'a' }, { ...images, workspaceAccess: 'ReadOnlyMany' }, { ...images, podUsers: 'root' }];
+  const wrong = [
+    { image: 'a' },
+    { trainerImage: 'b' },
+    { ...images, workspaceAccess: 'ReadOnlyMany' },
+    { ...images, podUsers: 'root' },
+  ];
   for (const data of wrong) assert.throws(() => settingsOf(data, 'n'), { code: 'SetupMissing' });
 });
 
@@ -71,6 +77,7 @@ test('a coordinator finds its job, its workspace and the addresses on which it l
   const values = Object.fromEntries(container.env.map(({ name, value, valueFrom }) => [name, value ?? valueFrom]));
   const wanted = {
     THAW_JOB_FILE: '/job/job.yaml',
+    THAW_REPLACED: '1',
     THAW_JOB_UID: job.metadata.uid,
     THAW_SOURCES: '/workspace',
     THAW_OUT: '/workspace/jobs/team/digits',
@@ -188,4 +195,34 @@ test('only the claim that jobs share by default is made', () => {
 
 test('the files of a role have the names that `thaw certs` gives them', () => {
   assert.deepEqual(certificateKeys('trainer'), ['ca.pem', 'trainer.pem', 'trainer-key.pem']);
+});
+
+test('the job file of a coordinator is the whole job, and cannot be changed under it', () => {
+  const { job, config } = coordinatorOf();
+  const { immutable, data } = Object(config);
+  const { apiVersion, kind, spec } = job;
+  assert.deepEqual(
+    [immutable, parse(data['job.yaml'])],
+    [true, { apiVersion, kind, metadata: { name: 'digits' }, spec }],
+  );
+});
+
+test('Services lead to the ports of their own pods', () => {
+  const services = [brokerObjects, coordinatorObjects].map((objectsOf) => Object(objectsOf(aJob(), settings)[1]).spec);
+  assert.deepEqual(
+    services.map(({ selector, ports }) => [selector['thaw.dev/role'], ports]),
+    [
+      ['broker', [{ name: 'tls-nats', port: 4222 }]],
+      ['coordinator', [{ name: 'tls-grpc', port: 7000 }]],
+    ],
+  );
+});
+
+test("claims leave their class to the cluster unless one is set, and the workspace has the settings' access", () => {
+  const shared = { ...settings, workspaceAccess: 'ReadWriteMany' } as const;
+  const specs = [workspaceObjects, brokerObjects].map((objectsOf) => Object(objectsOf(aJob(), shared)[0]).spec);
+  assert.deepEqual(specs, [
+    { accessModes: ['ReadWriteMany'], resources: { requests: { storage: '100Gi' } } },
+    { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+  ]);
 });

@@ -9,6 +9,7 @@ const cases: readonly [what: string, base: unknown, over: unknown, expected: unk
   ['a map takes the place of null', { a: null }, { a: { b: 1 } }, { a: { b: 1 } }],
   ['a list without names is replaced', [{ key: 'a' }, null], [{ name: 'b' }], [{ name: 'b' }]],
   ['a list without names replaces', [{ name: 'a' }], [null], [null]],
+  ['maps without names are replaced', [{ key: 'a', effect: 'NoExecute' }], [{ key: 'b' }], [{ key: 'b' }]],
   [
     'named things are found by name, and new ones come last',
     { containers: [{ name: 'trainer', image: 'a' }, { name: 'other' }] },

@@ -33,3 +33,79 @@ it('the pods that mount a workspace have its label, and no others', () => {
   assert.deepEqual(claims({ trainers: { ...trainers, cache: { shared: 'file:team' } } }), [undefined, 'thaw', 'thaw']);
   assert.deepEqual(templates({ workspace: { pvc: 'own' } })[1]?.spec?.affinity, besideWorkspace('own'));
 });
+
+it('each role has its image, its program, its ports, its folders and its time to end', () => {
+  const shown = templates({}).map(({ spec }) => {
+    const [{ image, command, ports = [], volumeMounts = [], readinessProbe } = assert.fail('no container')] =
+      spec?.containers ?? [];
+    return {
+      runs: `${image}: ${command?.join(' ')}`,
+      ports: ports.map(({ name, containerPort }) => `${name} ${containerPort}`),
+      mounts: volumeMounts.map(({ name, mountPath, readOnly }) => `${name} ${readOnly ? 'ro' : 'rw'} ${mountPath}`),
+      ready: `${readinessProbe?.httpGet?.port}${readinessProbe?.httpGet?.path}`,
+      graceSeconds: spec?.terminationGracePeriodSeconds,
+    };
+  });
+  assert.deepEqual(shown, [
+    {
+      runs: 'thaw: nats-server -c /config/nats.conf',
+      ports: ['nats 4222'],
+      mounts: ['tmp rw /tmp', 'data rw /data', 'certificates ro /certs', 'config ro /config'],
+      ready: '8222/healthz',
+      graceSeconds: 10,
+    },
+    {
+      runs: 'thaw: thaw-coordinator',
+      ports: ['grpc 7000', 'metrics 9464'],
+      mounts: ['tmp rw /tmp', 'workspace rw /workspace', 'job ro /job', 'certificates ro /certs'],
+      ready: '9464/ready',
+      graceSeconds: 10,
+    },
+    {
+      runs: 'thaw-trainer: thaw-trainer',
+      ports: ['blobs 7002', 'metrics 9464'],
+      mounts: ['tmp rw /tmp', 'cache rw /cache', 'certificates ro /certs'],
+      ready: '9464/ready',
+      graceSeconds: 30,
+    },
+  ]);
+});
+
+it("each role sees its own key alone, and the job's claim where it needs that", () => {
+  const sources = templates({
+    workspace: { pvc: 'own' },
+    trainers: { ...trainers, cache: { shared: 'file:team' } },
+  }).map(({ spec }) =>
+    spec?.volumes?.flatMap(
+      ({ secret, configMap, persistentVolumeClaim: claim }) =>
+        secret?.items?.at(-1)?.key ?? configMap?.name ?? claim?.claimName ?? [],
+    ),
+  );
+  assert.deepEqual(sources, [
+    ['digits-0a1b2-broker', 'broker-key.pem', 'nats.conf'],
+    ['own', 'digits-0a1b2-job', 'coordinator-key.pem'],
+    ['trainer-key.pem', 'own'],
+  ]);
+});
+
+it('the account and the variables of a role reach its pod, and those of the coordinator no broker', () => {
+  const fields = (name: string) => ({ serviceAccountName: name, envFrom: [{ secretRef: { name } }] });
+  const [, ...others] = templates({ coordinator: fields('reader'), trainers: { ...trainers, ...fields('sharer') } });
+  assert.deepEqual(
+    others.map(({ spec }) => ({ serviceAccountName: spec?.serviceAccountName, envFrom: spec?.containers[0]?.envFrom })),
+    [fields('reader'), fields('sharer')],
+  );
+  assert.equal(templates({ coordinator: fields('reader') })[0]?.spec?.containers[0]?.envFrom, undefined);
+});
+
+it('every pod has the users of the settings, and only trainers may be evicted by the autoscaler', () => {
+  const users = (podUsers: 'thaw' | 'cluster') =>
+    workloadOf(aJob(), { ...settings, podUsers }, null).spec.podSets.map(
+      ({ template }) => Object(template.spec).securityContext.runAsUser,
+    );
+  assert.deepEqual([users('thaw'), users('cluster')], [Array(3).fill(65_532), Array(3).fill(undefined)]);
+  assert.deepEqual(
+    templates({}).map(({ metadata }) => metadata?.annotations),
+    [undefined, undefined, { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' }],
+  );
+});

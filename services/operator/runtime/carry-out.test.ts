@@ -39,3 +39,11 @@ it('the template of a role that has pods stays, because a change would replace t
   const expected = { pools: [undefined, undefined], overrides: '', processors: aJob().spec.trainers.threads };
   assert.deepEqual(await podsAfterLook({ trainer: 1 }), expected);
 });
+
+it('nothing is written for a job that has the pods it should', async () => {
+  const api = new ApiServer();
+  await makeObjects(api, aJob(), { settings: settingsOf({ image: 'a', trainerImage: 'b' }, 'n'), key: someKey });
+  api.writes.length = 0;
+  await carryOut(someFacts(), reconcile(someFacts()), { api } as never);
+  assert.deepEqual(api.writes, []);
+});

@@ -5,6 +5,7 @@ import type { KubernetesApi } from '../adapters/kubernetes-api.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
 import { operatorKey } from '../objects/operator-key.ts';
 import { settingsOf } from '../objects/settings.ts';
+import { ApiServer } from '../testing/api-server.ts';
 import { aJob, startedAt } from '../testing/some-facts.ts';
 import { makeObjects, writeCredentials } from './job-objects.ts';
 
@@ -30,4 +31,20 @@ it('the Deployments of a job say from which key its credentials come', async () 
     marked.map(({ kind }) => kind),
     ['Deployment', 'Deployment', 'Deployment'],
   );
+});
+
+it('a job gets its policies before any pod, and all its pods pull with the Secrets of the settings', async () => {
+  const api = new ApiServer();
+  const settings = settingsOf({ image: 'a', trainerImage: 'b', imagePullSecrets: 'registry' }, 'thaw-system');
+  await makeObjects(api, aJob(), { settings, key });
+  assert.deepEqual(
+    api.writes.map((write) => write.replace('create ', '')),
+    [
+      ...Array(3).fill('NetworkPolicy'),
+      ...['PersistentVolumeClaim', 'Service', 'Deployment broker'],
+      ...['ConfigMap', 'Service', 'Deployment coordinator', 'Deployment trainer'],
+    ],
+  );
+  const secrets = api.all('Deployment').map((one) => Object(one).spec.template.spec.imagePullSecrets);
+  assert.deepEqual(secrets, Array(3).fill([{ name: 'registry' }]));
 });

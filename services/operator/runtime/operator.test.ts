@@ -225,6 +225,7 @@ for (const [what, fail, reason] of [
     api.change(job, { metadata: inQueue });
     await start({ settings: async () => fail() });
     assert.equal(current()?.status?.reason, reason);
+    if (reason) assert.match(current()?.status?.conditions[0]?.message ?? '', /image: found ""/);
     const isReadAgain = api.reads.some((path) => path.includes('/finetunejobs/'));
     assert.equal(isReadAgain, what.includes('conflict'));
   });
@@ -258,4 +259,15 @@ it('a job that repeats has a run in place of pods, and shows at once how that st
   assert.match(run?.metadata.name ?? '', /^nightly-\d{6}-\d{6}$/);
   assert.deepEqual([others, api.all('Deployment'), api.all('Workload').length], [[], [], 1]);
   assert.deepEqual([current()?.status?.state, current()?.status?.repeat?.lastRun], ['Queued', run?.metadata.name]);
+});
+
+it('a job neither counts the pods of another one nor takes its Deployments for its own', async (context) => {
+  const { api, job, start, current } = await aCluster(context, { suspend: true });
+  const other = { ...job, metadata: { ...job.metadata, name: 'other', uid: 'another' } };
+  await makeObjects(api, other, { settings, key: someKey });
+  for (const one of api.all('Deployment')) api.change(one, { spec: { replicas: 1 } });
+  api.put(aPod(other, 'trainer'));
+  api.writes.length = 0;
+  await start();
+  assert.deepEqual([current()?.status?.state, api.writes], ['Suspended', ['replace FineTuneJob/status']]);
 });

@@ -107,3 +107,12 @@ test('objects have paths by their kind, in a namespace, in all, or in the cluste
   assert.equal(pathOf('Deployment', 'team'), '/apis/apps/v1/namespaces/team/deployments');
   assert.throws(() => pathOf('Node', null), /no kind Node/);
 });
+
+test('a refusal leaves the rest of a status alone, and the time since when the job has not run', async () => {
+  const { written, writer } = aWriter();
+  const before = statusOf(someFacts({ says: { state: 'Gathering' } }), null);
+  await writer.refused(aJob({}, before), { reason: 'Forbidden', message: 'no' }, new Date(0));
+  const [running, ...others] = before.conditions;
+  const conditions = [{ ...running, reason: 'Forbidden', message: 'no' }, ...others];
+  assert.deepEqual(written, [{ ...before, reason: 'Forbidden', conditions }]);
+});

@@ -123,7 +123,7 @@ it('a refused trial is tried again after two seconds, and then the refusal is no
 });
 
 it('an event tells that a sweep runs, and none that its trial waits', async (context) => {
-  const { api } = aCluster(context);
+  const { api, status } = aCluster(context);
   const told = () => api.all<KubernetesObject & { reason: string }>('Event').map(({ reason }) => reason);
   await api.until(() => api.all('FineTuneJob').length > 0);
   await settled();
@@ -132,6 +132,7 @@ it('an event tells that a sweep runs, and none that its trial waits', async (con
   api.change(api.all('FineTuneJob')[0] as HeldJob, { status: { state: 'Training', conditions: [running] } });
   await settled();
   assert.deepEqual(told(), ['Training']);
+  assert.equal(status()?.startTime, new Date(startedAt).toISOString());
 });
 
 it('a sweep that is cancelled cancels the job of its trial', async (context) => {
@@ -189,4 +190,18 @@ it('a sweep is read once for each version of it', async () => {
   const [first, again, next] = await Promise.all([1, 1, 2].map((generation) => reader.read(version(generation))));
   reader.forget(metadata.uid);
   assert.deepEqual([again === first, next === first, (await reader.read(version(2))) === next], [true, false, false]);
+});
+
+it('halving is refused on a cluster where a stage counts steps, and an error has no line of a file', async () => {
+  const said = async (spec: object) =>
+    Object(await sweepReader().read(overlaid(example, { metadata, spec }) as HeldSweep)).message;
+  const stages = [
+    { name: 'head', trainable: ['head/**'], epochs: 1 },
+    { name: 'blocks', trainable: ['head/**', 'last(1)'], epochs: null, steps: 5 },
+  ];
+  assert.match(
+    await said({ job: { train: { schedule: { stages } } } }),
+    /found a stage with `steps`; expected `epochs`/,
+  );
+  assert.match(await said({ atOnce: 0 }), /^spec\.atOnce: /);
 });

@@ -98,3 +98,12 @@ it('a job is foreign while any Deployment lacks the mark, also one without a coo
   await one.finish(job);
   assert.equal(one.isForeign(job), false);
 });
+
+it('a job whose Deployments are gone is lost to nobody', async () => {
+  const { operator, held } = aCluster();
+  const one = operator('one');
+  await one.begin(job);
+  assert.equal(one.isLost(job), false);
+  held.clear();
+  assert.equal(one.isLost(job), false);
+});

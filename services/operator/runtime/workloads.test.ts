@@ -8,7 +8,7 @@ import { mirror } from '../adapters/mirror.ts';
 import { pathOf } from '../adapters/resource-paths.ts';
 import type { QueueStep } from '../core/queue.ts';
 import { settingsOf } from '../objects/settings.ts';
-import type { Workload } from '../objects/workload.ts';
+import { type Workload, workloadOf } from '../objects/workload.ts';
 import { ApiServer, settled } from '../testing/api-server.ts';
 import { aJob, startedAt } from '../testing/some-facts.ts';
 import { kueueWorkloads } from './workloads.ts';
@@ -145,4 +145,13 @@ it('pods are sent to the nodes of their own flavors, while the job is admitted a
   api.change(first as Workload, { metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } });
   await settled();
   assert.equal((await workloads.facts(queued))?.workload, null);
+});
+
+it('an operator that begins knows the Workload of a job at its first look', async (context) => {
+  const { api, workloads } = aKueue(context);
+  api.put({ ...workloadOf(queued, settingsOf({ image: 'a', trainerImage: 'b' }, 'n'), null), status: admitted });
+  const get = api.get.bind(api);
+  // The list comes later than the answer that there is Kueue.
+  context.mock.method(api, 'get', (path: string) => settled().then(() => get(path)));
+  assert.equal((await workloads.facts(queued))?.workload?.state, 'admitted');
 });

@@ -125,6 +125,8 @@ it('begins one run for each time that it is asked to', () => {
   assert.equal(nights.look('01T14:00:00').begin, 'digits-260101-140000');
   nights.succeed(false);
   assert.equal(nights.look('01T15:00:00').begin, null);
+  nights.change({}, { annotations: {} });
+  assert.equal(nights.look('01T16:00:00').begin, null, 'taking the annotation away asks for nothing');
 });
 
 it('passes a change on to the run under way, and leaves it alone otherwise', () => {
@@ -156,8 +158,9 @@ it('ends for good when it is cancelled, after its run', () => {
   nights.say({ state: 'Cancelled', message: 'enough' });
   assert.equal(nights.look('01T12:01:00').status.state, 'Cancelled');
   nights.change({}, { annotations: {} });
-  const later = nights.look('03T12:00:00');
-  assert.deepEqual([later.begin, later.status.state], [null, 'Cancelled']);
+  const { begin, status: later } = nights.look('03T12:00:00');
+  assert.deepEqual([begin, later.state, later.completionTime], [null, 'Cancelled', '2026-01-01T12:01:00Z']);
+  assert.equal(conditionText(later, 'Failed'), 'True Cancelled: enough');
 });
 
 for (const [what, repeat, metadata, message] of [
@@ -270,4 +273,39 @@ it('shows no result of one run when another one is served', () => {
   nights.say({ state: 'Succeeded', serving: { isServed: false, reason: 'worse', before: 'digits-251231-010000' } });
   const { repeat, result } = nights.look('02T02:00:00').status;
   assert.deepEqual([repeat?.served, result], ['digits-251231-010000', undefined]);
+});
+
+it('records when a run begins, and no next time or end while it is under way', () => {
+  const nights = new Nights();
+  const { conditions: _conditions, ...status } = nights.look('01T12:00:00').status;
+  const selector = `thaw.dev/job-uid=${nights.job.metadata.uid},thaw.dev/role=trainer`;
+  assert.deepEqual(status, {
+    observedGeneration: 3,
+    state: 'Pending',
+    trainers: { replicas: 0, ready: 0, readyOfWanted: '0/0', selector },
+    repeat: { isUnderWay: true, lastRun: 'digits-260101-120000', lastRunTime: '2026-01-01T12:00:00Z' },
+  });
+  nights.say({ trainersReady: 1 });
+  const { reason, progress, repeat } = nights.look('01T12:01:00').status;
+  assert.deepEqual([reason, progress?.step, repeat?.lastEnd], ['TrainersStarting', 40, undefined]);
+});
+
+it('keeps a request for a run that comes while it is suspended', () => {
+  const nights = afterFirstNight();
+  nights.change({ suspend: true }, { annotations: { 'thaw.dev/run-now': 'a' } });
+  nights.look('01T14:00:00');
+  nights.change({ suspend: false });
+  assert.equal(nights.look('01T15:00:00').begin, 'digits-260101-150000');
+});
+
+it('begins no run when it is cancelled between two', () => {
+  const nights = afterFirstNight();
+  nights.change({}, { annotations: { 'thaw.dev/cancelled': '' } });
+  const { begin, status } = nights.look('03T12:00:00');
+  assert.deepEqual([begin, status.state], [null, 'Cancelled']);
+});
+
+it('leaves its runs the place for features that its user has named', () => {
+  const job = aJob({ trainers: { ...aJob().spec.trainers, cache: { shared: 's3://team/features' } } });
+  assert.equal(repeatedRun(job, 'run').spec.trainers.cache?.shared, 's3://team/features');
 });

@@ -380,3 +380,41 @@ describe('a sweep of two trials', () => {
     assert.equal(cluster.jobs.get('rates-2')?.metadata.annotations?.[annotations.cancelled], 'its sweep is over');
   });
 });
+
+describe('the jobs of a sweep', () => {
+  it('are left alone while they have what they should', async () => {
+    const cluster = new Cluster(aSweep(two));
+    await cluster.look();
+    const { status, changes } = await cluster.look();
+    assert.deepEqual(changes, []);
+    assert.deepEqual(Object.keys(status).toSorted(), [
+      'begunWith',
+      'conditions',
+      'observedGeneration',
+      'reason',
+      'state',
+      'training',
+      'trials',
+      'tried',
+    ]);
+    assert.deepEqual(
+      [status.observedGeneration, conditionText(status, 'Suspended')],
+      [3, 'False NotAsked: spec.suspend is false'],
+    );
+  });
+
+  it('all end when it is cancelled during the test of the best one, and no other job does', async () => {
+    const cluster = new Cluster(aSweep(two));
+    while ((await cluster.look()).status.winner === undefined) cluster.train();
+    cluster.train();
+    cluster.jobs.set('digits', aJob());
+    const { metadata } = cluster.sweep;
+    cluster.sweep = { ...cluster.sweep, metadata: { ...metadata, annotations: { [annotations.cancelled]: '' } } };
+    const { status } = await cluster.look();
+    assert.deepEqual(cluster.states(), { 'rates-1': 'Cancelled', 'rates-2': 'Cancelled', digits: 'none' });
+    assert.deepEqual(
+      [status.training, conditionText(status, 'Running'), conditionText(status, 'Suspended')],
+      [0, 'False Cancelled: the sweep is over', 'False Over: the sweep is over'],
+    );
+  });
+});

@@ -80,3 +80,18 @@ test('a trial that is tested is compared by its last validation, and fails witho
   });
   assert.equal(after({}).failure, 'it has no validation figures');
 });
+
+test('a trial pauses to be compared by the figure of its sweep, and the record of a grid has no places', () => {
+  assert.equal(pauseText(plan, { stage: 1, epochs: 3 }), '{"stage":1,"epochs":3,"comparedBy":"accuracy"}');
+  const record = { number: 2, state: 'running', settings: 'seed 7, l2 0.5', standings: [] };
+  assert.deepEqual(recordOf({ ...trial, places: {} }), record);
+});
+
+test('the trials of a grid take its values in their order', () => {
+  const grid = text.replace(/ {2}search.*\n {2}trials.*\n/, '').replace(/ {4}train\.l2.*\n/, '');
+  const ofGrid = sweepPlan(parseSweep({ text: grid, fileName: 'rates.yaml', named: null, set: [] }), shape);
+  const seeds = [1, 2, 4].map(
+    (number) => trialOf(ofGrid, { number, state: 'running', settings: '', standings: [] }).settings['train.seed'],
+  );
+  assert.deepEqual(seeds, [5, 6, 8]);
+});

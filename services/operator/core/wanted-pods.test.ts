@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { annotations } from '@thaw/common/cluster/names.ts';
+import { aJob, annotated, aPod, type SomeFacts, someFacts } from '../testing/some-facts.ts';
+import { reconcile } from './reconcile.ts';
+import { wantedPods } from './wanted-pods.ts';
+
+const withTrainers = (replicas: number) => aJob({ trainers: { ...aJob().spec.trainers, replicas } });
+const cancelled = annotated({ [annotations.cancelled]: 'enough' });
+
+for (const [what, job] of [
+  ['scaled', withTrainers(4)],
+  ['suspended', aJob({ suspend: true })],
+  ['cancelled', cancelled],
+] as const) {
+  it(`a job that is ${what} keeps its pods while its coordinator is away, and nothing is asked`, () => {
+    const facts = someFacts({ job });
+    const wanted = wantedPods({ ...facts, coordinator: { ...facts.coordinator, isReachable: false } }, null);
+    assert.deepEqual(wanted, { replicas: { broker: 1, coordinator: 1, trainer: 2 }, ask: null });
+  });
+}
+
+it('a pod that is not ready stays until the coordinator has the lower number, and counts no more trainers', () => {
+  const pods = [aPod('trainer'), aPod('trainer', { isReady: false })];
+  const trainers = (trainersAsked: number, trainersReady: number) =>
+    wantedPods(someFacts({ job: withTrainers(1), pods, says: { trainersAsked, trainersReady } }), null).replicas
+      .trainer;
+  assert.deepEqual([trainers(2, 1), trainers(1, 2), trainers(1, 1)], [2, 2, 1]);
+});
+
+it('trainers that have no pod are waited for, unless a quota refuses them', () => {
+  const starting = aPod('trainer', { isReady: false, problem: { reason: 'Unschedulable', message: 'earlier' } });
+  const facts = someFacts({ job: withTrainers(5), pods: [starting, starting, starting], says: { state: 'Gathering' } });
+  const refusal = { reason: 'QuotaExceeded', message: '' };
+  const refused = { ...facts, deployments: new Map(facts.deployments).set('trainer', { replicas: 5, refusal }) };
+  assert.deepEqual(
+    [facts, refused].map((one) => wantedPods(one, null).ask),
+    [5, 3].map((replicas) => ({ kind: 'scale', replicas })),
+  );
+});
+
+it('a suspended job whose coordinator is gone waits for nobody to store its state', () => {
+  const job = aJob({ suspend: true }, reconcile(someFacts()).status);
+  const facts = someFacts({ job, pods: [aPod('broker')], says: null, replicas: { coordinator: 0, trainer: 0 } });
+  assert.equal(wantedPods(facts, null).replicas.broker, 0);
+});
+
+it('a job that is over gets no objects, workspace or trainers, and is not done while pods are wanted', () => {
+  const job = aJob({ trainers: { ...aJob().spec.trainers, autoscale: {} } });
+  const says = { state: 'Succeeded', advice: { trainers: 6, savedSeconds: 600, limit: 'decoding' } };
+  const pods = [aPod('broker'), aPod('coordinator', { awaitsWorkspace: true })];
+  const { needsObjects, needsWorkspace, rescale } = reconcile(someFacts({ job, says, pods }));
+  assert.deepEqual([needsObjects, needsWorkspace, rescale], [false, false, null]);
+  assert.equal(reconcile(someFacts({ says, pods: [] })).isDone, false);
+});
+
+it('a cancelled job gets no workspace, and one without a time to live stays for ever', () => {
+  const pods = [aPod('broker'), aPod('coordinator', { awaitsWorkspace: true })];
+  assert.equal(reconcile(someFacts({ job: cancelled, pods })).needsWorkspace, false);
+  const { status } = reconcile(someFacts({ says: { state: 'Succeeded' } }));
+  const years: SomeFacts = { job: aJob({}, status), pods: [], says: null, now: Date.UTC(2030, 0) };
+  const { isDone, isExpired } = reconcile(someFacts(years));
+  assert.deepEqual([isDone, isExpired], [true, false]);
+});
