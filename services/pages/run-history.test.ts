@@ -71,3 +71,8 @@ it('puts kept and logged epochs in order, with what is left of the old task and 
     ],
   );
 });
+
+it('says the same of an epoch from its record as from its events', () => {
+  const [recorded] = runHistory(report.stages, new Map()).epochs;
+  assert.deepEqual(loggedEpochs(log).get(recorded?.epoch ?? -1), recorded);
+});

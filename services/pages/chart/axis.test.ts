@@ -27,6 +27,7 @@ it('covers its values with a few round ticks', () => {
 const axes: readonly (readonly [values: readonly number[], ticks: readonly number[]])[] = [
   [[0, 1], [0, 0.2, 0.4, 0.6, 0.8, 1]],
   [[0.44, 0.99], [0.4, 0.6, 0.8, 1]],
+  [[4, 4], [3, 3.5, 4, 4.5, 5]],
   [[0.001, 0.003], [0.001, 0.0015, 0.002, 0.0025, 0.003]],
   [[Number.NaN, Number.POSITIVE_INFINITY, 2, 4], [2, 2.5, 3, 3.5, 4]],
 ]; // biome-ignore format: a table

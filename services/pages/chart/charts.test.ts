@@ -4,6 +4,7 @@ import { chartsFrame, epochCharts, oldTaskFigure } from '../epoch-charts.ts';
 import type { Markup } from '../markup.ts';
 import type { EpochFigures } from '../run-history.ts';
 import { dotChart } from './dot-chart.ts';
+import { heatTable } from './heat-table.ts';
 import { lineChart } from './line-chart.ts';
 import { reliabilityChart } from './reliability-chart.ts';
 import { stackedBars } from './stacked-bars.ts';
@@ -244,4 +245,81 @@ test('the second chart shows the main metric of the newest validation, and train
   assert.deepEqual(between({ validation: null, accuracy: undefined }, { validation: null }), [
     'Accuracy: training: from 25 % in epoch 2 to 25 % in epoch 2. validation: nothing.',
   ]);
+});
+
+test('names of stages stand above the lines, and those of the axes beside and below them', () => {
+  const series = [
+    {
+      name: 'loss',
+      style: 1,
+      points: [
+        { x: 0, y: 0 },
+        { x: 1, y: 1 },
+      ],
+      highlights: [1],
+    },
+  ] as const;
+  const chart = lineChart({ ...frame, series, bands: [{ name: 'head', from: 0, to: 1 }], mark: null, yText: String });
+  // The lines have the room from 50 to 388 across, and from 214 up to 30.
+  assert.deepEqual(shapes(chart, 'rect', 'y', 'height'), [[10, 204]]);
+  const places = shapes(chart, 'text', 'x', 'y').map(String);
+  assert.deepEqual(
+    [...places.slice(0, 2), ...places.slice(-3)],
+    ['219,23', '44,218', '134.5,230', '303.5,230', '219,246'],
+  );
+  assert.deepEqual(chart.text.match(/(?<=<circle class=")[^"]*/g), ['dot line-1', 'best line-1']);
+});
+
+test('dots keep a twentieth of their range from both ends, and the best one stands out', () => {
+  const chart = (...xs: number[]) => {
+    const dots = xs.map((x) => ({ x, y: x, title: '', isBest: x === 30 }));
+    return dotChart({ ...frame, dots, columns: null, yText: String });
+  };
+  // From 56 to 388 are 22 twentieths.
+  const two = chart(10, 30);
+  assert.deepEqual(shapes(two, 'circle', 'cx', 'r'), [
+    [71.1, 4],
+    [372.9, 5],
+  ]);
+  assert.deepEqual(two.text.match(/(?<=<circle class=")[^"]*/g), ['soft-1', 'best line-2']);
+  assert.deepEqual(shapes(two, 'text', 'x', 'y')[0], [50, 194]);
+  assert.match(two.text, /x="71\.1" y="206" text-anchor="start">10<.*x="372\.9" y="206" text-anchor="end">30</);
+  assert.deepEqual(shapes(chart(10), 'circle', 'cx'), [[222]]);
+});
+
+test('a cell of a matrix tells its share of its row, and long names of columns stand upright', () => {
+  const table = (...names: string[]) =>
+    heatTable({
+      caption: '',
+      rowTitle: '',
+      columnTitle: '',
+      names,
+      counts: [
+        [3, 1],
+        [0, 2],
+      ],
+    }).text;
+  assert.deepEqual(
+    [...table('cat', 'dog').matchAll(/<td class="(\S+)" title="(.*?)"/g)].map(([, kind, title]) => `${kind}: ${title}`),
+    [
+      'hit-7: 3 of 4 of cat taken for cat',
+      'miss-5: 1 of 4 of cat taken for dog',
+      'nil: 0 of 2 of dog taken for cat',
+      'hit-9: 2 of 2 of dog taken for dog',
+    ],
+  );
+  assert.deepEqual(
+    [table('cat', 'lion'), table('cat', 'tiger')].map((text) => text.includes('"heat long"')),
+    [false, true],
+  );
+});
+
+test('a run that is under way has no mark, and no background for a stage that has not begun', () => {
+  const run = {
+    epochs: [anEpoch(0, 0)],
+    stages: ['head', 'all'].map((name) => ({ name, bestEpoch: null })),
+    chosenEpoch: null,
+  };
+  assert.deepEqual(chartsFrame(run), { bands: [{ name: 'head', from: 1, to: 1 }], mark: null });
+  assert.doesNotMatch(epochCharts(run).legend.text, /exported/);
 });

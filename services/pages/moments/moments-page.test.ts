@@ -42,6 +42,7 @@ it('gives its script a track for each class and a table that can be sorted, and 
   ];
   const page = momentsPage('sports', [{ video: video('a b.mp4', 'in/#1.mp4'), moments }]);
   assert.deepEqual(all(page, /<b title="(.*?)"/g), ['lap 9', 'lap 10']);
+  assert.deepEqual(all(page, /class="lane (.*?)"/g), ['stripe-1', 'stripe-2']);
   assert.deepEqual(all(page, /class="word" data-value="(\d)"/g), ['1', '0']);
   assert.deepEqual(all(page, /scope="col" class="number">(\w+)/g), ['Start', 'End', 'Score']);
   assert.match(

@@ -144,6 +144,19 @@ for (const [what, given, figures, reason] of [
   ['a small loss that falls by a tenth', ofAll, falling(0.1, 0.09), /^the last epoch was still better/],
   ['a large loss that falls by a hundredth', ofAll, falling(10, 9.9), null],
   ['a stage whose length is in steps', inSteps, falling(2, 1), null],
+  [
+    'a best epoch that is not the last',
+    ofAll,
+    trained(
+      [
+        [0.5, 1, 0.5],
+        [0.5, 2, 0.5],
+        [0.5, 3, 0.5],
+      ],
+      1,
+    ),
+    null,
+  ],
   ['a head with an error, of which less is better', ofHead, level(0, { perplexity: 20 }), /^only the new head/],
   ['a head that is wrong once in two hundred', ofHead, level(0.995), /^only the new head/],
   ['a head on long videos', { ...ofHead, task: 'actionDetection' }, level(0.8), null],

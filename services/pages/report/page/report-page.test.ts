@@ -9,6 +9,7 @@ import { objectiveOf } from '@thaw/common/tasks.ts';
 import { noFeatureGain } from '@thaw/coordinator/core/stages/feature-gain.ts';
 import { someData, someTest } from '@thaw/coordinator/testing/some-page-data.ts';
 import { heatClass } from '../../chart/heat-table.ts';
+import { sortScript } from '../../sort-script.ts';
 import type { PageData } from './page-data.ts';
 import { reportPage } from './report-page.ts';
 import { wilsonInterval } from './section/summary.ts';
@@ -139,6 +140,7 @@ describe('the page', () => {
     assert.ok(places.length === 5 && places.every((x) => x > plotLeft), `${places}: beside the axis' numbers`);
     assert.match(section, /text-anchor="middle">0<\/text>/);
     assert.match(section, /old task: from 90 % in epoch 0 to 80 % in epoch 4/);
+    assert.match(section, /tested and exported \(epoch 4\)/);
     assert.match(section, /<td class="number">60\.0 %<\/td><td class="number">30\.0<\/td>/);
   });
 
@@ -205,6 +207,7 @@ describe('the page', () => {
       [2, false, true],
     ]);
     assert.match(withReused(1), /in 4 epochs, 8 of them reused/);
+    assert.deepEqual(withReused(1).match(/(?<=<dt>)time( then)?(?=<\/dt><dd>\d)/g), ['time then', 'time']);
   });
 
   const brought = [
@@ -293,6 +296,8 @@ describe('look-alikes', () => {
     assert.match(text, /2 pictures of the test set and 0 of the validation set look like one of an earlier set/);
     assert.match(text, /9 of 100 in train, 2 of 20 in validation, 3 of 20 in test\. The 1 most alike are shown\./);
     assert.match(text, /99\.73 % alike.*test: cat\/1\.png.*train: cat\/7\.png/s);
+    const all = { ...someData({ report: { nearDuplicates } }), lookAlikes: Array(2).fill([gone, gone]) };
+    assert.doesNotMatch(textOf(all), /most alike are shown/);
   });
 
   it('that are none, or that nobody looked for, are said to be so', () => {
@@ -326,4 +331,20 @@ it('shows how a language model wrote a text on before training, and writes it on
     /<blockquote><b>Dear &lt;Ann&gt;,<\/b> the the<\/blockquote>.*<b>Dear &lt;Ann&gt;,<\/b> thank you</s,
   );
   assert.match(page, /test perplexity<\/dt><dd><b>18\.20?<\/b><span>33\.10? before training/);
+  assert.match(page, /The beginnings are of texts of the test set/);
+});
+
+it('lets long tables be sorted, their numbers as numbers and by the values behind them', () => {
+  const { perClass = [], ...figures } = someTest(Array.from({ length: 21 }, (_, i) => `c${i}`));
+  const counted = perClass.map((one) => ({ ...one, samples: { train: 7000, validation: 9, test: 8 } }));
+  const badSamples = {
+    counts: { train: 1, validation: 0, test: 0 },
+    listed: [{ split: 'train', id: 'a', reason: 'torn' }],
+  } as const;
+  const page = reportPage(someData({ test: { ...figures, perClass: counted }, report: { badSamples } }));
+  const sortable = [...page.matchAll(/<table class="sortable">.*?<\/thead>/gs)].map(([head]) =>
+    [...head.matchAll(/class="number">([^<]*)/g)].map(([, title]) => title),
+  );
+  assert.deepEqual(sortable, [['samples', 'of its class'], ['precision', 'recall', 'F1', 'samples', 'trained on'], []]);
+  assert.ok(page.includes('data-value="7000"') && page.includes(`<script>${sortScript}</script>`));
 });

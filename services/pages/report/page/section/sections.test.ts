@@ -185,6 +185,14 @@ test('the code of the model card reads pictures as the model was trained', () =>
   assert.match(all, /\.softmax\(-1\)\[0\]/);
   assert.match(code([], ['timm'], 'sigmoid'), /\.sigmoid\(\)\[0\]/);
   assert.equal(code(['onnx'], ['onnx']), '');
+  assert.doesNotMatch(code([], ['tfjs']), /Python/);
+  assert.ok(all.includes('pixels.mul(0.5).sub([1, 2, 3]).div([4, 5, 6])'));
+  const inOrder = pictureCode({ ...settings, channelOrder: 'rgb' } as never, {
+    written: [],
+    possible: ['keras', 'tfjs'],
+    ending: 'softmax',
+  });
+  assert.doesNotMatch(inOrder.join(), /::-1|reverse/);
 });
 
 test('the table of calibration has a row for each cell, and errors that cancel out are not called a fit', () => {
@@ -359,4 +367,56 @@ test('a class without test samples is sorted as zero, and a class is mostly take
   const section = testResultsSection(data({}, { perClass, confusedPairs }));
   assert.doesNotMatch(JSON.stringify(section.body), /NaN/);
   assert.match(wordsOf(section), / no – – – 0 c5 \(5\)$/);
+});
+
+test('samples that are missing and those that cannot be read are told each without the others', () => {
+  const missing = badSamplesSection(data({ missingSamples: { count: 1, listed: ['b.png'] } }));
+  assert.equal(missing.title, 'Samples left out');
+  assert.match(wordsOf(missing), /^1 listed sample not there, .* of a set\. Samples left out sample set reason/);
+  const badSamples = {
+    counts: { train: 1, validation: 0, test: 0 },
+    listed: [{ split: 'train', id: 'a', reason: 'torn' }],
+  } as const;
+  assert.match(
+    wordsOf(badSamplesSection(data({ badSamples }))),
+    /in test\. The job allows 1 % of a set\. Unreadable samples/,
+  );
+  const both = data({ badSamples, missingSamples: { count: 1, listed: ['b.png'] } });
+  assert.match(wordsOf(badSamplesSection(both)), /^1 sample left out.* of a set\. Samples left out/);
+});
+
+test('mistakes in numbers, in texts and in regions are introduced and shown each in their way', () => {
+  const { accuracy: _accuracy, ...figures } = usual.report.test;
+  const section = (mistake: object) => {
+    const report = { ...usual.report, test: { ...figures, worstMistakes: [{ id: 'a', ...mistake }] } };
+    return mistakesSection({ ...usual, report, thumbnails: [{ kind: 'none', reason: 'gone' }] });
+  };
+  assert.match(
+    wordsOf(section({ truth: '3', prediction: '7' })),
+    /^The answers that were furthest off: .* 3 taken for 7 a 1 picture could not be shown/,
+  );
+  assert.match(wordsOf(section({ figures: { perplexity: 9 } })), /^The pictures that the model foretold worst/);
+  assert.match(JSON.stringify(section({ prediction: '1 missed' }).body), /mistakes large.*<p>1 missed<\/p>/);
+});
+
+test('epochs without figures are counted at the top, and their time as the rest of their stage', () => {
+  const epochs = usual.history.epochs.map((one, i) => (i === 0 ? { ...one, parts: null } : one));
+  const shown = { ...usual, history: { epochs, epochsMissing: 2 } };
+  assert.match(summaryHeader(shown).text, /in 6 epochs/);
+  assert.match(wordsOf(stagesSection(shown)), /slowest trainer\. 3 epochs did not say and count as the rest/);
+  assert.doesNotMatch(wordsOf(stagesSection(usual)), /did not say/);
+});
+
+test('a task without accuracy has no column for it, and no interval', () => {
+  const epochs = usual.history.epochs.map(({ accuracy: _accuracy, ...one }) => one);
+  assert.doesNotMatch(wordsOf(curvesSection({ ...usual, history: { epochs, epochsMissing: 0 } })), /training accuracy/);
+  const { accuracy: _accuracy, ...figures } = usual.report.test;
+  assert.doesNotMatch(summaryHeader({ ...usual, report: { ...usual.report, test: figures } }).text, /Wilson/);
+});
+
+test('a cache that has read as much as it has computed is shown', () => {
+  for (const read of [{ fromMemory: 5 }, { fromDisk: 5 }]) {
+    const featureCache = { ...noFeatureGain, computed: 5, ...read };
+    assert.match(wordsOf(featureCacheSection(data({ featureCache }))), /computed 5 samples/);
+  }
 });
