@@ -36,6 +36,8 @@ test('no block is named for long videos, beside adapters, or beyond the first on
   assert.deepEqual(nextBlocks(planned), ['head/**', 'last(2)']);
   assert.equal(nextBlocks({ ...planned, job: { ...job, task: 'actionDetection' } }), null);
   assert.equal(nextBlocks({ ...planned, graph: { ...graph, adapters: [] } }), null);
+  const whole = { partition: partitionFor(graph, ['backbone/block1_conv/kernel']) };
+  assert.equal(nextBlocks({ ...planned, stages: [...planned.stages, whole] }), null, 'a later stage reads all samples');
   const stages = job.stages.map((stage) => ({ ...stage, select: ['last(3)'] }));
   assert.equal(nextBlocks({ ...planned, job: { ...job, stages } }), null);
 });

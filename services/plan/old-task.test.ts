@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { contentDigits } from '@thaw/common/data/manifest.ts';
 import type { ModelSource } from '@thaw/networks/sources/model-source.ts';
 import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
@@ -45,4 +47,10 @@ test('of labels that the classifier does not know the first five are named', asy
   await assert.rejects(opened(context, ['path,label', ...rows].join('\n')), {
     message: /found the labels a, b, c, d, e and 2 more; expected classes of the source's classifier: cat, dog, emu$/,
   });
+});
+
+test('the previous task is known by the contents of its files, and has all classes of the classifier', async (context) => {
+  const { columns, plan } = (await opened(context, list)) ?? {};
+  const contents = ['a', 'bb'].map((text) => hash('sha256', text).slice(0, contentDigits));
+  assert.deepEqual([columns?.contents, plan?.classes], [contents, 3]);
 });

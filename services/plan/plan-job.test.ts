@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
+import { madeFamilies, writeMadeNetwork } from '../../test/support/fixtures/made-family.ts';
 import { pictureSettingsOf } from '../../test/support/fixtures/picture-settings.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { tinyClasses, writeImages } from '../../test/support/fixtures/tiny-images.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../test/support/fixtures/tiny-job.ts';
 import { writeTinyModel } from '../../test/support/fixtures/tiny-model.ts';
 import { shapeChanges, writeShapes } from '../../test/support/fixtures/tiny-shapes.ts';
+import { planJob } from './plan-job.ts';
 import { prepareJob } from './prepare-job.ts';
 
 function prepare(baseDir: string, spec: Fields) {
@@ -56,4 +58,37 @@ test('a detector that names no size gets the shape of its training pictures', as
   const { job } = await prepare(folder, { ...shapeChanges('objectDetection'), model: { head: undefined } });
   const { width, height } = pictureSettingsOf(job);
   assert.deepEqual([width, height], [448, 336]);
+});
+
+test('the plan has how each stage begins and ends, and what tells other data and tags', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyJob(folder, { images: { perClass: 10 } });
+  const rules = { optimizerState: 'reset', onEnter: 'restoreBest', onWorse: 'rollback' };
+  const stages = [
+    { name: 'head', trainable: ['head/**'], epochs: 1 },
+    { name: 'blocks', trainable: ['head/**', 'ranked(2)'], epochs: 1, ...rules },
+  ];
+  const prepared = await prepare(folder, { train: { schedule: { stages } } });
+  const { job, graph, manifest, plan } = prepared;
+  const { optimizerState, onEnter, onWorse, ranked } = plan.stages[1] ?? {};
+  assert.deepEqual({ optimizerState, onEnter, onWorse, ranked }, { ...rules, ranked: 2 });
+  assert.deepEqual([plan.dataDigest, plan.calibrate], [manifest.digest, undefined]);
+
+  const planWith = (changes: object) =>
+    planJob({ ...prepared, network: { graph, source: prepared }, warnings: [], ...changes } as never);
+  const digests = ['a', 'b'].map((looksDigest) => planWith({ manifest: { ...manifest, looksDigest } }).dataDigest);
+  assert.equal(new Set([plan.dataDigest, ...digests]).size, 3, 'files that are known by their looks may have changed');
+  assert.equal(planWith({ job: { ...job, task: 'imageTagging' } }).calibrate, 'thresholds');
+  await assert.rejects(prepare(folder, { output: { formats: ['gguf'] } }), {
+    code: 'NotSupported',
+    message: /^job\.yaml:\d+:\d+: spec\.output\.formats: found gguf for a model /,
+  });
+});
+
+test('a job on a network of PyTorch keeps the names of its modules, by which adapters are written', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyJob(folder, { images: { perClass: 10 } });
+  await writeMadeNetwork(path.join(folder, 'net'), madeFamilies.ConvNeXt);
+  const { torchModules } = await prepare(folder, { model: { source: 'file:net', input: undefined, head: undefined } });
+  assert.deepEqual(torchModules?.get('predictions'), { name: 'classifier' });
 });

@@ -8,7 +8,7 @@ import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { tinyGraph, tinyWeights } from '../../test/support/fixtures/tiny-graph.ts';
 import { listeningPort } from '../../test/support/loopback-proxy.ts';
-import { adaptersPlace, dataPlace, headPlace, modelPlace, placed, stagePlace } from './job-places.ts';
+import { adaptersPlace, dataPlace, headPlace, modelPlace, placed, retentionPlace, stagePlace } from './job-places.ts';
 import { jobWarnings } from './job-warnings.ts';
 import { mixesInput, mixWarnings, requireCuts } from './mixing.ts';
 import { modelSummary } from './model-summary.ts';
@@ -33,6 +33,10 @@ test('an error that is found late has the place of the field that it is about', 
   assert.equal(await thrown(fault('found x')), 'found x');
   assert.equal(await thrown(fault('found x'), modelPlace), 'job.yaml:1:1: model.source: found x');
   assert.equal(await thrown(fault('found x'), dataPlace), 'job.yaml:1:1: data.source: found x');
+  assert.equal(await thrown(fault('found x'), retentionPlace), 'job.yaml:1:1: retention.source: found x');
+  for (const place of [modelPlace, dataPlace, retentionPlace]) {
+    assert.equal(await thrown(fault('spec.train.seed: found x'), place), 'job.yaml:1:1: train.seed: found x');
+  }
   assert.equal(await thrown(fault('job.yaml:3:4: found x'), modelPlace), 'job.yaml:3:4: found x');
   assert.equal(await thrown(fault('found job.yaml: x'), modelPlace), 'job.yaml:1:1: model.source: found job.yaml: x');
   assert.equal(await thrown(new Error('found x'), modelPlace), 'found x');
@@ -268,4 +272,5 @@ test('the validation set is seen in test views too where a temperature or thresh
     rows('videoTagging', 'none'),
   ];
   assert.deepEqual(found, [6, 66, 66]);
+  assert.equal(testViewRows({ data: {} } as never, { train: 100, validation: 10, test: 1 }), 0);
 });

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { type Graph, graphVersion } from '@thaw/common/model/graph.ts';
 import { networkOutput } from '@thaw/common/model/network-output.ts';
-import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
+import { elementsOf, parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { largeTensor } from '@thaw/common/tensors/large-tensor.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
@@ -131,6 +131,10 @@ test('a trainer keeps no more features and files than the job allows', async (co
   const levels = prepared.stages.map(({ partition }) => 4 * partition.boundaryFloats * (train + validation));
   const files = Object.values(prepared.manifest.sets).flatMap(({ byteLengths }) => [...byteLengths]);
   assert.equal(all.featureBytes, Math.max(...levels));
+  const [ofHead = 0, ofBlock = 0] = prepared.stages.map((stage) => stageBytes(prepared, stage).memoryBytes);
+  assert.deepEqual([all.memoryBytes, ofBlock > ofHead], [ofBlock, true]);
+  // The disk has room for four copies of the weights, as floats.
+  assert.equal(none.scratchBytes, 500e6 + 4 * 4 * parametersOf(prepared.graph.layers));
   assert.equal(
     all.scratchBytes - none.scratchBytes,
     [...levels, ...files].reduce((sum, bytes) => sum + bytes),
