@@ -148,6 +148,7 @@ test('pictures are prepared by transformers where it can do the same', () => {
     [squashed?.size, squashed?.image_mean, squashed?.image_std],
     [{ height: 8, width: 6 }, [3, 2, 1], [6, 5, 4]],
   );
+  assert.equal(squashed?.do_center_crop, false);
   const cropped = made({ resize: 'crop', cropFraction: 0.875 });
   assert.deepEqual([cropped?.size, cropped?.crop_size], [{ shortest_edge: 9 }, { height: 8, width: 8 }]);
   assert.deepEqual(made({ resize: 'crop', cropFraction: 0.9, channelOrder: 'rgb' }), {

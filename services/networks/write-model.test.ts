@@ -56,4 +56,11 @@ test('a chat model tells transformers where answers end, and keeps a tokenizer w
   await writeFiles(folder, { 'config.json': ofAnotherClass });
   await writeModel(folder, network, { formats: [], endedAt: 0 });
   assert.equal(await readFile(tokenizerConfig, 'utf8'), ofAnotherClass);
+  const whole = JSON.stringify(byteTokenizer());
+  await writeFiles(folder, { 'tokenizer.json': whole, 'config.json': JSON.stringify(settings) });
+  await writeModel(folder, { ...network, task: 'languageModeling' }, { formats: [], endedAt: 0 });
+  const written = await Promise.all(
+    [resultFiles(folder).tokenizer, tokenizerConfig].map((file) => readFile(file, 'utf8')),
+  );
+  assert.deepEqual(written, [whole, JSON.stringify(settings)], 'one that lacks nothing is copied');
 });

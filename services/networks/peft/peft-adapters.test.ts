@@ -137,6 +137,10 @@ test('a tensor without a place in the network, or of another shape, is refused b
   }
   const { weights } = await read({}, { 'base_model.model.classifier.weight': of(5, 8) });
   assert.ok(!weights.has('head/output/kernel') && weights.has('head/dense/kernel'));
+  // Heads for other tasks are passed over.
+  const { digest } = await read({}, { 'score.weight': of(5, 8), 'qa_outputs.bias': of(2) });
+  const others = [await read({}), await read({ lora_alpha: 8 }), await read({ use_rslora: true })];
+  assert.equal(new Set([digest, ...others.map((one) => one.digest)]).size, 4, 'tensors and factors are in the digest');
 });
 
 test('adapters name their source and task, and are for networks that PyTorch has', async (context) => {

@@ -7,7 +7,7 @@ import { withAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import type { Graph, Weights } from '@thaw/common/model/graph.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { readFloatTensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { drawnWeights } from '@thaw/trainer/testing/small-network.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -82,9 +82,19 @@ test('PEFT is told the task, by which it chooses the class that opens the model'
   const out = await temporaryFolder(context);
   for (const [task, type] of [
     ['chat', 'CAUSAL_LM'],
+    ['languageModeling', 'CAUSAL_LM'],
+    ['tokenClassification', 'TOKEN_CLS'],
     ['questionAnswering', 'QUESTION_ANS'],
   ] as const) {
     await writeForPeft(out, { ...network, job: { ...job, task } }, plain, network.weights);
     assert.equal(JSON.parse(await readFile(resultFiles(out).adapterConfig, 'utf8')).task_type, type);
   }
+});
+
+test('a saved module has its weight and its bias under the names and in the shapes of PyTorch', async (context) => {
+  const out = await temporaryFolder(context);
+  await writeForPeft(out, network, plain, network.weights);
+  const tensors = readFloatTensors(await readFile(resultFiles(out).adapterWeights), 'it');
+  const listed = [...tensors].map(([name, { shape }]) => `${name.replace('base_model.model.', '')} ${shape}`).sort();
+  assert.deepEqual(listed, ['fc.bias 2', 'fc.weight 2,5', 'first.lora_A.weight 2,4', 'first.lora_B.weight 3,2']);
 });

@@ -166,3 +166,8 @@ test('the length of texts is left open by an odd prime within the places that di
   };
   assert.deepEqual([10, 7, 4, 3].map(primeFor), [7, 5, 3, undefined]);
 });
+
+test('logits are what enters the last activation, also where that is a layer of its own', () => {
+  const endings: readonly Step[] = [['Activation', { activation: 'softmax' }], ['Softmax']];
+  for (const last of endings) near(answers({}, [['Flatten'], last], []).logits, [7, 2, 0.4]);
+});

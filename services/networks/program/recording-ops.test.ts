@@ -32,6 +32,11 @@ const cases: readonly (readonly [what: string, value: Value, expected: unknown])
   ['a constant within limits', ops.minimum(ops.maximum(table, 5), 20), [[5, 5, 9], [16, 20, 20]]],
   ['a row less a constant', ops.sub(ops.tensor1d([1, 2, 3]), table), [[0, -2, -6], [-15, -23, -33]]],
   ['a constant and a column', ops.add(table, ops.tensor2d([100, 200], [2, 1])), [[101, 104, 109], [216, 225, 236]]],
+  ['the first columns of a constant', ops.slice(table, [0, 0], [2, 2]), [[1, 4], [16, 25]]],
+  ['a column that is stretched by a row', ops.mul(ops.max(x, 2, true), ops.tensor1d([1, 10])), [[[4, 40], [8, 80]]]],
+  ['axes that are moved twice', ops.transpose(ops.transpose(x, [0, 2, 1]), [1, 0, 2]), [[[1, 5]], [[2, 6]], [[3, 7]], [[4, 8]]]],
+  ['rows by rows', ops.matMul(x, ops.slice(x, [0, 1, 0], [samples, 1, 4]), false, true), [[[70], [174]]]],
+  ['one pair of matrices', ops.matMul(ops.reshape(table, [1, 2, 3]), ops.tensor([1, 0, 2], [1, 1, 3]), false, true), [[[19], [88]]]],
 ];
 
 test('operations have the shapes and values of their definitions, in both formats', () => {
@@ -69,4 +74,21 @@ test('a constant as large as a text is refused, unless it is one matrix that hid
   assert.equal(ops.tensor(later, [tokens, tokens]).made.kind, 'operation');
   assert.throws(() => ops.tensor(earlier, [tokens, tokens]), { code: 'NotSupported' });
   assert.throws(() => ops.tensor(new Float32Array(2 * tokens * tokens), [2, tokens, tokens]), { code: 'NotSupported' });
+});
+
+test('a file of ONNX that takes its pictures with channels last gives its maps with channels first', () => {
+  const pixels = inputValue({ name: 'x', shape: [samples, 1, 2, 3] });
+  const kernel = ops.tensor4d([1, 10, 1, 10, 1, 10], [1, 1, 3, 2]);
+  const y = ops.depthwiseConv2d(pixels, kernel, [1, 1], 'valid');
+  assert.deepEqual(y.shape, [samples, 1, 2, 6]);
+  const file = onnxFile(
+    { open: new Map([[samples, 'batch']]), inputs: [pixels], outputs: { y }, takesChannelsLast: true },
+    {},
+  );
+  const found = tf.tidy(() =>
+    runOnnx(Buffer.concat(file), new Map([['x', tf.tensor([1, 2, 3, 4, 5, 6], [1, 1, 2, 3])]]))
+      .get('y')
+      ?.dataSync(),
+  );
+  assert.deepEqual([...(found ?? [])], [1, 4, 10, 40, 2, 5, 20, 50, 3, 6, 30, 60]);
 });

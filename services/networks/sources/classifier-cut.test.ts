@@ -86,6 +86,15 @@ const cases: readonly (readonly [what: string, topology: unknown, cut: string])[
   ],
   ['no classifier at all', functional([kerasInput(), convolution('conv', ['input'])]), 'conv'],
   [
+    'a row that is made of the pooled picture is a map again',
+    chain(
+      ['GlobalAveragePooling2D', 'pool'],
+      ['Reshape', 'row', { target_shape: [1, 3, 1] }],
+      ['Conv2D', 'conv', conv],
+    ),
+    'conv',
+  ],
+  [
     'Inception: a pooling of the whole map by its window',
     chain(['Conv2D', 'conv', conv], ['AveragePooling2D', 'pool', { pool_size: [8, 8] }], ['Flatten', 'flat']),
     'conv',

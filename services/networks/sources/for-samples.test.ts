@@ -30,6 +30,10 @@ test('for clips it is inflated, with its names, every weight and a digest of its
   const clips = forSamples(source, { cut: tinyModelCut, sampleShape });
   assert.deepEqual(inputShapeOf(clips.graph), sampleShape);
   assert.notEqual(clips.digest, source.digest);
+  assert.notEqual(
+    forSamples({ ...source, digest: 'sha256:0' }, { cut: tinyModelCut, sampleShape }).digest,
+    clips.digest,
+  );
   const trunk = replaceHead(source.graph, { cut: tinyModelCut, head: [], inputShape: [24, 24, 3] });
   assert.deepEqual(blocksOf(clips.graph), blocksOf(trunk));
   for (const { name, shape } of clips.graph.layers.flatMap(({ weights }) => weights)) {

@@ -14,6 +14,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { chain } from '../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
 import { writeKerasH5 } from '../keras/write-h5.ts';
+import { digestOfNetwork } from './network-digest.ts';
 import { folderFiles, openFolder } from './open-folder.ts';
 import { openModelSource } from './open-model-source.ts';
 
@@ -51,6 +52,7 @@ test('a Keras file that Thaw wrote tells its classes, pixels and cut, from disk 
   }
   assert.deepEqual([local.origin, fetched.origin], ['the Keras model m.h5', `the Keras model m.h5, from ${address}`]);
   assert.deepEqual([local.warnings, fetched.warnings?.length, fetched.digest], [undefined, 1, local.digest]);
+  assert.equal(local.modelName, 'thaw');
 });
 
 test('a layers-model that Thaw wrote tells its classes and cut, and keeps its own warnings when it is fetched', async (context) => {
@@ -62,11 +64,12 @@ test('a layers-model that Thaw wrote tells its classes and cut, and keeps its ow
   const server = await smallHub({ 'model.json': Buffer.from(model) });
   context.after(server.close);
   const address = `${server.endpoint}/owner/net/resolve/${server.commit}/model.json`;
-  const { labels, defaultCut, warnings } = await openModelSource(address, {
+  const { labels, defaultCut, warnings, origin } = await openModelSource(address, {
     baseDirectory: folder,
     cacheDirectory: folder,
   });
   assert.deepEqual({ labels, cut: defaultCut }, userDefinedMetadata);
+  assert.equal(origin, `the tfjs layers-model ${address}`);
   assert.match(warnings?.join('\n') ?? '', /^the model's layers flip .*\n.* is taken as it is today/);
 });
 
@@ -80,6 +83,7 @@ test('a result is opened from its own files beside the config.json of an export,
   await writeFiles(baseDirectory, { 'graph.json': JSON.stringify(graph), 'config.json': '{}' });
   const result = await open();
   assert.deepEqual([result?.weights, result?.defaultCut, result?.origin], [weights, 'last', 'the result file:.']);
+  assert.deepEqual([result?.graph.input, result?.digest], [graph.input, digestOfNetwork(graph, weights)]);
   assert.equal(await open('sftp:.'), null);
   await writeFiles(baseDirectory, { 'model.json': '{}' });
   assert.equal(await open(), null);

@@ -7,17 +7,21 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { blocksOf } from '@thaw/common/model/stages/blocks.ts';
-import { timmGraph } from '../../../test/support/made-timm.ts';
+import { recordedNetworks, timmGraph } from '../../../test/support/made-timm.ts';
 import { timmNetworks } from './families.ts';
+import { readTorchConfig } from './read-config.ts';
 
 const size = { height: 96, width: 96, classes: 3 };
 
 test('every network has the graph that it had', async () => {
   const file = path.join(import.meta.dirname, 'families.golden.json');
-  const digests = [...timmNetworks].map(([name, build]) => [
-    name,
-    digestOf(JSON.stringify(build(size).graph)).slice(7, 23),
-  ]);
+  const graphs = [
+    ...[...timmNetworks].map(([name, build]) => [name, build(size).graph] as const),
+    ...[...(await recordedNetworks())].flatMap(([name, { config, height, width }]) =>
+      config ? [[name, readTorchConfig(config, name).build({ ...size, height, width }).graph] as const] : [],
+    ),
+  ];
+  const digests = graphs.map(([name, graph]) => [name, digestOf(JSON.stringify(graph)).slice(7, 23)]);
   if (process.env.UPDATE_GOLDEN === '1')
     await writeFile(file, `${JSON.stringify(Object.fromEntries(digests), null, 2)}\n`);
   assert.deepEqual(Object.fromEntries(digests), JSON.parse(await readFile(file, 'utf8')));

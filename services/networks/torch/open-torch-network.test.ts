@@ -7,6 +7,7 @@ import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { ofTimm } from '../../../test/support/fixtures/made-family.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { madeTensors } from '../../../test/support/made-timm.ts';
+import { digestOfNetwork } from '../sources/network-digest.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
 import { readTorchConfig } from './read-config.ts';
 
@@ -32,8 +33,15 @@ test('a network alone is read without its prefix, whatever its buffers and unuse
   const odd = { shape: [1], data: Float32Array.of(Number.NaN) };
   const tensors = new Map([...bare, ['embeddings.position_ids', odd], ['logit_scale', odd]]);
   const baseDirectory = await folderOf(context, siglip, tensors, { size: 16, resample: 2 });
-  const { graph, warnings } = await openModelSource('file:.', { baseDirectory, inputShape: [4, 8, 12, 3] });
+  const { graph, weights, digest, torchModules, warnings } = await openModelSource('file:.', {
+    baseDirectory,
+    inputShape: [4, 8, 12, 3],
+  });
   assert.deepEqual([inputShapeOf(graph), graph.output], [[8, 12, 3], 'backbone/features']);
+  assert.deepEqual(
+    [digest, torchModules?.get('predictions')],
+    [digestOfNetwork(graph, weights), { name: 'classifier' }],
+  );
   assert.match(warnings?.join() ?? '', /^file:\. was trained on pictures that were scaled bilinear/);
 });
 

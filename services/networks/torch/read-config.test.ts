@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { timmNetwork } from '../../../test/support/made-timm.ts';
 import { readTorchConfig } from './read-config.ts';
+import type { TorchNetwork } from './torch-network.ts';
 
 const [mean, std] = [
   [0.485, 0.456, 0.406],
@@ -82,3 +84,40 @@ for (const [what, config, message] of [
     assert.throws(() => readTorchConfig(config, 'm'), { code: 'NotSupported', message });
   });
 }
+
+test('a configuration of transformers without sizes means the usual network of its family', () => {
+  const layersOf = (build: TorchNetwork) =>
+    build({ height: 224, width: 224 }).graph.layers.map(
+      ({ outputShape, config }) => `${outputShape} ${config.heads} ${config.window}`,
+    );
+  for (const [model_type, name] of Object.entries({
+    resnet: 'resnet50',
+    convnext: 'convnext_tiny',
+    swin: 'swin_tiny_patch4_window7_224',
+  })) {
+    assert.deepEqual(layersOf(readTorchConfig({ model_type }, 'm').build), layersOf(timmNetwork(name)), name);
+  }
+});
+
+test('a setting of transformers that would make another network is refused by its name', () => {
+  const ofAll = { num_channels: 1, hidden_act: 'silu' };
+  for (const [model_type, settings] of Object.entries({
+    resnet: { ...ofAll, downsample_in_first_stage: true, depths: [1, 1, 1] },
+    convnext: { ...ofAll, patch_size: 2, layer_scale_init_value: 0 },
+    swin: {
+      ...ofAll,
+      patch_size: 2,
+      mlp_ratio: 2,
+      qkv_bias: false,
+      use_absolute_embeddings: true,
+      layer_norm_eps: 1e-6,
+    },
+    siglip_vision_model: ofAll,
+  })) {
+    for (const [name, value] of Object.entries(settings)) {
+      assert.throws(() => readTorchConfig({ model_type, [name]: value }, 'm'), {
+        message: new RegExp(`^m: ${name}: `),
+      });
+    }
+  }
+});

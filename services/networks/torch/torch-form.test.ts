@@ -49,3 +49,20 @@ it('passes over dropout, but over no missing or further layer, and transformers 
   const wide = build({ height: 32, width: 48, classes: 2 });
   assert.equal(transformersClassForm(wide.graph), null);
 });
+
+it('tells transformers the settings that a network was read with', () => {
+  const stages = { hidden_sizes: [8, 16, 24, 32], depths: [1, 2, 1, 1] };
+  const sizes = { hidden_size: 8, intermediate_size: 12, num_hidden_layers: 3, num_attention_heads: 2, patch_size: 4 };
+  const vision_config = { ...sizes, image_size: 32, layer_norm_eps: 1e-3, vision_use_head: false };
+  for (const [name, config] of [
+    ['ConvNextV2', { model_type: 'convnextv2', ...stages, layer_norm_eps: 1e-3 }],
+    ['Swin', { model_type: 'swin', embed_dim: 6, depths: [2, 1], num_heads: [1, 3], window_size: 4, image_size: 32 }],
+    ['Siglip', { model_type: 'siglip', vision_config, image_size: 32 }],
+  ] as const) {
+    const { graph } = readTorchConfig(config, 'it').build({ height: 32, width: 32, classes: 2 });
+    assert.deepEqual(transformersClassForm(graph)?.config, {
+      architectures: [`${name}ForImageClassification`],
+      ...config,
+    });
+  }
+});

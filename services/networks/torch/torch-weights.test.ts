@@ -91,3 +91,26 @@ test('a network of each design of timm has the names and shapes of tensors that 
     assert.ok(digestOf(listed.join('\n')).startsWith(`sha256:${shapes}`), name);
   }
 });
+
+test('weights of the same shape are not taken for each other', () => {
+  const sizes = { hidden_size: 4, intermediate_size: 4, num_hidden_layers: 1, num_attention_heads: 1 };
+  const siglip = readTorchConfig({ model_type: 'siglip', vision_config: sizes }, 'it').build;
+  // biome-ignore format: a table
+  for (const [build, block, within, modules] of [
+  [timmNetwork('resnet18'), 'conv2_block1_', 'layer1.0.', { '1_conv': 'conv1', '1_bn': 'bn1', '2_conv': 'conv2', '2_bn': 'bn2' }],
+  [timmNetwork('regnetx_002'), 'stage3_block2_', 's3.b2.', { '1_conv': 'conv1.conv', '2_bn': 'conv2.bn', '3_conv': 'conv3.conv' }],
+  [timmNetwork('mobilenetv2_050'), 'block_1_', 'blocks.1.0.', { expand_BN: 'bn1', depthwise_BN: 'bn2' }],
+  [timmNetwork('efficientnet_b0'), 'block2a_', 'blocks.1.0.', { expand_bn: 'bn1', bn: 'bn2' }],
+  [timmNetwork('mnasnet_100'), 'block2a_', 'blocks.1.0.', { expand_bn: 'bn1', depthwise_bn: 'bn2' }],
+  [timmNetwork('deit3_small_patch16_224'), 'block_1_', 'blocks.1.', { norm1: 'norm1', norm2: 'norm2', scale1: 'ls1', scale2: 'ls2' }],
+  [timmNetwork('vit_base_patch16_siglip_224'), 'pool_block1_', 'attn_pool.', { query: 'q', key: 'kv 0', value: 'kv 1', output: 'proj' }],
+  [swin, 'block_0_', 'swin.encoder.layers.0.blocks.0.', { norm1: 'layernorm_before', norm2: 'layernorm_after' }],
+  [siglip, 'block_0_', 'vision_model.encoder.layers.0.self_attn.', { query: 'q_proj', key: 'k_proj', value: 'v_proj' }],
+] as const) {
+const stored = [...build({ height: 32, width: 32 }).stored];
+for (const [layer, module] of Object.entries(modules)) {
+const { name = '', part } = stored.find(([key]) => key.startsWith(`backbone/${block}${layer}/`))?.[1].tensors[0] ?? {};
+assert.equal(name.replace(/\.\w+$/, part ? ` ${part.index}` : ''), within + module);
+}
+}
+});

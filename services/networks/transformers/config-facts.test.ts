@@ -277,3 +277,23 @@ test('a table that is smoothed is resized as by PyTorch with antialiasing', () =
   const expected = [10.62, 19.053, 30.78, 101.065, 128.64, 159.509];
   assert.ok(expected.every((value, i) => Math.abs(value - (data[i] as number)) < 1e-3), String(data)); // biome-ignore format: one line
 });
+
+test('networks for clips and Gemmas have the sizes of transformers where a config says none', () => {
+  const sizes = ['blocks', 'heads', 'width', 'inner', 'epsilon', 'patch', 'tubelet'];
+  assert.deepEqual(some({ model_type: 'vjepa2' }, ...sizes), [24, 16, 1024, 4096, 1e-6, 16, 2]);
+  assert.deepEqual(some({ model_type: 'videomae' }, ...sizes, 'usualSize'), [
+    12,
+    12,
+    768,
+    3072,
+    1e-12,
+    16,
+    2,
+    { frames: 16, side: 224 },
+  ]);
+  const ofGemma = (model_type: string) =>
+    some({ ...llama, model_type, num_attention_heads: 32 }, 'keyHeads', 'headWidth', 'isTied', 'queryScale', 'sliding');
+  assert.deepEqual(ofGemma('gemma'), [16, 256, true, undefined, undefined]);
+  assert.deepEqual(ofGemma('gemma2'), [4, 256, true, 1 / 16, { blocks: [0], window: 4096, rotary: { base: 10_000 } }]);
+  assert.deepEqual(some(llama, 'isTied', 'epsilon', 'hasBiasedMlp'), [false, 1e-6, false]);
+});

@@ -24,9 +24,13 @@ test('a ViT sees the height and width of the frames of a job, and warns of anoth
   await writePictureNetwork(folder);
   await writeFile(path.join(folder, 'preprocessor_config.json'), JSON.stringify({ size: 32, resample: 2 }));
   const options = { what: 'spec.model.source: hf:a/b', inputShape: [4, 16, 24, 3] };
-  const { graph, warnings } =
+  const { graph, warnings, files } =
     (await openTransformer(async (name) => ({ file: path.join(folder, name) }), options)) ??
     assert.fail('an unknown family');
   assert.deepEqual(inputShapeOf(graph), [16, 24, 3]);
+  assert.deepEqual(
+    files.map(({ file }) => path.basename(file)),
+    ['config.json', 'preprocessor_config.json', 'model.safetensors'],
+  );
   assert.match(warnings?.join() ?? '', /^hf:a\/b was trained on pictures that were scaled bilinear/);
 });

@@ -6,6 +6,7 @@ import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder
 import { pairTokenizer, writeModel } from '../../../test/support/fixtures/tiny-texts.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
 import type { OpenOptions } from '../sources/model-source.ts';
+import { digestOfNetwork } from '../sources/network-digest.ts';
 import { openModelSource } from '../sources/open-model-source.ts';
 import { transformerFacts } from './families.ts';
 import type { TextFacts } from './family.ts';
@@ -80,4 +81,23 @@ test('a tensor that is missing or has another shape is refused by its name in th
   await assert.rejects(opened(context, { tensors: { 'bert.embeddings.LayerNorm.bias': tensor([1], 0) } }), {
     message: /: bert\.embeddings\.LayerNorm\.bias: found the shape \[1\]; expected \[2\]$/,
   });
+});
+
+test('a source tells its digest, what it drops, and the token that ends a text', async (context) => {
+  const config = { eos_token_id: 7, hidden_dropout_prob: 0.25 };
+  const { graph, weights, digest, dropout, tokenizer } = await opened(context, { config });
+  assert.deepEqual([digest, dropout?.mixed, tokenizer?.endId], [digestOfNetwork(graph, weights), 0.25, 7]);
+});
+
+test('a written BERT has the types that transformers expects: those that it has learned, or else zeros', () => {
+  const facts = transformerFacts(bert, 'a test') as TextFacts;
+  const written = (separator?: number) => {
+    const graph = textGraph(facts, { places: 8, isPooled: false, separator });
+    const { weights } = caseValues({ name: 'BERT', kinds: [], graph });
+    const types = originTensors(graph, weights, facts).get('bert.embeddings.token_type_embeddings.weight');
+    return { types, learned: weights.get('backbone/types/embeddings') };
+  };
+  assert.deepEqual(written().types, tensor([2, 2], -0, -0, -0, -0));
+  const { types, learned } = written(256);
+  assert.deepEqual(types, learned);
 });

@@ -32,3 +32,10 @@ test('the token of the whole picture is added to the first row alone', () => {
   const wider = { shape: [3], data: Float32Array.of(10, 20, 30) };
   assert.equal(withTokenAdded(places, wider), wider, 'which the reader refuses by its shape');
 });
+
+test('each column of a table is resized by itself', () => {
+  const wide = { shape: [5, 2], data: Float32Array.from([...table.data].flatMap((value) => [value, -2 * value])) };
+  const how = { tokens: 1, smooths: false };
+  const expected = [...placesFor(table, [3, 4], how).data].flatMap((value) => [value, -2 * value]);
+  assert.deepEqual(placesFor(wide, [3, 4], how), { shape: [13, 2], data: Float32Array.from(expected) });
+});

@@ -48,6 +48,7 @@ it('knows each pooling by both of its names, and takes a default prompt that is 
     [{ pooling_mode_mean_tokens: true }, 'mean'],
     [{ pooling_mode: ['max'] }, 'max'],
     [{ pooling_mode_max_tokens: true }, 'max'],
+    [{ pooling_mode_lasttoken: true, include_prompt: true }, 'last'],
     [{ pooling_mode: 'cls' }, 'first'],
   ] as const) {
     assert.equal((await stepsOf(context, { ...usual, ...prompts, '1_Pooling/config.json': config })).pooling, pooling);

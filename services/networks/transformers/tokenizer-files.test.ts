@@ -79,3 +79,12 @@ test('answers end as generation_config.json says, or else config.json', async (c
     assert.deepEqual([tokenizer.answerEnds, read.at(-1)], [ends, last]);
   }
 });
+
+test('a list of words is read with its config', async (context) => {
+  const { tokenizer } = await found(context, {
+    'tokenizer_config.json': '{"do_lower_case": false}',
+    'vocab.txt': words,
+  });
+  assert.equal(JSON.parse(await readFile(tokenizer.tokenizer, 'utf8')).normalizer.lowercase, false);
+  assert.equal(path.basename(tokenizer.config), 'tokenizer_config.json');
+});

@@ -63,6 +63,7 @@ test('a ViT is written with its processor, and not at all where none prepares it
   ];
   assert.deepEqual([others, await readdir(files.modelFolder)], [[false, false, false], []]);
   assert.equal(await write({}), true);
+  assert.deepEqual(JSON.parse(await readFile(files.transformersConfig, 'utf8')).id2label, { 0: 'no', 1: 'yes' });
   assert.deepEqual(JSON.parse(await readFile(files.pictureProcessor, 'utf8')).size, { height: 10, width: 10 });
   const tensors = readFloatTensors(await readFile(files.safetensors), 'it');
   assert.deepEqual(tensors.get('vit.embeddings.patch_embeddings.projection.weight')?.shape, [2, 3, 5, 5]);

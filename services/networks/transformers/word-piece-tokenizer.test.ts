@@ -13,8 +13,10 @@ test("a list of words is BERT's tokenizer, and a Greek word ends in the same let
   const files = { tokenizer: path.join(folder, 'tokenizer.json'), config: path.join(folder, 'tokenizer_config.json') };
   await writeFile(files.tokenizer, JSON.stringify(wordPieceTokenizer(words, {}, 'm')));
   await writeFile(files.config, '{}');
-  const { encode } = await openTokenizer(files);
+  const { encode, between } = await openTokenizer(files);
   assert.deepEqual(encode('Thawing ΟΔΟΣ! ice'), [2, 4, 5, 6, 7, 1, 3]);
+  // A Chinese sign is a word by itself, and a control character is left out.
+  assert.deepEqual([encode('thaw北th\u0007aw'), between], [[2, 4, 1, 4, 3], [3]]);
   await rm(folder, { recursive: true });
 });
 
@@ -28,4 +30,15 @@ test('a list treats capitals and accents as its config says, and may have the li
 
 test('refused: a list without the signs of a BERT', () => {
   assert.throws(() => wordPieceTokenizer('a\nb\n', {}, 'm'), { code: 'ModelInvalid', message: /^m: found no \[UNK\]/ });
+});
+
+test('the signs that a list has are special tokens, as transformers writes them', () => {
+  const flags = { single_word: false, lstrip: false, rstrip: false, normalized: false, special: true };
+  const { added_tokens, post_processor } = Object(wordPieceTokenizer(words, {}, 'm'));
+  assert.deepEqual(
+    added_tokens,
+    ['[PAD]', '[UNK]', '[CLS]', '[SEP]'].map((content, id) => ({ id, content, ...flags })),
+  );
+  const pair = post_processor.pair.flatMap(Object.values).map(Object.values).join(' ');
+  assert.equal(pair, '[CLS],0 A,0 [SEP],0 B,1 [SEP],1');
 });

@@ -50,3 +50,22 @@ test('an attention multiplies only the places of each window with each other, tw
   const [windows, places, width] = [4, 9, 4];
   assert.deepEqual(products, [2 * windows * places * places * width]);
 });
+
+test('transformers has square windows, and rolls nothing, in a map that one window covers along either axis', () => {
+  const { build } = readTorchConfig({ ...config, depths: [2] }, 'it');
+  for (const [rows, columns, side] of [
+    [2, 6, 2],
+    [6, 3, 3],
+  ] as const) {
+    const last = build({ height: 4 * rows, width: 4 * columns }).graph.layers.findLast(
+      ({ kind }) => kind === 'WindowAttention',
+    );
+    assert.deepEqual(
+      [last?.config.window, last?.config.wrapped],
+      [
+        [side, side],
+        [0, 0],
+      ],
+    );
+  }
+});

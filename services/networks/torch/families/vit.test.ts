@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { timmNetwork } from '../../../../test/support/made-timm.ts';
+import { placesFor } from '../../transformers/resize-places.ts';
+import { readTorchConfig } from '../read-config.ts';
 import type { StoredWeight } from '../torch-network.ts';
 
 const width = 384;
@@ -34,3 +36,14 @@ for (const [name, file, expected] of [
     assert.deepEqual(write(expected).map(lengthOf), Object.values(file).map(lengthOf));
   });
 }
+
+test('timm smooths a table of places that it makes smaller, and transformers does not', () => {
+  const table = { shape: [16, 1], data: Float32Array.from({ length: 16 }, (_, i) => i * i) };
+  for (const [build, smooths] of [
+    [timmNetwork('vit_base_patch16_siglip_224'), true],
+    [readTorchConfig({ model_type: 'siglip' }, 'it').build, false],
+  ] as const) {
+    const { read } = build({ height: 32, width: 48 }).stored.get('backbone/places/embeddings') as StoredWeight;
+    assert.deepEqual(read(table), placesFor(table, [2, 3], { tokens: 0, smooths }));
+  }
+});

@@ -6,6 +6,7 @@ import { transformerFacts } from '../families.ts';
 import type { PictureFacts } from '../family.ts';
 import { pictureGraph } from '../picture-graph.ts';
 import { transformerWeights } from '../read-weights.ts';
+import { placesFor } from '../resize-places.ts';
 import { originTensors } from '../write-weights.ts';
 
 const sizes = { hidden_size: 2, mlp_ratio: 2, num_hidden_layers: 2, num_attention_heads: 1, patch_size: 4 };
@@ -51,4 +52,13 @@ test('places that are missing, of no square, or beside a token of another width 
   ]) {
     assert.throws(() => read(tensors), { code: 'ModelInvalid', message: /position_embeddings\.weight: found nothing/ });
   }
+});
+
+test('places that were trained at a larger size are resized without smoothing, as in transformers', () => {
+  const data = Float32Array.from({ length: 2 * 17 }, (_, i) => i * i);
+  const found = read(new Map(written).set('dinov2.embeddings.position_embeddings', { shape: [1, 17, 2], data }));
+  assert.deepEqual(
+    found.get('backbone/places/embeddings'),
+    placesFor({ shape: [17, 2], data }, [2, 2], { tokens: 1, smooths: false }),
+  );
 });
