@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
+import { epochOrder } from '@thaw/common/data/epoch-order.ts';
 import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
 import type { SampleRef } from '../../cache/level.ts';
@@ -21,7 +22,7 @@ import {
   smallPreprocessing,
 } from '../../testing/small-network.ts';
 import type { JobContext } from '../stage/job-context.ts';
-import { runProbe, withWindows } from './probe.ts';
+import { type ProbeOptions, probeSamples, runProbe, withWindows } from './probe.ts';
 
 /** Nothing here depends on the size of the pictures, and the plain engine takes long for each pixel. */
 const side = 4;
@@ -392,4 +393,42 @@ test('statistics that move are another network, and those that a stage adapts ar
 test("a sample in windows is made of the block's rows from its own on, round the end", () => {
   const rows = Float32Array.of(1, 10, 2, 20, 3, 30);
   assert.deepEqual([...withWindows(rows, { blockSize: 3, windows: 2 })], [1, 10, 2, 20, 2, 20, 3, 30, 3, 30, 1, 10]);
+});
+
+test('a proof is looked up by its samples, their labels, the network and the way in which it is trained', async () => {
+  const context = aContext([{ select: ['head/**'], microBatch: 4 }]);
+  const keyOf = async (changes: object, options: Partial<ProbeOptions> = {}) => {
+    const kept = { keyOf: (facts: object) => JSON.stringify(facts), find: (key: string) => key, keep: () => {} };
+    const model = { graph } as EngineModel;
+    const given = { model, context: { ...context, ...changes }, loadBlock, kept, tick: () => {}, ...options };
+    return (await runProbe(given)).stageDigests[0];
+  };
+  const withTrain = (changes: object) => ({
+    manifest: { sets: { train: { ...context.manifest.sets.train, ...changes } } },
+  });
+  const keys = [
+    await keyOf({}),
+    await keyOf({}, { hasFixedBlocks: true }),
+    await keyOf({}, { loadBlock: async () => ({ input: Uint8Array.of(1), present: [] }) }),
+    await keyOf(withTrain({ ids: Array(samples).fill('other') })),
+    await keyOf(withTrain({ labels: Array(samples).fill(0) })),
+    await keyOf({ askedMax: 13 }),
+    await keyOf({ askedMax: 17 }),
+    await keyOf({ graph: smallGraph(side + 1) }),
+    await keyOf({ job: { ...context.job, task: 'regression' } }),
+    await keyOf(aContext([{ select: ['head/**'], microBatch: 4, batchNorm: 'adapt' }])),
+  ];
+  assert.deepEqual(
+    keys.map((key) => keys.indexOf(key)),
+    [...keys.keys()],
+  );
+});
+
+test('the probe takes a block of the first shard in the order of the first epoch, round its end', () => {
+  const rows = Uint32Array.of(4, 5, 6, 7, 8);
+  const order = epochOrder({ seed: 1, epoch: 0, shard: 0, rows });
+  assert.deepEqual(
+    probeSamples({ ...aContext([]), shards: [rows, Uint32Array.of(0)] }),
+    Array.from({ length: blockSize }, (_, i) => ({ set: 'train', index: order[i % 5], view: 0 })),
+  );
 });

@@ -109,10 +109,12 @@ function proofKeys(
   { context, hasFixedBlocks = false }: ProbeOptions,
   { refs, input }: { readonly refs: readonly SampleRef[]; readonly input: Uint8Array },
 ): (name: string) => string {
-  const { job, graph, source, manifest } = context;
+  const { job, graph, source, manifest, askedMax } = context;
   const weightOf = weightDigests(source);
   const facts = {
     ...{ hasFixedBlocks, graph, task: job.task, seed: job.train.seed, loss: job.train.loss },
+    // The longest reply of the whole data decides over how many places a loss is summed, and so its last bit.
+    ...(askedMax && { askedMax }),
     // The program makes the network's input of the samples as they were read.
     preprocessing: job.model.preprocessing,
     samples: refs.map(({ index }) => manifest.sets.train.ids.at(index)),
