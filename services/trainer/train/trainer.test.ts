@@ -6,6 +6,7 @@ import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, type TestContext, test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { Evaluate__Output } from '@thaw/proto/gen/thaw/v1/Evaluate.ts';
@@ -100,6 +101,8 @@ test('training gives the same bits after a halt, a restore, or a directive that 
   const second = resultOf(await ask(epoch(1)));
   assert.notEqual(second[1], first[1]);
   assert.deepEqual(resultOf(await ask(epoch(1, { restoreDigest: stored?.digest ?? '' }))), second);
+  const reset = await ask(epoch(1, { restoreDigest: stored?.digest ?? '', resetOptimizer: true }));
+  assert.notEqual(reset.trained?.stateDigest, second[1]);
 
   planHalt([2]);
   const { halted, trained } = await ask(epoch(0, { restoreDigest: sourceState }));
@@ -214,4 +217,79 @@ test('a job whose graph is of another version, or whose weights do not fit it, i
     const job = await servedJob({ ...prepared, ...changes } as PreparedJob, path.join(folder, 'blobs'));
     await assert.rejects((await aTrainer(context, {}, job)).ended, error);
   }
+});
+
+/** The tiny job with these changes. */
+function servedWith(changes: Partial<PreparedJob>): Promise<ServedJob> {
+  return servedJob({ ...prepared, ...changes }, path.join(folder, 'blobs'));
+}
+
+test('a halted member computes the next step unless it leaves or is waited for, and forgets it with its state', {
+  skip,
+}, async (context) => {
+  const { ask, planHalt, board } = await aTrainer(context);
+  const fromSource = { restoreDigest: sourceState };
+  await ask(epoch(0));
+  const microBatches: number[] = [];
+  for (const [shards, partBytes] of [
+    [0, 1],
+    [1, 1e9],
+    [1, 1],
+    [2, 1e9],
+  ] as const) {
+    const before = board.get('ticks');
+    planHalt([shards], partBytes);
+    await ask(epoch(0, fromSource));
+    while (board.phase() !== 'idle') await turn();
+    microBatches.push(board.get('ticks') - before);
+  }
+  assert.deepEqual(microBatches, [2, 2, 4, 4]);
+  const restored = epoch(0, { ...fromSource, firstStep: 2 });
+  assert.deepEqual(resultOf(await ask(restored)), resultOf(await ask(restored)));
+});
+
+test("the source's test is taken once for the same data, and never stands in for that of trained weights", {
+  skip,
+}, async (context) => {
+  const ofSource = evaluation('test', { restoreDigest: sourceState });
+  const { ask } = await aTrainer(context);
+  const { evaluated } = await ask(ofSource);
+  const again = await ask(ofSource);
+  assert.deepEqual([again.evaluated, again.features?.memoryHits], [evaluated, 0]);
+  assert.deepEqual((await ask(evaluation('test'))).evaluated, evaluated);
+  await ask(epoch(0));
+  assert.notDeepEqual((await ask(evaluation('test'))).evaluated, evaluated);
+
+  const { sets } = prepared.manifest;
+  const manifest = { ...prepared.manifest, sets: { ...sets, test: sets.validation } };
+  const other = await aTrainer(context, {}, await servedWith({ manifest }));
+  assert.notDeepEqual((await other.ask(ofSource)).evaluated, evaluated);
+});
+
+test('gradients are summed in the precision of the job, and averages are evaluated in place of weights', {
+  skip,
+}, async (context) => {
+  const trainedWith = async (changes: Partial<PreparedJob['job']>) => {
+    const { ask } = await aTrainer(context, {}, await servedWith({ job: { ...prepared.job, ...changes } }));
+    return { ...(await ask(epoch(0))).trained, ...(await ask(evaluation('validation'))).evaluated };
+  };
+  const { train, stages } = prepared.job;
+  const plain = await trainedWith({});
+  const coarse = await trainedWith({ train: { ...train, gradientPrecision: 'int16' } });
+  const averaged = await trainedWith({ stages: stages.map((stage) => ({ ...stage, emaDecay: 0.5 })) });
+  assert.notEqual(coarse.stateDigest, plain.stateDigest);
+  assert.deepEqual(averaged.sums, plain.sums);
+  assert.notDeepEqual(averaged.parts, plain.parts);
+});
+
+test('statistics are adapted before the first step of a stage, and before no other', { skip }, async (context) => {
+  const stages = prepared.job.stages.slice(0, 1).map((stage) => ({ ...stage, batchNorm: 'adapt' as const }));
+  const { ask, board } = await aTrainer(context, {}, await servedWith({ job: { ...prepared.job, stages } }));
+  const preparedFor = async (work: Parameters<typeof ask>[0]): Promise<number> => {
+    const before = board.get('prepared');
+    await ask(work);
+    return board.get('prepared') - before;
+  };
+  // The pass reads all samples to train on. Then their features are computed, with those that validate and test.
+  assert.deepEqual([await preparedFor(epoch(0)), await preparedFor(epoch(1))], [24 + 30, 0]);
 });

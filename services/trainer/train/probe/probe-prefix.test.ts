@@ -53,3 +53,11 @@ test('one pass serves the boundaries on the way to the deepest, and none of anot
   prefixFeatures({ model, partitions, input, hasFixedBlocks: false, tick: () => undefined });
   assert.deepEqual(passes, ['c,b,a']);
 });
+
+test('a boundary is proved once, with a sign of life after each block', ({ mock }) => {
+  const [tick, features] = [mock.fn(), mock.fn((block: Uint8Array) => Float32Array.from(block))];
+  const model = { graph: { layers: [] } } as unknown as EngineModel;
+  const featuresOf = prefixFeatures({ model, partitions: [], input, hasFixedBlocks: false, tick });
+  assert.equal(featuresOf({ partition: behind('a'), features }), featuresOf({ partition: behind('a'), features }));
+  assert.deepEqual([features.mock.callCount(), tick.mock.callCount()], [2, 2]);
+});

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { PieceList } from '@thaw/common/data/columns.ts';
+import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
+import { packRegions } from '@thaw/common/data/regions.ts';
 import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { smallFloatsMax, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
@@ -22,17 +25,25 @@ const job = {
 };
 const columns = (...ids: string[]) => ({ ids, paths: ids, labels: ids.map(() => 0), byteLengths: [] });
 const sets = { train: columns('a', 'b', 'c'), validation: columns(), test: columns() };
+/** Conversations of four tokens, of which one, two and three are learned. */
+const masks = new PieceList();
+for (const learned of [1, 2, 3]) {
+  const size = { kind: 'mask', width: 4, height: 1 } as const;
+  masks.push(packRegions({ ...size, mask: { ...size, classes: new Uint8Array(4).fill(1, 4 - learned) } }));
+}
+const replies = { ...sets, train: { ...sets.train, regions: masks.packed() } };
 const oldGraph = { layers: [{ weights: [{ name: 'old/kernel', shape: [2, 3] }] }] };
 
 /** Fetches a job whose weights lie in two blobs, the second of which has `more`. Blobs are named by what they hold. */
 async function fetched(context: TestContext, more: Weights, changes: Partial<Welcome__Output> = {}) {
   const cacheDirectory = await temporaryFolder(context);
   await writeFiles(cacheDirectory, { drawn: writeSafetensors(drawnWeights(graph)), more: writeSafetensors(more) });
-  const described: Readonly<Record<string, object>> = { job, graph, oldGraph };
+  const described: Readonly<Record<string, object>> = { job, graph, oldGraph, chat: { ...job, task: 'chat' } };
+  const manifests: Readonly<Record<string, DataManifest['sets']>> = { manifest: sets, replies };
   const link = {
     fetch: async (name: string) =>
-      name === 'manifest'
-        ? writeManifest({ classes: ['only'], sets, digest: '' })
+      manifests[name]
+        ? writeManifest({ classes: ['only'], sets: manifests[name], digest: '' })
         : Buffer.from(JSON.stringify(described[name])),
     fetchFile: async (name: string) => path.join(cacheDirectory, name),
   } as unknown as CommsLink;
@@ -81,4 +92,9 @@ test('programs get the seed, the loss and the asked places of their job', () => 
   const ofStage = { trainable: ['head/output/bias'], microBatch: 4 };
   const expected = { ...ofStage, seed: 5, blockSize: 32, task: job.task, loss, askedMax: 7 };
   assert.deepEqual(programOptions({ job, graph, askedMax: 7 } as never, ofStage), expected);
+});
+
+test('a job of conversations knows how much is learned of the usual one, and of the longest', async (context) => {
+  const { usualWeight, askedMax } = await fetched(context, new Map(), { jobDigest: 'chat', manifestDigest: 'replies' });
+  assert.deepEqual([usualWeight, askedMax], [2, 3]);
 });

@@ -25,6 +25,8 @@ interface Given {
   readonly job?: object;
   readonly graph?: Graph;
   readonly device?: string;
+  readonly shards?: readonly Uint32Array[];
+  readonly readerKey?: string;
   /** A boundary from which no pass gives the right bits. */
   readonly noWayFrom?: Boundary;
 }
@@ -32,7 +34,8 @@ interface Given {
 const nameOf = (partition: Partition | null): string => partition?.boundary.join().replace(/.*\//, '') ?? 'pixels';
 
 /** Takes a sample through one stage after the other. Every feature is 0.1. */
-async function through(boundaries: readonly Boundary[], { job, graph = smallGraph(), device, noWayFrom }: Given = {}) {
+async function through(boundaries: readonly Boundary[], given: Given = {}) {
+  const { job, graph = smallGraph(), device, noWayFrom, shards = [Uint32Array.of(0, 1, 2)], readerKey = '' } = given;
   const seen = {
     passes: [] as string[],
     loaded: [] as SampleRef[],
@@ -52,7 +55,7 @@ async function through(boundaries: readonly Boundary[], { job, graph = smallGrap
     context: {
       job: { task: 'imageClassification', model: { preprocessing: {} }, train: { seed: 1 }, trainers: {}, ...job },
       manifest: { sets: { train: { paths: ['a', 'b', 'c'] } } },
-      ...{ graph, shards: [Uint32Array.of(0, 1, 2)] },
+      ...{ graph, shards },
     },
     model: {
       graph,
@@ -65,7 +68,7 @@ async function through(boundaries: readonly Boundary[], { job, graph = smallGrap
       seen.loaded.push(...refs);
       return { input: new Uint8Array(blockSize), present: refs.map(() => true) };
     },
-    ...{ engineClass: { device }, reader: { key: 'one byte', rowBytes: 1 } },
+    ...{ engineClass: { device }, reader: { key: readerKey, rowBytes: 1 } },
     ...{ counts: noFeatureCounts(), board: progressBoard(newBoardBuffer()) },
   } as unknown as FeatureOptions);
   const stages = boundaries.map(
@@ -155,3 +158,22 @@ test('a video is computed window by window, under a key that does not depend on 
   assert.deepEqual([three.loaded.map(({ window }) => window?.stretch.start), three.row.length], [[0, 2, 4], 3 * 8]);
   assert.deepEqual(three.levels, four.levels);
 });
+
+const twoShards = [Uint32Array.of(0, 1), Uint32Array.of(2)];
+const keyed: readonly (readonly [what: string, one: Given, other: Given, changed: readonly string[]])[] = [
+  ['another preprocessing', {}, { job: { model: { preprocessing: { scale: 2 } } } }, ['head/pool']],
+  ['another engine', {}, { device: 'CPU' }, ['head/pool']],
+  ['another reader', {}, { readerKey: 'other' }, ['pixels']],
+  ['other shards on a processor', {}, { shards: twoShards }, []],
+  ['other shards on a graphics card', { device: 'GPU' }, { device: 'GPU', shards: twoShards }, ['head/pool']],
+];
+
+for (const [what, one, other, changed] of keyed) {
+  test(`with ${what} the cache has other keys for ${changed.join() || 'nothing'}`, async () => {
+    const [before, after] = [await through(['pool'], one), await through(['pool'], other)];
+    assert.deepEqual(
+      after.levels.filter(({ key }, i) => key !== before.levels[i]?.key).map(({ name }) => name),
+      changed,
+    );
+  });
+}

@@ -22,6 +22,7 @@ import {
   smallGraph,
   smallPreprocessing,
 } from '../../testing/small-network.ts';
+import { shardStatistics } from '../state/batch-statistics.ts';
 import type { JobContext } from './job-context.ts';
 import { stageFeatures } from './stage-features.ts';
 import { createStages, type StageRuntime, type Stages } from './stage-runtime.ts';
@@ -76,7 +77,7 @@ async function theStages(stages: readonly ResolvedStage[] = headThenWhole, featu
     graph,
     source,
     manifest: { classes: Array.from({ length: smallClasses }, (_, i) => `class ${i}`), sets: {} },
-    shards: [new Uint32Array(8)],
+    shards: [new Uint32Array(5), new Uint32Array(9)],
   } as unknown as JobContext;
   const link = { board: progressBoard(newBoardBuffer()), check: () => {} } as unknown as CommsLink;
   const warnings: string[] = [];
@@ -88,7 +89,7 @@ async function theStages(stages: readonly ResolvedStage[] = headThenWhole, featu
   const reader = { key: 'drawn', rowBytes: drawnPixels('').length };
   const reading = { reader, loadBlock, board: link.board };
   const features = stageFeatures({ context, model, engineClass, store, counts, log, ...reading });
-  return { model, warnings, store, counts, stages: createStages({ context, model, link, features, log }) };
+  return { model, warnings, store, counts, link, stages: createStages({ context, model, link, features, log }) };
 }
 
 /** One update with the same gradient for every element. */
@@ -434,4 +435,39 @@ test('every change of the state is counted, and reaches the engine', async () =>
     assert.ok(stages.changes() > count, what);
     assert.notDeepEqual(held(), values, what);
   }
+});
+
+test('entering a stage and the arrival of a state count as changes, and warming up changes nothing', async () => {
+  const { stages } = await theStages(withMomentum);
+  const runtime = stages.enter(0, entering);
+  apply(runtime, 1);
+  const [count, digest] = [stages.changes(), stages.digest()];
+  runtime.warmUp();
+  assert.deepEqual([stages.changes(), stages.digest()], [count, digest]);
+  for (const change of [() => stages.enter(0, { ...entering, resetOptimizer: true }), stages.arrived]) {
+    const before = stages.changes();
+    change();
+    assert.ok(stages.changes() > before);
+  }
+});
+
+test('a stage knows its steps and grids, and measures statistics for a micro-batch of each shard', async ({ mock }) => {
+  const stage = aStage('a', ['head/**', 'last(1)'], 'train');
+  const { model, stages } = await theStages([{ ...stage, length: { kind: 'epochs', epochs: 2 } }]);
+  const opened = mock.method(model, 'stageProgram').mock;
+  const { stepsPerEpoch, stageSteps, grids, statistics, measure } = stages.enter(0, entering);
+  assert.deepEqual([stepsPerEpoch, stageSteps], [3, 6]);
+  const grid = { offset: 0, height: 10, width: 10 };
+  assert.deepEqual(grids, { input: [{ ...grid, channels: 3 }], boundary: [{ ...grid, channels: 6 }] });
+  assert.deepEqual(opened.calls[0]?.arguments[0]?.statistics, statistics.moved);
+  const rule = { layout: statistics.moved, reference: source, samplesMax: 2 * 4, contributionsMax: 2 };
+  const moments = new Float32Array(statistics.moved.length).fill(2);
+  assert.deepEqual(measure(moments, 3), shardStatistics(rule, moments, 3));
+});
+
+test('features are computed for the newest directive, also in a stage that stays open', async ({ mock }) => {
+  const { stages, link } = await theStages([aStage('whole', ['**'])]);
+  mock.method(link, 'check', (revision: number) => assert.fail(`${revision} is superseded`));
+  stages.enter(0, entering);
+  await assert.rejects(stages.enter(0, { ...entering, revision: 7 }).features.prepare(refs), /7 is superseded/);
 });

@@ -114,3 +114,20 @@ test('moving statistics move by the momentum, or are replaced', () => {
   );
   assert.deepEqual([...(source.get('bn/moving_mean')?.data ?? [])], [1, 2]);
 });
+
+test('sums have 30 bits for all values of a channel, in units of its deviation as a power of two', () => {
+  const reference = new Map([
+    ['bn/moving_mean', { shape: [2], data: Float32Array.of(1, 0) }],
+    ['bn/moving_variance', { shape: [2], data: Float32Array.of(1.5, 20) }],
+  ]);
+  const entries = layout.entries.map((entry) => ({ ...entry, valuesPerSample: 4 }));
+  const rule = { layout: { ...layout, entries }, reference, samplesMax: 64, contributionsMax: 8 };
+  // 256 values leave 22 bits, and the deviations count as 2 and 8. Two samples have eight values.
+  const sums = shardStatistics(rule, Float32Array.of(1.5, 3 * 2 ** -24, 0.25, 2), 2);
+  const expected = [8 * 0.5 * 2 ** 21, Math.round(8 * 3 * 2 ** (19 - 24)), 8 * 0.5 * 2 ** 20, 8 * 2 * 2 ** 16];
+  assert.deepEqual(Array.from(sums, Number), expected);
+});
+
+test('rounding makes no variance negative', () => {
+  assert.deepEqual([...pooledMoments(aRule(0, 1), BigInt64Array.of(1n, -1n, 0n, 0n), 1).slice(2)], [0, 0]);
+});

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
 import type { WeightSpec, Weights } from '@thaw/common/model/graph.ts';
-import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { floatsOf, readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import fc from 'fast-check';
 import {
   decodeState,
@@ -56,6 +56,7 @@ const entries: readonly { first: Optimizer; next: Optimizer; reset: boolean; slo
   { first: adam, next: adam, reset: true, slots: ['m 0', 'v 0'], updates: 0 },
   { first: adam, next: momentum, reset: false, slots: ['velocity 0'], updates: 0 },
   { first: adam, next: sgd, reset: false, slots: [], updates: 5 },
+  { first: { ...rmsprop, momentum: 0 }, next: rmsprop, reset: false, slots: ['meanSquare 0', 'step 0'], updates: 0 },
   { first: sgd, next: adam, reset: false, slots: ['m 0', 'v 0'], updates: 0 },
 ];
 
@@ -154,6 +155,8 @@ test('a stage is entered where the state has just its tensors, its slots, and no
     [1, 2].map((stage) => isEnteredWith([kernel], adam, stage)),
     [true, false],
   );
+  enterStage(state, [bias], { optimizer: sgd, reset: false, source });
+  assert.equal(isEnteredWith([kernel, bias], adam), false, 'one tensor has the slots of another optimizer');
 });
 
 test('moving averages are stored with their stage, and the digest sees both', () => {
@@ -180,4 +183,19 @@ test('statistics that the state holds already keep their values', () => {
   const state = trainedKernel(sgd);
   holdStatistics(state, [kernel.name, bias.name], source);
   assert.deepEqual(Array.from(state.values(), ({ value, updates }) => [...value, updates]), [[7, 7, 5], [3, 0]]); // biome-ignore format: one tensor a row
+});
+
+test('a stored state has the names by which stopped runs of a release are read', () => {
+  const state = trainedKernel(momentum);
+  (state.get(kernel.name) as TensorState).average = { stage: 2, values: Float32Array.of(3, 4) };
+  const { metadata, tensors } = readSafetensors(encodeState(state), 'a state');
+  assert.deepEqual(
+    { ...metadata },
+    { kind: 'thaw-state', version: '1', updates: '{"head/a/kernel":5}', averaged: '{"head/a/kernel":2}' },
+  );
+  assert.deepEqual(Object.fromEntries([...floatsOf(tensors, 'a state')].map(([name, { data }]) => [name, [...data]])), {
+    'head/a/kernel': [7, 7],
+    'slot/velocity/head/a/kernel': [9, 9],
+    'average/head/a/kernel': [3, 4],
+  });
 });

@@ -203,3 +203,25 @@ for (const { name, changes, tensor, message } of nonFinite) {
 test('there is no update without samples', () => {
   assert.throws(() => update({ weight: 0 }), /an update without samples/);
 });
+
+test("Adam corrects by a tensor's own updates, so that the first one moves it by the rate at any step", () => {
+  const optimizer: Optimizer = { kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-12 };
+  assert.deepEqual(update({ step: 40, learningRate: 0.25, rule: { optimizer } }).values, {
+    'backbone/a/kernel': [1 - 0.25, -2],
+    'head/b/bias': [0.5 + 0.25],
+    'head/b/kernel': [3 - 0.25, 4 - 0.25],
+  });
+});
+
+test('neither L2 nor decay draws a normalisation to zero', () => {
+  const optimizer: Optimizer = { kind: 'adamw', beta1: 0.9, beta2: 0.999, epsilon: 1e-7, weightDecay: 0.25 };
+  for (const role of ['gamma', 'beta'] as const) {
+    const given = { a: { role, value: [2], gradient: [0] } };
+    assert.deepEqual(update({ tensors: given, rule: { optimizer, l2: 0.5 } }).values, { a: [2] });
+  }
+});
+
+test('an average begins with the updated values, and belongs to its stage', () => {
+  const { state } = update({ rule: { emaDecay: 0.5 } });
+  assert.deepEqual(state.get('head/b/kernel')?.average, { stage: 1, values: Float32Array.of(2, 3) });
+});

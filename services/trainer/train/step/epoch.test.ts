@@ -1,176 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { blockSize } from '@thaw/common/data/block-size.ts';
 import { epochOrder, microBatchRows } from '@thaw/common/data/epoch-order.ts';
-import type { Mixing } from '@thaw/common/job/resolved-job.ts';
-import { noStatistics, type StatisticsLayout } from '@thaw/common/model/stages/batch-statistics.ts';
-import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
-import { stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
-import { fixedPointScale, notANumber, sumVectors } from '@thaw/common/wire/frames/announcement.ts';
+import type { StatisticsLayout } from '@thaw/common/model/stages/batch-statistics.ts';
+import { fixedPointScale, notANumber } from '@thaw/common/wire/frames/announcement.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
-import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
-import type { SampleRef } from '../../cache/level.ts';
-import { programSource } from '../../cache/program-source.ts';
-import type { Collective, Generation, ShardContribution, StepResult } from '../../collective/collective.ts';
-import type { CommsLink } from '../../comms/comms-link.ts';
-import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
-import type { MicroBatch, StageProgram } from '../../engine/engine.ts';
-import type { JobContext } from '../stage/job-context.ts';
-import type { StageRuntime } from '../stage/stage-runtime.ts';
-import { trainEpoch } from './epoch.ts';
-import type { EpochWork } from './epoch-work.ts';
-import type { StepDone } from './snapshots.ts';
-import { noStateTransfer } from './state-transfer.ts';
-import { createStepGradients, type StepGradients } from './step-gradients.ts';
-
-const microBatch = 4;
-const shards = [
-  Uint32Array.from([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]),
-  Uint32Array.from([10, 11, 12, 13, 14, 15, 16, 17, 18]),
-];
-/** Asks to halt, in the place of a snapshot. */
-const haltingPlan = 9;
-const perEpoch = stepsPerEpoch(
-  shards.map(({ length }) => length),
-  microBatch,
-);
-const seed = 3;
-const layout = tensorLayout([{ name: 'head/kernel', shape: [2] }]);
-
-interface Options {
-  readonly onNonFinite?: 'fail' | 'skipStep';
-  readonly bad?: readonly number[];
-  readonly steps?: readonly [first: number, last: number];
-  readonly classWeights?: readonly number[] | null;
-  readonly mixup?: Mixing | null;
-  readonly cutmix?: Mixing | null;
-  readonly moved?: StatisticsLayout;
-  /** Lays something over what the members agreed on. */
-  readonly agreed?: (step: number) => Partial<StepResult>;
-  /** The sums of the epoch's steps before the first one. */
-  readonly soFar?: EpochSums__Output;
-  /** The plan that this member knows of after each step, and what all have acknowledged. */
-  readonly plan?: (step: number) => number;
-  /** Ids of the validation set. */
-  readonly validation?: readonly string[];
-  readonly views?: number;
-  readonly stageEpochs?: number;
-  /** Gradients of the first step that this member has computed before. */
-  readonly gradients?: StepGradients;
-}
-
-function noGradients(): StepGradients {
-  return createStepGradients({ gradientAt: () => new Float32Array(layout.length) });
-}
-
-const quietLink = { check: () => {}, interruptible: (work: Promise<unknown>) => work, observe: () => {} };
-
-const evaluated = (validation: readonly string[]) => ({ validation: { ids: validation }, test: { ids: [] } });
-
-/**
- * An epoch of one member over one-byte images, whose loss is 0.5 a sample, with everything that it did written down.
- */
-function anEpoch(options: Options = {}) {
-  const { onNonFinite = 'fail', bad = [], steps = [1, perEpoch], moved = noStatistics } = options;
-  const { classWeights = null, agreed = () => ({}), validation = [], views = 1, stageEpochs = 1 } = options;
-  const seen = { loaded: [] as number[], order: [] as string[], batches: [] as MicroBatch[], applied: [] as number[] };
-  const { mixup = null, cutmix = null, gradients = noGradients() } = options;
-  const contributed: (readonly ShardContribution[])[] = [];
-  const board = progressBoard(newBoardBuffer());
-  const program = {
-    partition: { boundary: ['input'], boundaryFloats: 1 },
-    features: (input: Uint8Array) => Float32Array.from(input),
-    gradients(batch: MicroBatch) {
-      seen.batches.push(batch);
-      const count = batch.weights.reduce((sum, weight) => sum + weight, 0);
-      return { gradient: new Float32Array(layout.length).fill(1), loss: count / 2, figures: { correct: 1 } };
-    },
-  } as unknown as StageProgram;
-  const loadBlock = async (refs: readonly SampleRef[]) => {
-    seen.loaded.push(...refs.map(({ index }) => index));
-    seen.order.push(...refs.map(({ set, view }) => `${set} ${view}`));
-    const input = new Uint8Array(blockSize);
-    for (const [row, { index }] of refs.entries()) input[row] = index;
-    return { input, present: refs.map(({ index }) => !bad.includes(index)) };
-  };
-  const features = programSource({
-    program,
-    memoryBytes: 1e6,
-    blockSize,
-    board,
-    checkpoint: async () => {},
-    loadBlock,
-  });
-  const collective = {
-    async exchange({ step, shards: local, acknowledgedPlan }) {
-      contributed.push(local);
-      const total = (field: 'count' | 'weight' | 'loss') =>
-        local.reduce((sum, contribution) => sum + contribution[field], 0);
-      return {
-        step,
-        sums: new Int32Array(layout.length),
-        exponents: new Int32Array(1),
-        weight: total('weight'),
-        count: total('count'),
-        loss: total('loss'),
-        nonFinite: [],
-        statistics: sumVectors(local.map(({ statistics = new BigInt64Array(0) }) => statistics)),
-        seconds: { announce: 0, reduce: 0 },
-        bytes: { sent: 1, received: 2 },
-        acknowledgedPlan,
-        ...agreed(step),
-      };
-    },
-  } as Partial<Collective> as Collective;
-  const runtime = {
-    stage: { name: 'head', microBatch, learningRate: 1, warmupSteps: 0, curve: 'constant' },
-    program,
-    layout,
-    features,
-    loadBlock,
-    grids: { input: [{ offset: 0, height: 1, width: 1, channels: 1 }], boundary: [] },
-    stepsPerEpoch: perEpoch,
-    stageSteps: stageEpochs * perEpoch,
-    statistics: { moved, adapted: noStatistics },
-    measure: (_: Float32Array, samples: number) => (moved.length > 0 ? BigInt64Array.of(BigInt(samples), 1n) : null),
-    apply({ step }: StepResult, learningRate: number) {
-      seen.applied.push(step);
-      return { learningRate, gradientNorm: 1, penalty: 0.25 };
-    },
-  } as unknown as StageRuntime;
-  const link = { ...quietLink, board } as unknown as CommsLink;
-  const rows = Array.from({ length: 19 }, (_, i) => i);
-  const context = {
-    job: {
-      task: 'imageClassification',
-      train: { seed, onNonFinite, classWeights, mixup, cutmix },
-      data: { views, augment: [] },
-    },
-    manifest: {
-      sets: { train: { ids: rows.map((i) => `sample ${i}`), labels: rows }, ...evaluated(validation) },
-    },
-    shards,
-    graph: { layers: [] },
-  } as unknown as JobContext;
-  const members = [{ incarnation: '0', name: 'trainer-0' }];
-  const generation: Generation = { number: 1, members, shardOwners: [0, 0], firstStep: 1 };
-  const directive = aDirective(steps, options.soFar);
-  const done: StepDone[] = [];
-  const snapshots: EpochWork['snapshots'] = {
-    isHaltAgreed: ({ acknowledgedPlan }) => acknowledgedPlan === haltingPlan,
-    known: () => options.plan?.(done.length + 1) ?? 0,
-    afterStep: async (step) => void done.push(step),
-  };
-  const places: (readonly [step: number, samples: number])[] = [];
-  const place = { term: 1, revision: 1, generation, self: 0, handOver: noStateTransfer };
-  const of = { ...place, directive, context, runtime, collective, link, snapshots };
-  const trained = trainEpoch({
-    ...of,
-    gradients,
-    applied: (step, { count }) => void places.push([step, Number(count)]),
-  });
-  return { trained, seen, contributed, board, done, places };
-}
+import type { HandOver__Output } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
+import type { StepResult } from '../../collective/collective.ts';
+import type { StateTransfer } from './state-transfer.ts';
+import { anEpoch, haltingPlan, microBatch, noGradients, perEpoch, seed, shards } from './testing/noted-epoch.ts';
 
 test('an epoch that is taken up again after any step takes the same samples to the same sums', async () => {
   const whole = anEpoch();
@@ -211,6 +48,7 @@ test('what is computed of the next step while members change is not computed aga
   await undisturbed.trained;
   assert.deepEqual(rest.contributed, undisturbed.contributed);
   assert.deepEqual(rest.seen.batches, undisturbed.seen.batches.slice(shards.length));
+  assert.deepEqual(rest.asked, ['fill', '0 then 7', '7 then 0']);
 });
 
 test('each step says which plan all members know, and the last one who stores the end', async () => {
@@ -239,11 +77,6 @@ test('a member that is halted knows the last step that it applied, and the sums 
   );
   assert.equal(places.at(-1)?.[1], (await trained).sums.count);
 });
-
-function aDirective([firstStep, lastStep]: readonly [number, number], soFar: EpochSums__Output | null = null) {
-  const rest = { stage: 2, epoch: 5, stageFirstStep: 1, epochFirstStep: 1, snapshotMember: 0 };
-  return { ...rest, firstStep, lastStep, soFar } as Train__Output;
-}
 
 /** Samples of the first `steps` steps, by the rule itself. */
 function samplesOf(steps: number): number[] {
@@ -494,5 +327,60 @@ test('losses that no longer add up exactly have diverged', async () => {
   await assert.rejects(trained, {
     code: 'NonFinite',
     message: /^stage "head", step 2: the loss of this epoch adds up to 536870912; expected less than 536870911\.9/,
+  });
+});
+
+test('the rate follows the steps of the stage, wherever the epoch begins or is taken up', async () => {
+  const { trained, updates } = anEpoch({
+    ...{ steps: [15, 16], directive: { stageFirstStep: 11, epochFirstStep: 14 }, stageEpochs: 3 },
+    stage: { learningRate: 8, warmupSteps: 1, curve: 'linear' },
+  });
+  const { sums } = await trained;
+  // Eight steps follow the warm-up, of which these are the fourth and the fifth.
+  assert.deepEqual([updates.map(({ learningRate }) => learningRate), sums.learningRate], [[5, 4], 4]);
+});
+
+const part = { gradientNorm: 1, penalty: 0, until: { tensor: 'head/kernel', element: 1 } };
+
+/** The epoch of one of two members, the second of which gets the state from the first until step 3. */
+async function handingOver(self: number) {
+  let next = 1;
+  const isPartial = () => self === 1 && next < 3;
+  const afterStep: StateTransfer['afterStep'] = async (step, apply) => {
+    const applied = apply(isPartial() ? part : null);
+    next = step + 1;
+    return applied;
+  };
+  const members = ['0', '1'].map((incarnation) => ({ incarnation, name: `trainer-${incarnation}` }));
+  const generation = { number: 2, members, shardOwners: [0, 1], firstStep: 1 };
+  const { trained, contributed, asked, updates, done } = anEpoch({
+    member: { self, generation, handOver: { wholeFrom: 3, isPartial, afterStep } },
+    directive: { handOver: { shardOwners: [0, 0] } as HandOver__Output },
+    agreed: () => ({ count: 6, weight: 6 }),
+  });
+  await trained;
+  return {
+    shards: contributed.map((ofStep) => ofStep.map(({ shard }) => shard)),
+    asked,
+    parts: updates.map(({ part }) => part),
+    isPartial: done.map(({ isPartial }) => isPartial),
+  };
+}
+
+test('the member that sends the state computes the shards of a new one until that has all of it', async () => {
+  assert.deepEqual(await handingOver(0), {
+    shards: [[0, 1], [0, 1], [0]],
+    asked: ['fill', '6 then 6', '6 then 4', '4 then 0'],
+    parts: [null, null, null],
+    isPartial: [false, false, false],
+  });
+});
+
+test('a new member updates the part that it has, and computes no features with it', async () => {
+  assert.deepEqual(await handingOver(1), {
+    shards: [[], [], [1]],
+    asked: ['0 then 0', '0 then 3', 'fill', '3 then 0'],
+    parts: [part, part, null],
+    isPartial: [true, false, false],
   });
 });

@@ -252,3 +252,18 @@ for (const [kind, schema] of Object.entries(classLosses)) {
     assert.ok(program.lossesOf(sure, truths).every(Number.isFinite), 'a sure mistake has a finite loss');
   });
 }
+
+test('each block is prepared while the next is named, and the work may be ended after it', async () => {
+  const did: string[] = [];
+  const named = (refs: readonly SampleRef[]) => refs.map(({ index }) => index).join();
+  const features = {
+    fill: async (refs: readonly SampleRef[]) => void did.push(`fill ${named(refs)}`),
+    prepare: async (...both: SampleRef[][]) => void did.push(both.map(named).join(' then ')),
+    rows: () => ({ present: [false, false] }),
+  };
+  const program = { counting: () => ({ counts: () => ({}) }), evaluate: () => ({ answers: [] }) };
+  const options = { set: 'test', parts: new Map([[0, [1, 2, 3, 4, 5]]]), labels: () => [0], blockSize: 2 };
+  const checkpoint = async () => void did.push('check');
+  await evaluateParts({ ...options, program, features, checkpoint, board: progressBoard(newBoardBuffer()) } as never);
+  assert.deepEqual(did, ['fill 1,2,3,4,5', '1,2 then 3,4', 'check', '3,4 then 5', 'check', '5 then ', 'check']);
+});

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { stepsPerEpoch } from '@thaw/common/schedule/steps.ts';
 import { refKey, type SampleRef } from '../../cache/level.ts';
+import { probeSamples } from '../probe/probe.ts';
 import { type Filling, fillFeatures } from './epoch.ts';
 import { dealtRefs } from './first-pass.ts';
 
@@ -100,6 +101,7 @@ test('all stretches and views of a file are computed by one member, soon after e
     return `${set}/${Math.floor(Number(index) / stretches)}`;
   };
   const parts = members.map((self) => dealt(self, members.length, { stretches }).map(fileOf));
+  assert.equal(parts.flat().length, 2 * 190 + validation);
   const held = parts.flatMap((files) => [...new Set(files)]);
   assert.ok(held.length < new Set(held).size + members.length, `${held.length} files are read`);
   for (const files of parts) {
@@ -120,6 +122,8 @@ test('blocks that always hold the same samples are dealt as a whole', () => {
   const ofTraining = parts.map((part) => new Set(part.filter((ref) => ref.startsWith('train')).map(blockOf)));
   const held = ofTraining.flatMap((blocks) => [...blocks]);
   assert.ok(held.length < new Set(held).size + members.length, `${held.length} blocks are computed`);
+  const all = parts.flatMap((part) => [...new Set(part.map(blockOf))]);
+  assert.ok(all.length < new Set(all).size + members.length, `${all.length} with those that validate`);
 });
 
 test('as many samples are seen in one view after the other as make a block, or 32 MiB', () => {
@@ -139,4 +143,9 @@ test('a member fills its cache with its own shard and parts, and spares room for
   const rows = (set: string, from: number, length: number) => Array.from({ length }, (_, i) => `${set}/${from + i}/0`);
   assert.deepEqual(refs.map(refKey).sort(), [...rows('train', 100, 90), ...rows('validation', 64, 6)]);
   assert.deepEqual(later.map(refKey), rows('test', 64, blockSize));
+});
+
+test('the samples that every trainer has read for its probe come first', () => {
+  const given = { sampleBytes: 1000 };
+  assert.deepEqual(dealt(0, 1, given).slice(0, blockSize), probeSamples(workOf(0, 1, given).context).map(refKey));
 });

@@ -141,3 +141,28 @@ test('mixed bytes are rounded to the nearest', () => {
   });
   assert.deepEqual([share, ...rows], [0.75, 11, 12]);
 });
+
+test('mixed features are not rounded', () => {
+  const rows = Float32Array.of(10, 13);
+  mixRows(rows, 1, { mix: { at: 'boundary', share: 0.75, cut: null }, partners: Int32Array.of(1, 0), grids: [] });
+  assert.deepEqual([...rows], [10.75, 12.25]);
+});
+
+test('the centre and the edges of a box are rounded down to the grid', () => {
+  const rows = Uint8Array.from({ length: 2 * 35 }, (_, i) => Number(i >= 35));
+  const mix: Mix = { at: 'pixels', share: 0.75, cut: { x: 0.5, y: 0.7 } };
+  const grid = { offset: 0, height: 5, width: 7, channels: 1 };
+  mixRows(rows, 35, { mix, partners: Int32Array.of(1, 0), grids: [grid] });
+  // The box is three wide about column 3, and two high about row 3.
+  const lines = rows.subarray(0, 35).join('').match(/.{7}/g);
+  assert.deepEqual(lines, ['0000000', '0000000', '0111000', '0111000', '0000000']);
+});
+
+test('each way of mixing draws by its own alpha, and boxes lie anywhere', () => {
+  const both = { seed: 3, mixup: { alpha: 1000, at: 'boundary' }, cutmix: { alpha: 0.1, at: 'pixels' } } as const;
+  const drawn = Array.from({ length: 100 }, (_, step) => mixOf(both, { step, shard: 0 }) as Mix);
+  const farFromHalf = drawn.filter(({ share }) => Math.abs(share - 0.5) > 0.1);
+  assert.ok(farFromHalf.length > 25 && farFromHalf.every(({ cut }) => cut));
+  const quarters = drawn.flatMap(({ cut }) => (cut ? `${Math.floor(2 * cut.x)} ${Math.floor(2 * cut.y)}` : []));
+  assert.deepEqual(new Set(quarters), new Set(['0 0', '0 1', '1 0', '1 1']));
+});

@@ -16,8 +16,8 @@ function opened() {
       partition: { boundaryFloats: 2 },
       features: (block: Uint8Array) => Float32Array.from(block, (byte, i) => byte + 1 + (i % 2)),
     },
-    loadBlock: async (wanted: readonly SampleRef[]) => {
-      loaded.push(wanted.map(({ index }) => index).join());
+    loadBlock: async (wanted: readonly SampleRef[], following: readonly SampleRef[]) => {
+      loaded.push([wanted, following].map((some) => some.map(({ index }) => index)).join(';'));
       const bytes = new Uint8Array(4);
       for (const [row, { index }] of wanted.entries()) bytes.fill(10 * index, 2 * row, 2 * row + 2);
       return { input: bytes, present: [0, 1].map((row) => wanted[row] !== undefined && wanted[row]?.index !== 3) };
@@ -36,7 +36,7 @@ test('samples are mixed before the frozen part runs, also beyond one block, and 
   const found = await input.rows(refs(4, 8, 3), { mix, partnersOf, rows: 4, upcoming: refs(5) });
   assert.deepEqual([...found.features], [51, 52, 71, 72, 0, 0, 0, 0]);
   assert.deepEqual([found.share, ...found.partners], [0.75, 1, 0, 2]);
-  assert.deepEqual(loaded, ['4,8', '3', '5']);
+  assert.deepEqual(loaded, ['4,8;3', '3;', '5;']);
   const alone = { mix, partnersOf: () => Int32Array.of(0), rows: 1, upcoming: [] };
   assert.deepEqual([...(await input.rows(refs(5), alone)).features], [51, 52]);
   assert.equal(loaded.length, 3);

@@ -9,10 +9,10 @@ function aTrainer(task = 'imageClassification') {
   const board = progressBoard(newBoardBuffer());
   const observed: Observation[] = [];
   const link = { board, observe: (one: Observation) => observed.push(one) };
-  const steps = (step: number, given: object = {}, exchange = 1, generation = 5) => {
+  const steps = (step: number, given: object = {}, exchange = 1, { generation = 5, stage = 1 } = {}) => {
     const work = {
       link,
-      directive: { stage: 1, epoch: 2 },
+      directive: { stage, epoch: 2 },
       generation: { number: generation },
       context: { job: { task } },
       runtime: { layout: { length: 10 } },
@@ -34,6 +34,7 @@ test('the board shows the loss with its penalty, the share of right answers, and
     fields.map((field) => board.get(field)),
     [0.625, 0.75, 8 / 3, 3, 40, 7, 2],
   );
+  assert.deepEqual([board.get('learningRate'), board.get('gradientNorm')], [0.01, 3]);
   const [observation] = observed;
   assert.ok(observation?.kind === 'step');
   assert.deepEqual([observation.samples, observation.reducedBytes, observation.isFinite], [4, 42, true]);
@@ -52,7 +53,7 @@ test('a step without a sample or with an infinite loss leaves the last loss, and
   );
 });
 
-test('seconds are smoothed from the second step of a generation on', () => {
+test('seconds are smoothed from the second step of a generation or stage on', () => {
   const { board, steps } = aTrainer();
   const pace = () => [board.get('ownSeconds'), board.get('exchangeSeconds')];
   steps(1, {}, 9);
@@ -61,7 +62,9 @@ test('seconds are smoothed from the second step of a generation on', () => {
   assert.deepEqual(pace(), [2, 1]);
   steps(3, {}, 2);
   assert.deepEqual(pace(), [2, 1.2]);
-  steps(4, {}, 2, 6);
+  steps(4, {}, 2, { generation: 6 });
+  assert.deepEqual(pace(), [0, 0]);
+  steps(5, {}, 2, { generation: 6, stage: 2 });
   assert.deepEqual(pace(), [0, 0]);
 });
 

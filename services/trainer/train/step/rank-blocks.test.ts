@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
+import { epochOrder } from '@thaw/common/data/epoch-order.ts';
 import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
 import { rankableBlocks } from '@thaw/common/model/stages/ranked.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
@@ -184,4 +185,27 @@ test('nothing is ranked by a gradient that is not finite, or without a sample', 
     code: 'TooManyBadSamples',
     message: `${place}: no sample could be read`,
   });
+});
+
+test('samples are measured in the order of the first epoch, and an empty shard reads nothing', async () => {
+  const loaded: (readonly SampleRef[])[] = [];
+  const loadBlock: RankWork['loadBlock'] = (refs) => {
+    loaded.push(refs);
+    return reading(true)(refs);
+  };
+  await measured(withGradient(1, 1), -1, { loadBlock });
+  const orders = shards.slice(0, 2).map((rows, shard) => epochOrder({ seed: 3, epoch: 0, shard, rows }));
+  assert.deepEqual(
+    loaded,
+    orders.map((order) => Array.from(order, (index) => ({ set: 'train', index, view: 0 }))),
+  );
+});
+
+test('a measurement that is no longer wanted ends, and frees its program', async ({ mock }) => {
+  const model = withGradient(1, 1);
+  const dispose = mock.method(model.stageProgram({} as never), 'dispose');
+  const board = progressBoard(newBoardBuffer());
+  const link = { board, check: (revision: number) => assert.fail(`${revision} is superseded`) } as never;
+  await assert.rejects(measured(model, -1, { link, loadBlock: reading(true) }), /1 is superseded/);
+  assert.deepEqual([dispose.mock.callCount(), board.phase(), board.get('total')], [1, 'compute', 23]);
 });

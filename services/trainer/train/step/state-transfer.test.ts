@@ -10,7 +10,13 @@ import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
 import { copyPart, outlinedState, outlineOf } from '../state/state-parts.ts';
 import { encodedLength, enterStage, stateDigest, type TrainState } from '../state/train-state.ts';
 import { applyUpdate, type HeldPart, type UpdateRule } from '../state/update-rule.ts';
-import { beginStateTransfer, type StateTransfer, type StateTransferWork, wholeFrom } from './state-transfer.ts';
+import {
+  beginStateTransfer,
+  groupOf,
+  type StateTransfer,
+  type StateTransferWork,
+  wholeFrom,
+} from './state-transfer.ts';
 
 const specs: readonly WeightSpec[] = [
   { name: 'a/kernel', shape: [40, 50], role: 'kernel' },
@@ -176,4 +182,14 @@ test('a state that holds more than its stage trains passes before the first step
   };
   const whenElementwiseIn = (own: number) => wholeFrom(train, { isElementwiseIn: (stage) => stage === own });
   assert.deepEqual([1, 0].map(whenElementwiseIn), [20, 11]);
+});
+
+test('parts pass between the sender and those who lack the state alone, in the order of the generation', () => {
+  const members = ['a', 'b', 'c', 'd'].map((name) => ({ incarnation: name, name }));
+  const generation = { number: 2, members, shardOwners: [], firstStep: 11 };
+  assert.deepEqual(groupOf(generation, 3, { member: 2, receiving: [3, 0] } as HandOver__Output), {
+    generation: { ...generation, members: members.toSpliced(1, 1) },
+    self: 2,
+    sender: 1,
+  });
 });

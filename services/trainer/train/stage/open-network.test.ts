@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { viewStream } from '@thaw/common/data/epoch-order.ts';
+import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
+import sharp from 'sharp';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { drawnPixels, drawnWeights, smallGraph, smallPreprocessing, smallSide } from '../../testing/small-network.ts';
+import type { JobContext } from './job-context.ts';
+import { openNetwork } from './open-network.ts';
+
+const augment = [{ kind: 'brightness', amount: 0.5 }] as const;
+
+function opened(trainers: object, dataRoot = '') {
+  const job = {
+    ...{ task: 'imageClassification', model: { preprocessing: smallPreprocessing } },
+    ...{ data: { augment }, train: { seed: 5 }, trainers: { engine: 'cpu', threads: 1, gpus: 0, ...trainers } },
+  };
+  const manifest = { sets: { train: { ids: ['a'], paths: ['a.png'], byteLengths: [] } } };
+  const context = { job, graph: smallGraph(), source: drawnWeights(smallGraph()), manifest, dataRoot };
+  return openNetwork(context as unknown as JobContext, { onBad: () => assert.fail('a bad sample') });
+}
+
+test("training samples are varied by the job's augmentation and seed", async (context) => {
+  const folder = await temporaryFolder(context);
+  const raw = { width: smallSide, height: smallSide, channels: 3 } as const;
+  const bytes = await sharp(drawnPixels('a'), { raw }).png().toBuffer();
+  await writeFiles(folder, { 'a.png': bytes });
+  const reader = await pictures.open({ settings: smallPreprocessing, augment });
+  const expected = [...(await reader.read({ bytes }, viewStream(5, 2, 'a')))];
+  assert.notDeepEqual(expected, [...drawnPixels('a')]);
+  const { model, loadBlock } = await opened({}, folder);
+  const { input } = await loadBlock([{ set: 'train', index: 0, view: 2 }]);
+  model.dispose();
+  assert.deepEqual([...input.subarray(0, expected.length)], expected);
+});
+
+test('the engine is opened with the threads and cards of the job', async () => {
+  const { engine, model } = await opened({ threads: 3 });
+  model.dispose();
+  assert.deepEqual([engine.engineClass.engine, engine.engineClass.threads], ['cpu', 3]);
+  await assert.rejects(opened({ gpus: 1 }), { code: 'EngineUnavailable' });
+});

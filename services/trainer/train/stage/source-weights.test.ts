@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
+import { smallFloatsMax, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
+import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { smallGraph } from '../../testing/small-network.ts';
+import { sourceWeightsIn } from './source-weights.ts';
+
+test('a large tensor stays in its file unless some stage may train it, whichever blocks are ranked first', async (context) => {
+  const name = 'backbone/block1_conv/kernel';
+  const file = path.join(await temporaryFolder(context), 'blob');
+  const large = { shape: [smallFloatsMax + 1], data: new Float32Array(smallFloatsMax + 1) };
+  await writeFile(file, writeSafetensors(new Map([[name, large]])));
+  const staysWith = (later: string): boolean => {
+    const job = { stages: [{ select: ['head/**'] }, { select: [later] }] } as unknown as ResolvedJob;
+    const weights = sourceWeightsIn(file, { job, graph: smallGraph(), log: { warn: () => undefined } });
+    return storedFormOf(weights.get(name) ?? {}) !== undefined;
+  };
+  assert.deepEqual(['last(1)', '**', 'ranked(1)'].map(staysWith), [true, false, false]);
+});
