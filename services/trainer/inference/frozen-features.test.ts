@@ -38,16 +38,19 @@ test('features are the means of the channels over the places of the boundary', {
   const refs = refsOf(...Array<number>(blockSize).fill(2), 5);
   const expected = await meansOf(job, 'backbone/block2_relu', 5);
   const notices: Notice[] = [];
+  // However long the two blocks take by the clock, processors give them 32 and 64 microseconds.
+  const used = [1, 2].map((factor) => ({ user: 24 * factor, system: 8 * factor }));
+  context.mock.method(process, 'cpuUsage', (before?: object) => (before ? used.shift() : {}));
   const found = await frozenFeatures({ ...sentJob(job), refs, cacheDirectory }, (notice) => notices.push(notice));
   const last = found.rows.at(-1) ?? [];
   assert.deepEqual([found.rows.length, last.length], [refs.length, 16]);
   for (const [i, mean] of expected.entries()) assert.ok(Math.abs(mean - (last[i] as number)) < 1e-5, `channel ${i}`);
   assert.notDeepEqual(found.rows[0], last);
-  assert.ok(found.sampleSeconds >= 0 && Number.isFinite(found.sampleSeconds));
+  assert.equal(found.sampleSeconds, 32e-6 / blockSize);
   assert.deepEqual(notices.at(-1), { kind: 'progress', phase: 'features', done: refs.length, total: refs.length });
 });
 
-test('a sample that cannot be decoded is told, and has no features', { skip }, async (context) => {
+test('a sample that cannot be decoded is told, has no features, and is not counted', { skip }, async (context) => {
   const cacheDirectory = await temporaryFolder(context);
   const prepared = await preparedTinyJob(cacheDirectory);
   const { ids, paths, labels } = prepared.manifest.sets.train;
@@ -55,8 +58,9 @@ test('a sample that cannot be decoded is told, and has no features', { skip }, a
   const sets = { ...prepared.manifest.sets, train: { ids, paths, labels, byteLengths: [] } };
   const job = sentJob({ ...prepared, manifest: { ...prepared.manifest, sets } });
   const bad: string[] = [];
-  const { rows } = await frozenFeatures({ ...job, refs: refsOf(0, 1, 2), cacheDirectory }, (notice) => {
+  const { rows, computed } = await frozenFeatures({ ...job, refs: refsOf(0, 1, 2), cacheDirectory }, (notice) => {
     if (notice.kind === 'badSample') bad.push(notice.id);
   });
   assert.deepEqual([rows.map((row) => row?.length), bad], [[16, undefined, 16], [ids.at(1)]]);
+  assert.equal(computed, 2);
 });

@@ -1,15 +1,16 @@
 import assert from 'node:assert/strict';
+import childProcess, { type ChildProcess } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { type ScriptedProcess, scriptedModels } from '@thaw/cli/testing/scripted-processes.ts';
+import { replace, type ScriptedProcess, scriptedModels } from '@thaw/cli/testing/scripted-processes.ts';
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
 import { type TinyResult, writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
 import { describeEngine, withInference } from './inference-process.ts';
-import type { InferenceModel } from './messages.ts';
+import type { InferenceModel, Notice } from './messages.ts';
 
 const skip = await skipWithoutTensorflow();
 let folder = '';
@@ -162,5 +163,62 @@ it('says a warning of its processes on stderr, once for all of them', async (con
   assert.deepEqual(
     mock.calls.map(({ arguments: [text] }) => text),
     ['warning: the weights are copied\n'],
+  );
+});
+
+it('gives requests that overlap their own notices and answers, whichever is answered first', async (context) => {
+  scriptedModels(context, {
+    async predict({ samples: [sample], isSoon }, tell) {
+      if (!isSoon) await new Promise(setImmediate);
+      tell({ kind: 'written', text: `${sample}` });
+      return { predictions: [{ kind: 'unreadable', reason: `${sample}` }] };
+    },
+  });
+  const told: (readonly [string, Notice])[] = [];
+  const answers = await withInference(aModel(), {}, ({ predict }) =>
+    Promise.all(['slow', 'soon'].map((one) => predict([one], one === 'soon', (notice) => told.push([one, notice])))),
+  );
+  assert.deepEqual(
+    answers,
+    ['slow', 'soon'].map((reason) => [{ kind: 'unreadable', reason }]),
+  );
+  assert.deepEqual(
+    told,
+    ['soon', 'slow'].map((text) => [text, { kind: 'written', text }]),
+  );
+});
+
+it('stops a text at its signal, and no later one', async (context) => {
+  const children = scriptedModels(context, { generate: () => ({ written: {} as never }) });
+  const request = { text: 'a', tokens: 3, seed: 1, temperature: 0, topP: 1 };
+  const [late, early] = [new AbortController(), new AbortController()];
+  const kinds = await withInference(aModel(), {}, async ({ generate }) => {
+    const { mock } = context.mock.method(children[0] as unknown as ChildProcess, 'send');
+    await generate(request, () => {}, late.signal);
+    const writing = generate(request, () => {}, early.signal);
+    for (const one of [late, early]) one.abort();
+    await writing;
+    return mock.calls.map(({ arguments: [message] }) => (message as { kind: string }).kind);
+  });
+  assert.deepEqual(kinds, ['request', 'request', 'stop']);
+});
+
+it('ends a process at once that is no longer wanted while its model opens', async (context) => {
+  const ending = new AbortController();
+  scriptedModels(context, { open: () => new Promise(() => ending.abort()) });
+  await assert.rejects(
+    withInference(aModel(), {}, async () => {}, ending.signal),
+    /was ended by SIGKILL/,
+  );
+});
+
+it("gives its process no token for sources, and leaves the caller's settings of memory", async (context) => {
+  scriptedModels(context);
+  const fork = context.mock.fn(childProcess.fork);
+  replace(context, childProcess, 'fork', fork);
+  for (const env of [{ HF_TOKEN: 'secret', LANG: 'C' }, { GLIBC_TUNABLES: 'own' }]) await describeEngine('cpu', env);
+  assert.deepEqual(
+    fork.mock.calls.map(({ arguments: [, options] }) => (options as { env?: object }).env),
+    [{ GLIBC_TUNABLES: 'glibc.malloc.hugetlb=1', LANG: 'C' }, { GLIBC_TUNABLES: 'own' }],
   );
 });

@@ -96,3 +96,13 @@ test('long samples are predicted with their progress, and those that cannot be r
     [3, 4].map((done) => ({ kind: 'progress', phase: 'features', done, total: 4 })),
   );
 });
+
+test('each window is read at its own stretch of the file, whose length the reader is told', async ({ mock }) => {
+  const { network } = networkOf(3.5);
+  const { mock: reads } = mock.method(network.reader, 'read');
+  await answerLong(network, windowing, ask);
+  assert.deepEqual(
+    reads.calls.map((call) => call.arguments),
+    [0, 2].map((start) => [{ bytes: 'match.mp4', stretch: { start, end: start + 2 }, fileSeconds: 3.5 }, null]),
+  );
+});

@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
 import { withTargets } from '@thaw/common/tasks.ts';
-import { floatPieces, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
+import { floatPieces, largeTensor, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { openSafetensors, writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
@@ -82,3 +82,24 @@ test('matrices stay as they are where they lie unaligned, or the system maps no 
   await writeFile(file, writeSafetensors(new Map([...made, ['a', { shape: [1], data: Float32Array.of(1) }]])));
   assert.deepEqual(mappedIn(mappedWeights(graph, openSafetensors(file, file)).weights), []);
 });
+
+for (const [type, layouts, isTransposed] of [
+  ['BF16', [], false],
+  ['F32', ['transposed'], true],
+  ['BF16', ['transposed'], undefined],
+  ['F32', ['channelsLast'], undefined],
+] as const) {
+  const how = isTransposed === undefined ? 'copied' : 'mapped, each file once';
+  test(`matrices of ${type} that are ${layouts.join() || 'in their order'} are ${how}`, ({ mock }) => {
+    const file = { descriptor: 9, size: 128, mtimeMs: 0, what: 'the model' };
+    const place = { file, range: [64, 66], shape: [1], layouts } as const;
+    const lying = largeTensor([1], { type, place, origin: 'there' }, () => assert.fail('it is read'));
+    const map = mock.fn(() => Uint8Array.from({ length: file.size }, (_, i) => i));
+    const { weights } = mappedWeights(graph, new Map([...made.keys()].map((name) => [name, lying])), map);
+    const mapped = { type, origin: 'there', bytes: Uint8Array.of(64, 65), isTransposed };
+    assert.deepEqual(
+      [storedFormOf(weights.get('backbone/block_0_mlp2/kernel') ?? {}), map.mock.callCount()],
+      isTransposed === undefined ? [storedFormOf(lying), 0] : [mapped, 1],
+    );
+  });
+}

@@ -10,10 +10,10 @@ const skip = await skipWithoutTensorflow();
 test('the time of a block is divided among its rows, and that of a shard is not', { skip }, async (context) => {
   const schedule = { stages: [{ name: 'head', trainable: ['head/**'], epochs: 1 }] };
   const job = sentJob(await preparedTinyJob(await temporaryFolder(context), { train: { schedule } }));
-  // Whatever is timed takes three seconds by this clock.
-  let milliseconds = 0;
+  // Of three runs in a row the shortest takes three seconds by this clock.
+  let [milliseconds, readings] = [0, 0];
   context.mock.method(performance, 'now', () => {
-    milliseconds += 3000;
+    milliseconds += 3000 + 1000 * (readings++ % 3);
     return milliseconds;
   });
   const before = process.memoryUsage().rss;

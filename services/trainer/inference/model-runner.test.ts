@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
@@ -155,10 +155,11 @@ it('gives each picture the mean of the answers to its own crops', async () => {
       .png()
       .toBuffer();
   };
-  const { predict } = await openModel({
+  const { predict, evaluate, engineClass } = await openModel({
     ...{ graph: smallGraph(), weights: drawnWeights(smallGraph()), task: 'imageClassification', engine: 'cpu' },
     ...{ preprocessing: { ...smallPreprocessing, resize: 'crop' }, loss: plainCrossEntropy, temperature: 1 },
     testViews: { clips: 1, crops: 2 },
+    threads: 2,
   });
   const found = await predict([await picture('a'), await picture('a', 'b'), await picture('b')], true);
   const [a = [], both = [], b = []] = found.map((one) => (one.kind === 'predicted' ? [...one.outputs] : []));
@@ -167,6 +168,12 @@ it('gives each picture the mean of the answers to its own crops', async () => {
     both,
     a.map((one, i) => Math.fround((one + (b[i] as number)) / 2)),
   );
+  assert.equal(engineClass.threads, 2);
+
+  const file = path.join(folder, 'both.png');
+  await writeFile(file, await picture('a', 'b'));
+  const [part] = (await evaluate({ ids: ['both'], files: [file], labels: [1] }, () => {})).parts;
+  assert.ok(Math.abs((part?.sums.loss ?? 0) / fixedPointScale + Math.log(both[1] as number)) < 1e-5);
 });
 
 const costs: readonly (readonly [what: string, milliseconds: Readonly<Record<number, number>>, rows: number[]])[] = [

@@ -5,6 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
+import { totalOf } from '@thaw/common/evaluation/sparse-counts.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import { writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
@@ -51,7 +52,8 @@ test('texts of all lengths are evaluated with their own labels, and those that a
   const labels = [0, 1, 1, 1, 0];
   const notices: Notice[] = [];
   const labelled = { ids: texts, files: texts.map(() => file), labels, pieces };
-  const { parts } = await runner.evaluate(labelled, (notice) => notices.push(notice));
+  const { parts, counts } = await runner.evaluate(labelled, (notice) => notices.push(notice));
+  assert.equal(totalOf(counts.positiveScores ?? assert.fail('no scores')), texts.length);
   assert.deepEqual(
     parts.map(({ count }) => count),
     [2, 1, 2],

@@ -91,3 +91,21 @@ test('an answer ends with the places of the model, unless early turns may be for
   const whole = await write(turns);
   assert.deepEqual([whole.givenTokens, whole.text, whole.isEnded], [21, 'abc', false]);
 });
+
+test('a text is drawn by the seed of its request', async (context) => {
+  const write = await saying(context, 'abcdefghij');
+  const drawnBy = async (seed: number) => (await write('Hi', { seed, temperature: 1 })).text;
+  const first = await drawnBy(1);
+  assert.deepEqual([(await drawnBy(1)) === first, (await drawnBy(2)) === first], [true, false]);
+});
+
+test('the time of a text is told in seconds', async (context) => {
+  const write = await saying(context, 'ab');
+  let milliseconds = 7000;
+  context.mock.method(performance, 'now', () => milliseconds);
+  const isStopped = () => {
+    milliseconds += 250;
+    return false;
+  };
+  assert.equal((await write('Hi', {}, isStopped)).seconds, 0.5);
+});

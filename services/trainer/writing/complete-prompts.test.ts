@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { EngineModel } from '../engine/engine.ts';
+import { chooseToken } from './choose-token.ts';
 import { completePrompts } from './complete-prompts.ts';
 
 const end = 9;
@@ -53,4 +55,13 @@ it('leaves each prompt to one member, in turn', async () => {
 it('ends as soon as the work is no longer wanted', async () => {
   const checkpoint = () => Promise.reject(new Error('superseded'));
   await assert.rejects(completePrompts(counting, { ...threePrompts, checkpoint }), /superseded/);
+});
+
+it("draws each text by the job's seed and the prompt's number, at a temperature of 0.8 and a top-p of 0.95", async () => {
+  const logits = Float32Array.from({ length: 10 }, (_, token) => -token / 3);
+  const model = { ...counting, generator: () => ({ read: () => logits, restart() {}, dispose() {} }) };
+  const asked = { ...threePrompts, seed: 7, self: 1, members: 2, settings: { tokens: 60 } };
+  const stream = keyedStream(7, 'generate', 1);
+  const tokens = Array.from({ length: 48 }, () => chooseToken(logits, { temperature: 0.8, topP: 0.95 }, stream));
+  assert.deepEqual(await completePrompts(model, asked), [{ prompt: 1, tokens }]);
 });

@@ -4,7 +4,7 @@ import type { EngineModel } from '../engine/engine.ts';
 import { likeliestTokens } from './likeliest-tokens.ts';
 
 /** The lists of a model that gives these probabilities, one row after the other, with what was done to it. */
-function listsOf(rows: readonly (readonly number[])[], listed: number) {
+function listsOf(rows: readonly (readonly number[])[], listed: number, constant = 800) {
   const did: string[] = [];
   const left = [...rows];
   const generator = ({ places }: { readonly places: number }) => {
@@ -13,7 +13,7 @@ function listsOf(rows: readonly (readonly number[])[], listed: number) {
       read(tokens: readonly number[]) {
         did.push(tokens.join(' '));
         // Logits are known but for a constant, which may be too large for exp().
-        return Float32Array.from(left.shift() ?? [], (probability) => Math.log(probability) + 800);
+        return Float32Array.from(left.shift() ?? [], (probability) => Math.log(probability) + constant);
       },
       dispose: () => did.push('close'),
     };
@@ -37,4 +37,5 @@ test('each place lists its likeliest tokens by what stands before it, the first 
 
 test('no more tokens are listed than there are', () => {
   assert.deepEqual(listsOf([[0.2, 0.8]], 5).lists, [['1: 0.80', '0: 0.20']]);
+  assert.deepEqual(listsOf([[0.2, 0.8]], 5, -800).lists, [['1: 0.80', '0: 0.20']]);
 });

@@ -7,6 +7,7 @@ test('holds back half a character and the beginning of a stop', () => {
   assert.deepEqual(sureText('a\ufffd', []), { text: 'a', isAtStop: false });
   assert.deepEqual(sureText('one EN', ['END']), { text: 'one ', isAtStop: false });
   assert.deepEqual(sureText('one ENT', ['END']), { text: 'one ENT', isAtStop: false });
+  assert.deepEqual(sureText('one ND', ['END']), { text: 'one ND', isAtStop: false });
   assert.deepEqual(sureText('one END. two', ['.', 'END']), { text: 'one ', isAtStop: true });
 });
 

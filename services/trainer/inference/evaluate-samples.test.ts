@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { test } from 'node:test';
+import { packRegions } from '@thaw/common/data/regions.ts';
+import type { Sample } from '@thaw/common/modalities/modality.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { evaluateSamples } from './evaluate-samples.ts';
+import type { Notice } from './messages.ts';
+import type { SizedNetworks } from './sized-networks.ts';
+
+test('each sample is read from its piece and stretch of a file, and judged by its own regions', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, { both: '.abcde' });
+  const [read, judged, notices] = [[] as unknown[], [] as unknown[], [] as Notice[]];
+  const reader = {
+    rowBytes: 1,
+    async read({ bytes, stretch }: Sample) {
+      read.push([`${Buffer.from(bytes as Uint8Array)}`, stretch]);
+      return Uint8Array.of(0);
+    },
+  };
+  const program = {
+    partition: { prefix: [], boundary: ['input'], boundaryFloats: 1 },
+    features: (rows: Uint8Array) => Float32Array.from(rows),
+    evaluate: (features: Float32Array) => ({ answers: features, losses: features }),
+    counting: () => ({ add: (_: unknown, { label }: { label: unknown }) => judged.push(label), counts: () => ({}) }),
+  };
+  const networks = { usual: { reader, blockSize: 2, program: () => program } } as unknown as SizedNetworks;
+  const answers = [1, 2].map((first) => ({
+    kind: 'answer' as const,
+    width: 8,
+    height: 1,
+    first,
+    last: 3,
+    right: ['x'],
+  }));
+  const samples = {
+    ...{ ids: ['a', 'b'], files: Array(2).fill(path.join(folder, 'both')), labels: [0, 0] },
+    pieces: [{ offset: 1, bytes: 2 }, { offset: 3, bytes: 3 }], // biome-ignore format: a table
+    stretches: [0, 1500, 2000, 4000],
+    regions: answers.map(packRegions),
+  };
+  const job = {
+    task: 'imageClassification',
+    model: { preprocessing: {} },
+    data: { augment: [] },
+    train: { seed: 0 },
+  } as const;
+  await evaluateSamples(networks, samples, { job, tell: (notice) => notices.push(notice) });
+  assert.deepEqual(read.sort(), [
+    ['ab', { start: 0, end: 1.5 }],
+    ['cde', { start: 2, end: 4 }],
+  ]);
+  assert.deepEqual(judged, answers);
+  assert.deepEqual(
+    notices,
+    ['features', 'evaluate'].map((phase) => ({ kind: 'progress', phase, done: 2, total: 2 })),
+  );
+});
