@@ -100,3 +100,25 @@ test('the time and the samples of the first pass are served, and no phase seems 
     featureSeconds = 4;
   }
 });
+
+test('sizes are those of the last observation, and counts add up', async () => {
+  const registry = new Registry();
+  const { observe } = trainerMetrics(registry, progressBoard(newBoardBuffer()));
+  for (const n of [5, 3]) {
+    observe({ kind: 'snapshot', pauseSeconds: n, bytes: n });
+    observe({ kind: 'engine', tensors: n, bytes: n });
+    const counts = { hits: { memory: n, disk: 0, pixels: 0 }, misses: n, decoded: n, corrupt: n };
+    observe({ kind: 'features', computed: [], ...counts, bytes: { memory: n, written: n } });
+  }
+  const sizes = [
+    'snapshot_bytes',
+    'engine_tensors',
+    'engine_bytes',
+    'feature_cache_bytes',
+    'feature_cache_written_bytes',
+  ];
+  const sums = ['snapshot_pause_seconds_total', 'feature_cache_hits_total{level="memory"}', 'images_decoded_total'];
+  for (const name of [...sizes, ...sums]) {
+    assert.equal(await valueIn(registry, `thaw_trainer_${name}`), sizes.includes(name) ? 3 : 8, name);
+  }
+});

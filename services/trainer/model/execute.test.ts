@@ -3,7 +3,7 @@ import { before, test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import { createEngine } from '../engine/create-engine.ts';
-import { operationByOperation } from '../engine/tensor-function.ts';
+import { type Compile, operationByOperation } from '../engine/tensor-function.ts';
 import { drawnPixels, drawnWeights, smallGraph, smallSide } from '../testing/small-network.ts';
 import { compile, execute, finish, type Operation, type RunOptions } from './execute.ts';
 import { disposeFolded, foldWeights } from './folded-weights.ts';
@@ -35,8 +35,13 @@ function assertNear(found: readonly number[], expected: readonly number[]): void
 test('a normalisation is folded only into a linear layer whose output nothing else needs', () => {
   const reader = { ...layerAt('backbone/block1_relu'), path: 'backbone/other', inputs: ['backbone/block1_conv'] };
   const branching: Graph = { ...graph, layers: [...graph.layers, reader] };
+  const activated = {
+    ...graph,
+    layers: graph.layers.map((one) => (one.path === first ? { ...one, kind: 'ReLU' } : one)),
+  } as Graph;
   const cases: readonly (readonly [why: string, operations: readonly Operation[], folded: readonly string[]])[] = [
     ['the third one follows an activation', whole, [first, second]],
+    ['a layer of another kind follows', compile(activated, paths, []), [second]],
     ['an output is kept', compile(graph, paths, ['backbone/block1_conv']), [second]],
     ['an output has another reader', compile(branching, paths, []), [second]],
     ['one sees its own input', compile(graph, paths, [], new Set([second])), [first]],
@@ -85,4 +90,35 @@ test('logits are finished by the activation of the last layer, or by the layer t
   assertNear(finished(layerAt(graph.output)), softmax);
   const activation = { ...layerAt(graph.output), kind: 'Activation', weights: [] } as Layer;
   assertNear(finished(activation), softmax);
+});
+
+test('folded weights are all that inference reads of their layers, and it keeps no output but the last', (context) => {
+  const constants = tf.tidy(() => foldWeights(whole, { value, compile: operationByOperation }) as never);
+  context.after(() => disposeFolded(constants));
+  const unfolded = (name: string) => (name.startsWith('backbone/block3_bn') ? value(name) : assert.fail(name));
+  assertNear(answerOf(whole, { constants, value: unfolded, inference: true }), answerOf(whole));
+  const kept = tf.tidy(() => {
+    const inputs = new Map([[graph.input, tf.zeros([1, smallSide, smallSide, 3])]]);
+    const outputs = execute(whole, inputs, { value, mask: null, inference: true });
+    return [...outputs].filter(([, { isDisposed }]) => !isDisposed).map(([path]) => path);
+  });
+  assert.deepEqual(kept, [graph.output]);
+});
+
+test('no more than four million numbers are folded at once', () => {
+  const [folded] = whole as [Operation];
+  const groupsOf = (...millions: number[]): number => {
+    const operations = millions.map((size) => {
+      const weights = folded.layer.weights.map((spec) => ({ ...spec, shape: [size, 2 ** 20] }));
+      return { ...folded, layer: { ...folded.layer, weights } };
+    });
+    let groups = 0;
+    const counting: Compile = (build) => {
+      groups += 1;
+      return operationByOperation(build);
+    };
+    tf.tidy(() => disposeFolded(foldWeights(operations, { value, compile: counting })));
+    return groups;
+  };
+  assert.deepEqual([groupsOf(2, 2), groupsOf(2, 2, 1), groupsOf(5, 1, 3, 1)], [1, 2, 3]);
 });

@@ -32,3 +32,14 @@ test('a payload above the limit, and a line without an end, are refused', () => 
   assert.throws(() => read('MSG a 1 x\r\n', 99), { code: 'BrokerLost' });
   assert.throws(() => read('a'.repeat(70_000), 9999), { code: 'BrokerLost', message: /a line over 65536 bytes/ });
 });
+
+test('the rest of a large payload is read straight to its place, which is aligned to 8 bytes', () => {
+  const told: Uint8Array[] = [];
+  const reader = messageReader(100_000, { line: assert.fail, message: (_, payload) => told.push(payload) });
+  reader.received(Buffer.from('MSG a 1 20000\r\nabc').copy(reader.nextBuffer()));
+  const rest = reader.nextBuffer();
+  reader.received(rest.length);
+  const [payload] = told;
+  assert.deepEqual([rest.length, payload?.length, payload?.byteOffset], [20_000 - 3 + 2, 20_000, 0]);
+  assert.ok(payload?.buffer === rest.buffer);
+});

@@ -148,3 +148,17 @@ async function holdingWire(context: TestContext, port: number, milliseconds?: nu
   context.after(() => void wire.close());
   return { port: (wire.address() as AddressInfo).port, connections: () => connections };
 }
+
+it('says how much waits to be sent, and wakes senders once it has left', async (context) => {
+  const { client, first, told } = await connected(context);
+  first.socket.removeAllListeners('data').resume();
+  assert.deepEqual([client.maxPayload, client.pendingBytes()], [20_000, 0]);
+  // The broker shares this thread, so that it reads nothing meanwhile.
+  const payload = new Uint8Array(client.maxPayload);
+  for (let i = 0; i < 10_000 && client.pendingBytes() < 2 ** 17; i++) client.publish('to', [payload]);
+  assert.ok(client.pendingBytes() >= 2 ** 17);
+  while (client.pendingBytes() > 0) await new Promise(setImmediate);
+  assert.deepEqual(told, ['drained']);
+  first.socket.destroy();
+  await client.close();
+});

@@ -3,6 +3,8 @@ import { it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
 import { createEngine } from '../create-engine.ts';
+import { TensorflowBackend } from './backend.ts';
+import type { Library } from './library.ts';
 
 const skip = await skipWithoutTensorflow();
 
@@ -33,4 +35,21 @@ it('takes over a tensor that another engine has made', { skip }, async () => {
     [[-1, -2, -3]],
   );
   made.dispose();
+});
+
+it('keeps 512 operations open, and closes the one that was used longest ago', () => {
+  const [types, closed] = [[] as string[], [] as unknown[]];
+  // A library that computes nothing. A session is known by the type of its operation.
+  const functions: Partial<Record<string | symbol, unknown>> = {
+    TF_NewOperation: (_graph: unknown, type: string) => types.push(type),
+    TF_NewSession: () => types.at(-1),
+    TF_DeleteSession: (session: unknown) => closed.push(session),
+  };
+  const backend = new TensorflowBackend(new Proxy({}, { get: (_, name) => functions[name] ?? (() => 0) }) as Library);
+  const run = (type: string) => backend.operation({ type, inputs: [], outputs: 0 });
+  for (let i = 0; i < 512; i++) run(`${i}`);
+  run('0');
+  assert.deepEqual([types.length, closed], [512, []]);
+  for (const type of ['new', '1']) run(type);
+  assert.deepEqual([types.slice(512), closed], [['new', '1'], ['1', '2']]); // biome-ignore format: a table
 });

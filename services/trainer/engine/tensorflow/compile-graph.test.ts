@@ -37,3 +37,16 @@ it('lets signals through again once a graph has run', { skip }, async () => {
   const [, blocked] = /^SigBlk:\s+(\w+)$/m.exec(readFileSync('/proc/thread-self/status', 'latin1')) ?? [];
   assert.equal(BigInt(`0x${blocked}`), 0n);
 });
+
+it('frees the outputs of each run, and gives memory back after the first', { skip }, async ({ mock }) => {
+  await createEngine({ kind: 'tensorflow', threads: 1, gpus: 0 });
+  const backend = tensorflowBackend();
+  const givenBack = mock.method(backend.library, 'giveBack', () => undefined).mock;
+  const program = compileGraphs(backend)<number>((feed) => [feed((given) => tf.scalar(given))]);
+  program.run(1);
+  const deleted = mock.method(backend.library, 'TF_DeleteTensor').mock;
+  const into = new Float32Array(1);
+  program.run(2, [into]);
+  assert.deepEqual([into[0], deleted.callCount(), givenBack.callCount()], [2, 2, 1], 'its input and its output');
+  program.dispose();
+});

@@ -18,6 +18,8 @@ const cases: readonly [what: string, compute: () => tf.Tensor | tf.Tensor[], exp
   ['a pool that is wider than high', () => tf.maxPool(counting(1, 2, 3, 1) as tf.Tensor4D, [1, 2], 1, 'valid'), [[2, 3, 5, 6]]],
   ['a pool with padding', () => tf.avgPool(counting(1, 2, 3, 1) as tf.Tensor4D, [1, 2], [1, 2], 'same'), [[1.5, 3, 4.5, 6]]],
   ['a slope below zero', () => tf.leakyRelu([-8, 3], 0.25), [[-2, 3]]],
+  ['another slope for the same shape', () => tf.leakyRelu([-8, 3], 0.5), [[-4, 3]]],
+  ['a convolution that skips rows', () => tf.conv2d(counting(1, 3, 2, 1) as tf.Tensor4D, counting(2, 2, 1, 1) as tf.Tensor4D, 1, 'valid', 'NHWC', [2, 1]), [[1 + 4 + 15 + 24]]],
   ['unequal parts', () => tf.split(counting(2, 3), [1, 2], -1), [[1, 4], [2, 3, 5, 6]]],
   ['lists of other shapes', () => [1, 2].map((length) => tf.concat([counting(length), counting(2)])), [[1, 1, 2], [1, 2, 1, 2]]],
   ['one matrix times two', () => tf.matMul(counting(1, 1, 2), counting(2, 2, 1)), [[5, 11]]],
@@ -35,10 +37,14 @@ describe('TensorFlow', { skip }, () => {
     });
   }
 
-  it('says in its own words what it cannot compute', () => {
+  it('says in its own words what it cannot compute, and computes on', () => {
     assert.throws(
       () => tf.tidy(() => tf.gather(counting(2), [5])),
       /TensorFlow: .*indices\[0\] = 5 is not in \[0, 2\)/,
+    );
+    assert.deepEqual(
+      tf.tidy(() => tf.gather(counting(2), [1]).arraySync()),
+      [2],
     );
   });
 });

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
+import files from 'node:fs/promises';
 import { it } from 'node:test';
 import { promisify } from 'node:util';
+import { replace } from '@thaw/cli/testing/scripted-processes.ts';
 import { compiledScript } from '../../../../test/support/compiled-script.ts';
 import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
+import { loadTensorflow } from './load-tensorflow.ts';
 
 const skip = await skipWithoutTensorflow();
 
@@ -39,4 +42,25 @@ it('lets the process end by itself, while threads of the library still run', { s
   const args = [await compiledScript(context, program)];
   const { stdout } = await promisify(execFile)(process.execPath, args); // throws for a signal
   assert.equal(stdout, 'CPU\n');
+});
+
+const options = { kind: 'tensorflow', threads: 1, gpus: 0 } as const;
+const ofIntel = 'avx avx2 fma avx512f avx512_vnni avx512_bf16 amx_tile amx_bf16';
+
+for (const [line, features] of [
+  [`flags\t\t: fpu ${ofIntel} sse2`, ofIntel],
+  ['flags\t\t: fma avx2 avx512bw', 'avx2 fma'],
+  ['Features\t: fp asimd sve2 sve', 'asimd sve'],
+] as const) {
+  it(`names what decides the bits of a processor with ${features}`, { skip }, async (context) => {
+    replace(context, files, 'readFile', async () => `processor\t: 0\n${line}\nbugs\t\t: avx\n`);
+    const { version, ...rest } = await loadTensorflow(options);
+    assert.deepEqual(rest, { engine: 'tensorflow', device: 'CPU', cpuFeatures: features, threads: 1, gpu: '' });
+    assert.doesNotMatch(version, /bfloat16/);
+  });
+}
+
+it('is another class where the job asks for products in bfloat16', { skip }, async (context) => {
+  replace(context, files, 'readFile', async () => `flags\t\t: ${ofIntel}`);
+  assert.match((await loadTensorflow({ ...options, products: 'bfloat16' })).version, /, products in bfloat16$/);
 });

@@ -3,7 +3,8 @@ import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../../test/support/tensorflow.ts';
-import { loadTensorflow } from './load-tensorflow.ts';
+import { hasGpu } from './graph.ts';
+import { loadTensorflow, tensorflowBackend } from './load-tensorflow.ts';
 import { whyNoGpu } from './missing-gpu.ts';
 
 const skip = await skipWithoutTensorflow();
@@ -55,4 +56,16 @@ it('says why there is no library', async (context) => {
     code: 'SetupMissing',
     message: 'the TensorFlow engine does not load (THAW_WITHOUT_TENSORFLOW is 1); run `thaw doctor`',
   });
+});
+
+it('finds a card behind the processor among the devices', { skip }, async (context) => {
+  setForTest(context, {});
+  await loadTensorflow({ kind: 'tensorflow', threads: 1, gpus: 0 });
+  const hasGpuAmong = (...kinds: string[]): boolean =>
+    hasGpu({
+      ...tensorflowBackend().library,
+      TF_DeviceListCount: () => kinds.length,
+      TF_DeviceListType: (_, index) => kinds[index] as string,
+    });
+  assert.deepEqual([hasGpuAmong('CPU'), hasGpuAmong('CPU', 'GPU')], [false, true]);
 });
