@@ -81,8 +81,10 @@ const withoutSpinning = Uint8Array.of(0x82, 0x01, 0x02, 0x48, 0x01);
  * on two threads that was a fifth of all processor time.
  */
 function letThreadsSleep(library: Library): void {
-  library.TF_SetConfig(library.sessionOptions, withoutSpinning, withoutSpinning.length, library.status);
-  requireSuccess(library);
+  // This call leaves a status as it is where it succeeds, and the usual one may hold an earlier error.
+  const status = library.TF_NewStatus();
+  library.TF_SetConfig(library.sessionOptions, withoutSpinning, withoutSpinning.length, status);
+  requireSuccess({ ...library, status });
 }
 
 let opened: Library | undefined;
