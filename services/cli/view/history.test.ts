@@ -71,6 +71,16 @@ it('says what is left of the old task, in jobs that ask for it', () => {
   const shown = events.map((event) => textOf(historyOf(event, view)));
   assert.match(shown[0] ?? '', /old task before training: accuracy 90\.0 %, 500 samples$/);
   assert.match(shown[1] ?? '', /validation .* old task 87\.5 % \(-2\.5 points\)$/);
+  const evaluated = events[1] as Evaluated;
+  const at = (width: number): string[] =>
+    [headingOf(evaluated, view), historyOf(evaluated, view) as HistoryEntry].flatMap((entry) =>
+      historyLines(entry, width).map((spans) => paint(spans, false)),
+    );
+  assert.deepEqual(
+    at(80).map((text) => text.slice(23)),
+    ['      loss accuracy          accuracy and its change', ' val 0.2000  90.0 %    old task 87.5 % (-2.5 points)'],
+  );
+  assert.match(at(60)[1] ?? '', / val 0\.2000 +90\.0 %$/);
 });
 
 it('says who was lost, who left, how many are wanted, and that training stands still', () => {
@@ -199,7 +209,7 @@ it('says less of an epoch as the terminal narrows', () => {
     [
       '0:00 epoch 2 best train 0.3000 80.0 % validation 0.2000 90.0 % 3.0 s old task 87.5 % (-2.5 points)',
       '0:00 epoch 2 best val 0.2000 90.0 %',
-      'epoch 2 best train 0.3000 80.0 % val 0.2000 90.0 %',
+      'epoch 2 best val 0.2000 90.0 %',
       '2 best 90.0 %',
     ],
   );

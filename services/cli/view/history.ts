@@ -70,7 +70,7 @@ function contentOf(event: JobEvent, state: ViewState): Content {
 export type Evaluated = Extract<JobEvent, { readonly kind: 'epochEvaluated' }>;
 
 /** What the columns of the evaluations below hold, as wide as these. */
-function headingVariants({ epoch, validation }: Evaluated, state: ViewState): Line[] {
+function headingVariants({ epoch, validation, retention }: Evaluated, state: ViewState): Line[] {
   const { trained } = state;
   const deciding = stageOf(state, epoch)?.metric;
   // A long title takes the place of the word before the figures, and of the loss's.
@@ -81,14 +81,23 @@ function headingVariants({ epoch, validation }: Evaluated, state: ViewState): Li
   };
   const head = ' '.repeat(14);
   const train = trained?.epoch === epoch ? titles(trained, 20) : ' '.repeat(20);
-  const heading = (text: string): Line => line(`${head}  ${text}`, 'dim');
-  return [
-    heading(`${train}  ${titles(validation, 25)} ${'time'.padStart(8)}`),
-    heading(`${train}  ${titles(validation, 18)} ${'time'.padStart(8)}`),
-    heading(`${train}  ${titles(validation, 18)}`),
-    line(`${head}${titles(validation, 19)}`, 'dim'),
-    line(''),
+  const columns = [
+    `  ${train}  ${titles(validation, 25)} ${'time'.padStart(8)}`,
+    `  ${train}  ${titles(validation, 18)} ${'time'.padStart(8)}`,
+    `  ${train}  ${titles(validation, 18)}`,
+    titles(validation, 19),
   ];
+  const variants = withOldTask(columns, retention && 'accuracy and its change');
+  return [...variants.map((text) => line(head + text, 'dim')), line('')];
+}
+
+/** Cells of the old task's column, with room for "old task 100.0 % (+100.0 points)". */
+const oldTaskCells = 33;
+
+/** Adds the old task's column to each variant. It gives way only where the narrowest one has no room for it. */
+function withOldTask(variants: readonly string[], column: string | null | undefined): readonly string[] {
+  if (!column) return variants;
+  return [...variants.map((text) => text + column.padStart(oldTaskCells)), ...variants.slice(-1)];
 }
 
 /**
@@ -104,14 +113,15 @@ function evaluatedVariants({ epoch, validation, best, retention }: Evaluated, st
   const of = trained?.epoch === epoch ? trained : null;
   const train = (of ? cells(of, deciding) : '').padStart(14);
   const took = of ? secondsText(of.seconds).padStart(8) : '';
-  const kept = retention ? [span(`  old task ${retentionText(retention)}`)] : [];
+  const columns = [
+    `  train ${train}  validation ${validated} ${took}`,
+    `  train ${train}  val ${validated} ${took}`,
+    `  train ${train}  val ${validated}`,
+    ` val ${validated}`,
+  ];
+  const variants = withOldTask(columns, retention && `old task ${retentionText(retention)}`);
   return [
-    ...(retention ? [[...head, span(`  train ${train}  validation ${validated} ${took}`), ...kept]] : []),
-    [...head, span(`  train ${train}  validation ${validated} ${took}`)],
-    [...head, span(`  train ${train}  val ${validated} ${took}`)],
-    [...head, span(`  train ${train}  val ${validated}`)],
-    ...(retention ? [[...head, span(` val ${validated}`), ...kept]] : []),
-    [...head, span(` val ${validated}`)],
+    ...variants.map((text) => [...head, span(text)]),
     [span(`${number.trim()}${best ? ' best' : ''} ${mainCell(validation, deciding).trim()}`)],
   ];
 }
