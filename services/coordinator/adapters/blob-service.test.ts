@@ -10,6 +10,7 @@ import { connectBlobs } from '@thaw/common/wire/client/connect.ts';
 import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { LocateReply } from '@thaw/proto/gen/thaw/v1/LocateReply.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { holdMilliseconds } from '../runtime/blob-holders.ts';
 import { noBlobs } from '../testing/no-blobs.ts';
 import { openAccess } from '../testing/open-access.ts';
 import { quietServices } from '../testing/quiet-services.ts';
@@ -20,13 +21,13 @@ import { startGrpcServer } from './grpc-server.ts';
 const digest = digestOf('hello blob');
 const peer = (name: string, address: string) => ({ incarnation: name, name, address });
 
-async function aService(context: TestContext) {
+async function aService(context: TestContext, monotonic = () => 0) {
   const folder = await temporaryFolder(context);
   const store = diskBlobStore(path.join(folder, 'blobs'));
   const traffic: string[] = [];
   const note = (what: string) => (bytes: unknown) => void traffic.push(what === 'failed' ? what : `${what} ${bytes}`);
   const noted = { served: note('served'), stored: note('stored'), failed: note('failed') };
-  const blobs = createBlobService(store, noted, { monotonic: () => 0, access: openAccess });
+  const blobs = createBlobService(store, noted, { monotonic, access: openAccess });
   /** Hands the service a call as if it came from an address. */
   const ask = <Reply>(method: 'Locate' | 'Hold' | 'Pull' | 'Keep', request: object, from = '127.0.0.1:1') =>
     new Promise<Reply>((resolve, reject) => {
@@ -110,7 +111,7 @@ it('a holder counts only for blobs of this store, and says at most 64 at once', 
     ask('Hold', { holder, held: [digest], fetching: new Array(fetching).fill(digestOf('other')) });
   const locate = () => ask<LocateReply>('Locate', { digest, asker: peer('b', ':7003'), failed: [] });
   await hold(63);
-  await assert.rejects(hold(64), { details: /^found 65 digests/ });
+  await assert.rejects(hold(64), { details: /^found 65 digests .*; expected at most 64$/ });
   await assert.rejects(hold(0, null), { details: /^found no trainer/ });
   await assert.rejects(locate(), { code: status.NOT_FOUND });
   await store.put('hello blob');
@@ -163,4 +164,34 @@ it('a blob whose sender has cancelled is not taken for a whole one', async (cont
     blobs.Store(call as never, () => resolve('answered'));
   });
   assert.deepEqual([outcome, await store.has(digestOf('half'))], ['aborted', false]);
+});
+
+it('the pieces of a blob are hashed once for all who ask, and again after a failure', async (context) => {
+  const { store, ask } = await aService(context);
+  await store.put('hello blob');
+  const reading = context.mock.method(store, 'stream');
+  reading.mock.mockImplementationOnce(() => Readable.from([0]).map(() => assert.fail('the disk is busy')));
+  const locate = () => ask<LocateReply>('Locate', { digest, asker: peer('b', ':7003'), failed: [] });
+  await assert.rejects(locate(), { details: /the disk is busy/ });
+  assert.deepEqual([await locate(), reading.mock.callCount()], [await locate(), 2]);
+});
+
+it('a holder that has failed an asker is not named to it again', async (context) => {
+  const { store, ask } = await aService(context);
+  await store.put('hello blob');
+  await ask('Hold', { holder: peer('a', ':7002'), held: [digest], fetching: [] });
+  const { source } = await ask<LocateReply>('Locate', { digest, asker: peer('b', ':7003'), failed: ['a'] });
+  assert.equal(source, null);
+});
+
+it('a holder that has been silent for too long is named no more', async (context) => {
+  let now = 5 * holdMilliseconds;
+  const { store, ask } = await aService(context, () => now);
+  await store.put('hello blob');
+  const sourceAfter = async (milliseconds: number) => {
+    await ask('Hold', { holder: peer('a', ':7002'), held: [digest], fetching: [] });
+    now += milliseconds;
+    return (await ask<LocateReply>('Locate', { digest, asker: peer('b', ':7003'), failed: [] })).source?.name;
+  };
+  assert.deepEqual([await sourceAfter(holdMilliseconds), await sourceAfter(holdMilliseconds + 1)], ['a', undefined]);
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, it } from 'node:test';
@@ -136,4 +136,30 @@ it('keeps nothing of a blob that reads back with other bytes', async () => {
     message: `${temporary} reads back with digest ${digestOf('wrong')}; expected ${digestOf('right')}`,
   });
   assert.deepEqual(await readdir(blobs), []);
+});
+
+it('writes a blob once, and again where its file is torn', async () => {
+  const bytes = Uint8Array.of(0, 255, 128);
+  const digest = await store.put(bytes);
+  const file = path.join(folder, 'blobs', digest.replace(':', '-'));
+  const { ino } = await stat(file);
+  await store.put(bytes);
+  assert.equal((await stat(file)).ino, ino);
+  await writeFile(file, 'x');
+  await store.put(bytes);
+  assert.deepEqual(await store.read(digest), bytes);
+});
+
+it('tries an offered blob again after a failure', async () => {
+  const digest = digestOf('hello');
+  const outcomes = [() => assert.fail('the disk is busy'), () => [Buffer.from('hello')]];
+  store.offer(digest, function* () {
+    yield* outcomes.shift()?.() ?? [];
+  });
+  await assert.rejects(store.verify(digest), /the disk is busy/);
+  assert.equal(await store.verify(digest), 5);
+});
+
+it('takes a useless blob that is gone already for removed', async () => {
+  await assert.doesNotReject(store.remover(digestOf('never stored')));
 });

@@ -122,6 +122,7 @@ it('is lost once where it stays silent or refuses a permission, not where it is 
   const silent = 'nats-server cannot be reached for 0 s';
   assert.deepEqual(await saidAfter(stale, 'pause'), [silent]);
   assert.deepEqual(await saidAfter(gone, error('Other'), back, gone, 'pause'), [silent]);
+  assert.deepEqual(await saidAfter(gone, error('Other'), 'pause'), [`${silent}: it says no`]);
   const refused = await saidAfter(error('PermissionViolationError'), gone, 'pause');
   assert.deepEqual(refused, ['nats-server refused a permission: no']);
   assert.deepEqual(await saidAfter(stale, gone, back, 'pause', gone), []);

@@ -64,7 +64,8 @@ test('a watcher is told only what is new, until the job is over or the watcher h
     jobs.Watch(call as never);
     return { call, told };
   };
-  const [staying, leaving] = [watcher(), watcher()];
+  const [staying, leaving, broken] = [watcher(), watcher(), watcher()];
+  broken.call.emit('error', new Error('cut off'));
   leaving.call.emit('cancelled');
   context.mock.timers.tick(100);
   lines.push('trained');
@@ -72,5 +73,5 @@ test('a watcher is told only what is new, until the job is over or the watcher h
   state = 'Succeeded';
   context.mock.timers.tick(100);
   assert.deepEqual(staying.told, ['Training started', 'Training trained', 'Succeeded', 'end']);
-  assert.deepEqual(leaving.told, ['Training started']);
+  assert.deepEqual([leaving.told, broken.told], [['Training started'], ['Training started']]);
 });

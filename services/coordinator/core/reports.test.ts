@@ -146,3 +146,20 @@ for (const [metric, right, isUndone] of [
     assert.deepEqual([state.stages[1]?.rolledBack !== undefined, state.test?.stage], [isUndone, isUndone ? 0 : 1]);
   });
 }
+
+it('the result of the test counts the samples that could not be read, and has only what the job asks for', () => {
+  const play = at('train');
+  while (play.state.reason !== 'testing the chosen weights') play.answer([8, 5]);
+  const { parts, counts } = someEvaluated([0, 0, 1], 1, 5);
+  const { test } = answer(
+    play,
+    {},
+    { evaluated: { counts, parts: parts.map((part) => ({ ...part, badSamples: 2 })) } },
+  ).state;
+  assert.deepEqual(test, { ...logged(play, 'tested')[0]?.test, badSamples: 2, stage: 0, epoch: 0 });
+});
+
+it('members of equal states differ where their sums do', () => {
+  const { failure } = answer(at('train'), {}, { trained: aTrained(4, { sums: sumsAfter(4) }) }).state;
+  assert.equal(failure?.code, 'StateDiverged');
+});

@@ -117,6 +117,17 @@ describe('kept stages', () => {
     for (const digest of digests) assert.equal((await other.blobs.read(digest)).length, 100);
   });
 
+  it('have the bad samples of every set', async () => {
+    const job = aJob('job');
+    const badSamples = ['train', 'validation', 'test', 'retention'].map((split) => ({
+      split,
+      id: 'a',
+      reason: 'torn',
+    }));
+    await job.stages.keep(await withStates(first, job, 'first'), badSamples);
+    assert.deepEqual((await search(aJob('other'), [first])).badSamples, badSamples);
+  });
+
   it('have the metrics of their task', async () => {
     const job = aJob('job');
     const measured = JSON.parse(JSON.stringify(first), (_, value) =>
@@ -188,7 +199,7 @@ describe('kept stages', () => {
     const off = aJob('job', { bytesMax: 0 });
     assert.deepEqual((await search(off, [kept])).results, []);
     await off.stages.keep({ ...kept, key: second.key }, []);
-    assert.equal((await listStages(stageFolder(cacheDirectory))).length, 2);
+    assert.deepEqual([(await listStages(stageFolder(cacheDirectory))).length, warnings], [2, []]);
   });
 });
 
@@ -238,6 +249,13 @@ describe('kept stages that a longer one begins with', () => {
     const { results, shorter, badSamples } = await find();
     assert.deepEqual([results, shorter?.held, badSamples], [[before], last.held, bad]);
     for (const digest of [before, last].flatMap(statesOf)) assert.ok(await other.blobs.has(digest));
+  });
+
+  it('count as used, and so do the stages before them', async () => {
+    const { before, find } = await keepShorter();
+    await find();
+    const used = (await listStages(stageFolder(cacheDirectory))).filter(({ usedAt }) => usedAt === now);
+    assert.deepEqual(new Set(used.map(({ key }) => key)), new Set([before.key, epochsKey]));
   });
 
   it('are found without the epochs of a shorter one whose state is lost', async () => {

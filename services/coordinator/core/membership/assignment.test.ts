@@ -48,3 +48,8 @@ it('takes one member at least, and one for each shard at most', () => {
   assert.throws(() => assignShards(null, [], 2), /0 members for 2 shards/);
   assert.throws(() => assignShards(null, ['a', 'b', 'c'], 2), /3 members for 2 shards/);
 });
+
+it('gives the shards that are too many to the first members, unless a later one had more', () => {
+  assert.deepEqual(assignShards(null, ['a', 'b', 'c'], 5), ['a', 'a', 'b', 'b', 'c']);
+  assert.deepEqual(assignShards(['c', 'c', 'c', 'c'], ['a', 'b', 'c'], 4), ['c', 'c', 'a', 'b']);
+});

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { aPlan, incarnationOf, Play } from '../../testing/builders.ts';
-import { directiveMessage, issueDirective } from './directive.ts';
+import { aHello, aPlan, aStage, incarnationOf, Play } from '../../testing/builders.ts';
+import { lose, training } from '../../testing/moves.ts';
+import { directiveFor, directiveMessage, issueDirective } from './directive.ts';
 
 it('members that restore a state are named by their places in the generation', () => {
   const play = new Play(aPlan({ replicas: 3 })).gather(3);
@@ -11,4 +12,58 @@ it('members that restore a state are named by their places in the generation', (
   };
   assert.deepEqual(restoring(0, 2), [0, 2]);
   assert.throws(() => restoring(7), /restores a state without being of generation 1/);
+});
+
+it('members are told each kind of work with all that it needs', () => {
+  const play = training(2, { shards: 3, stages: [aStage({ steps: 4 }), aStage({ name: 'block', ranked: 1 })] });
+  const members = [0, 1].map((index) => ({ incarnation: incarnationOf(index), name: `trainer-${index}` }));
+  const head = { term: 1, generation: { number: 1, members, shardOwners: [0, 0, 1], firstStep: 1 }, rankedBlocks: [] };
+  const evaluate = {
+    stage: 0,
+    epoch: 0,
+    split: 'validation',
+    partOwners: [0, 0, 1],
+    restoreDigest: '',
+    temperatures: [],
+    isForThresholds: false,
+    prompts: [],
+  };
+  const works = [
+    { train: play.work('train').train },
+    { evaluate },
+    { store: { member: 0 } },
+    { rank: { restoreDigest: '' } },
+  ];
+  for (const [i, work] of works.entries()) {
+    assert.deepEqual(directiveFor(play.state, incarnationOf(1)), { ...head, revision: i + 1, ...work });
+    play.answer();
+  }
+  assert.deepEqual(directiveMessage(lose(play, 0).state)?.halt, { reason: 'without trainer-0' });
+});
+
+for (const [event, finish, failure] of [
+  [
+    { kind: 'cancel', reason: 'enough' },
+    { outcome: 'Cancelled', reason: 'enough' },
+    { code: 'Cancelled', message: 'enough' },
+  ],
+  [
+    { kind: 'broken', code: 'BrokerLost', message: 'gone' },
+    { outcome: 'Failed', reason: 'BrokerLost: gone' },
+    { code: 'BrokerLost', message: 'gone' },
+  ],
+] as const) {
+  it(`a job that ends as ${finish.outcome} says why to every trainer, also to one that does not train yet`, () => {
+    const play = training(1);
+    play.tell({ kind: 'hello', hello: aHello(5) });
+    assert.equal(directiveFor(play.state, incarnationOf(5)), null);
+    assert.deepEqual(play.tell(event), [{ kind: 'direct', to: [0, 5].map(incarnationOf) }, { kind: 'ended' }]);
+    assert.deepEqual([directiveFor(play.state, incarnationOf(5))?.finish, play.state.failure], [finish, failure]);
+  });
+}
+
+it('a plan for a snapshot outlasts the directive under which it was made', () => {
+  const play = training(2);
+  play.tell({ kind: 'snapshotDue' });
+  assert.equal(play.answer().state.openPlan?.kind, 'snapshot');
 });

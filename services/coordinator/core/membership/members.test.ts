@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { protocolVersion } from '@thaw/proto/protocol-version.ts';
 import { aHello, aPlan, aReady, incarnationOf, Play } from '../../testing/builders.ts';
 import { assertIgnored, logged, membersOf, training } from '../../testing/moves.ts';
 import type { CoreEvent } from '../state/events.ts';
@@ -59,6 +60,16 @@ describe('a trainer that comes', () => {
     assert.equal(play.state.reason, `refused: ${message}`);
   });
 
+  it('is refused with both versions where it speaks another protocol, which is logged by its name', () => {
+    const play = training(1);
+    play.tell({ kind: 'hello', hello: aHello(5, { protocolVersion: 999 }) });
+    const message = `trainer-5 speaks protocol version 999; this coordinator speaks ${protocolVersion}`;
+    assert.deepEqual(logged(play, 'trainerRefused'), [
+      { kind: 'trainerRefused', trainer: 'trainer-5', code: 'VersionUnknown', message },
+    ]);
+    assert.equal(play.state.reason, 'stage "head", epoch 1 of at most 2');
+  });
+
   it('fails the job by an error of its own while nothing has been trained', () => {
     const play = new Play(aPlan()).gather(1);
     play.tell({ kind: 'failure', from: incarnationOf(0), failure });
@@ -95,6 +106,14 @@ describe('a trainer that goes', () => {
     assert.deepEqual([play.kind(), membersOf(play)], ['halt', [1]]);
   });
 
+  for (const code of ['CoordinatorLost', 'TermSuperseded', 'BlobNotFound']) {
+    it(`with ${code} has only lost touch, and fails no job`, () => {
+      const play = training(2);
+      play.tell({ kind: 'failure', from: incarnationOf(1), failure: { ...failure, code } });
+      assert.deepEqual([play.state.failure, logged(play, 'trainerLost')[0]?.reason], [null, `${code}: no addon`]);
+    });
+  }
+
   it('is released for the reason that it gave first', () => {
     const play = training(2).answer();
     play.tell({ kind: 'leaving', from: incarnationOf(0), reason: 'SIGTERM' });
@@ -130,4 +149,11 @@ it('once the job is trained, nobody is let in and no news of trainers counts', (
     message: 'the job is over: Exporting',
   };
   assert.deepEqual([play.tell({ kind: 'hello', hello: aHello(6) }), play.state], [[refusal], state]);
+});
+
+it('a trainer that comes late has the port of its metrics noted, and computes nothing apart unless it is a guest', () => {
+  const play = training(1);
+  play.tell({ kind: 'scale', replicas: 2 });
+  assert.equal(play.join(1, 5).state.members[1]?.metricsPort, 9000);
+  assert.ok(logged(play, 'trainerReady').every((entry) => !('computesApart' in entry)));
 });

@@ -5,6 +5,7 @@ import { aPlan, aTaken, incarnationOf, Play, sumsAfter } from '../../testing/bui
 import { lose, membersOf, training } from '../../testing/moves.ts';
 import { planMessage } from '../snapshots/snapshots.ts';
 import { directiveMessage } from './directive.ts';
+import { isTransferredTooSlowly } from './state-transfer.ts';
 
 const partBytes = 1000;
 
@@ -41,6 +42,17 @@ describe('a state that is handed over while others train', () => {
   it('takes a further step for parts that do not fill one', () => {
     assert.equal(told(joined(1, { handOverParts: 2 })).wholeFrom, 5);
     assert.equal(told(joined(1, { handOverParts: 3 })).wholeFrom, 4);
+  });
+
+  it('is told with its size, that of a part, and how many parts pass in a step', () => {
+    const { bytes, partBytes: part, partsEachStep } = told(joined(1, { handOverParts: 2 }));
+    assert.deepEqual([bytes, part, partsEachStep], [3500, partBytes, 2]);
+  });
+
+  it('keeps nobody from leaving once it is whole', () => {
+    const play = joined(1).handedOver(5);
+    const members = play.state.members.map((member) => ({ ...member, leaving: 'SIGTERM' }));
+    assert.equal(isTransferredTooSlowly({ ...play.state, members }), false);
   });
 
   it('is there before the first step where it is small', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
-import { incarnationOf, sumsAfter } from '../../testing/builders.ts';
+import { describe, it } from 'node:test';
+import { aTaken, incarnationOf, sumsAfter } from '../../testing/builders.ts';
 import { lose, stand, training } from '../../testing/moves.ts';
-import { issueDirective } from '../membership/directive.ts';
+import { directiveMessage, issueDirective } from '../membership/directive.ts';
 
 it('halted members have to agree on their sums from the first step on, and not before it', () => {
   const haltedAfter = (appliedStep: number) => {
@@ -42,4 +42,50 @@ it('an ordered end stores nothing where no halted member holds the state', () =>
   play.tell({ kind: 'stop', reason: 'SIGINT' });
   const { phase, restorePoints } = stand(play, { 0: 0, 1: 0 }).answer().state;
   assert.deepEqual([phase, restorePoints], ['Cancelled', []]);
+});
+
+it('a halted member that names the first step without its sums is not followed', () => {
+  const play = stand(lose(training(3), 1), { 0: 0 });
+  play.places.set(incarnationOf(2), { appliedStep: 1, sums: null });
+  assert.equal(play.answer().work('train').train.firstStep, 1);
+});
+
+it('an ordered end has the state stored by the member that is ahead', () => {
+  const play = training(2);
+  play.tell({ kind: 'stop', reason: 'SIGINT' });
+  assert.deepEqual(directiveMessage(stand(play, { 0: 2, 1: 3 }).answer().state)?.store, { member: 1 });
+  const [keep] = play.answer().state.pending.writing;
+  assert.deepEqual([keep?.step, keep?.state.bytes, keep?.sums], [3, 10, sumsAfter(3)]);
+});
+
+it('a snapshot that is under way is finished while the same members halt', () => {
+  const play = training(2);
+  const [first, second] = [0, 1].map((member) => ({
+    kind: 'snapshotTaken' as const,
+    from: incarnationOf(member),
+    taken: aTaken(play.state, { step: 2, member }),
+  }));
+  assert.ok(first && second);
+  for (const event of [first, { kind: 'suspend', reason: '' } as const, second]) play.tell(event);
+  assert.deepEqual([play.kind(), play.state.pending.writing[0]?.step], ['halt', 2]);
+});
+
+describe('members that have begun to take steps', () => {
+  it('halt at once for an ordered end', () => {
+    const play = training(2);
+    play.tell({ kind: 'reached', step: 1 });
+    play.tell({ kind: 'stop', reason: 'SIGINT' });
+    assert.deepEqual([play.kind(), play.state.openPlan], ['halt', null]);
+  });
+
+  it('get the plan to halt under a number that no other plan has', () => {
+    const play = training(2);
+    play.tell({ kind: 'reached', step: 1 });
+    play.tell({ kind: 'snapshotDue' });
+    play.tell({ kind: 'scale', replicas: 1 });
+    assert.deepEqual(
+      [play.state.openPlan, play.state.plansIssued],
+      [{ number: 2, kind: 'halt', revision: 1, wanted: 2 }, 2],
+    );
+  });
 });

@@ -4,6 +4,7 @@ import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import { aHello, aPlan, aStage, incarnationOf, Play } from '../../testing/builders.ts';
+import { lose, stand, training } from '../../testing/moves.ts';
 import { directiveFor, revisionsToTell } from '../membership/directive.ts';
 
 /** A job in which one trainer trains, and this many are wanted. */
@@ -98,4 +99,19 @@ describe('trainers that join while others train', () => {
     assert.ok(effects.some((effect) => effect.kind === 'release' && effect.to === incarnationOf(1)));
     assert.deepEqual([play.kind(), play.state.preparation], ['train', null]);
   });
+});
+
+it('a trainer that joins in the middle of an epoch prepares for all of it, and neither restores nor resets anything', () => {
+  const play = training(2, { stages: [aStage({ steps: 4 }), aStage({ name: 'block' })] });
+  while (play.state.stages.length < 2) play.answer();
+  const { train } = play.work('train');
+  stand(lose(play, 1), { 0: 6 }).answer().join(1, 5);
+  assert.deepEqual(directiveFor(play.state, incarnationOf(5))?.prepare, { train: { ...train, resetOptimizer: false } });
+  assert.equal(play.state.directivesIssued, play.state.preparation?.revision);
+});
+
+it('nobody prepares for training that is being stopped', () => {
+  const play = growing(2).join(1, 1);
+  play.tell({ kind: 'stop', reason: 'SIGINT' });
+  assert.equal(directiveFor(play.state, incarnationOf(1)), null);
 });

@@ -17,8 +17,10 @@ import {
   sumsAfter,
 } from '../../testing/builders.ts';
 import { logged, training } from '../../testing/moves.ts';
+import { noFeatureGain } from '../stages/feature-gain.ts';
 import { jobProgress } from '../stages/progress.ts';
 import type { CoreEvent } from '../state/events.ts';
+import { initialState } from '../state/initial-state.ts';
 import { decodeSnapshot, encodeSnapshot, scheduleOf } from '../state/snapshot.ts';
 import type { JobState, Snapshot } from '../state/state.ts';
 import { decodeState, encodeState } from '../state/stored-form.ts';
@@ -256,6 +258,46 @@ describe('a job that is taken up', () => {
     for (const step of [3, 1]) play.tell({ kind: 'reached', step });
     takeUp(play).tell({ kind: 'reached', step: 2 });
     assert.deepEqual(takeUp(play).state.resumed, { times: 2, stepsRedone: 3 + 2, at: null });
+  });
+
+  it('after it had ended keeps who it is and what only grows, deletes nothing, and begins all else anew', () => {
+    const play = training(1).answer().answer().answer();
+    play.tell({ kind: 'snapshotDue' });
+    play.tell({ kind: 'scale', replicas: 3 });
+    play.tell({ kind: 'cancel', reason: 'enough' });
+    const kept = { write: 7, featureGain: { ...noFeatureGain, computed: 5 } };
+    const { uid, reign, engine, generation, eventSequence } = play.state;
+    play.state = { ...play.state, ...kept, term: 2 };
+    const [seen, runToken] = [play.effects.length, 'c'.repeat(16)];
+    const { state, effects, now } = takeUp(play, { runToken });
+    assert.deepEqual(state, {
+      ...initialState(state.plan, { uid, runToken, reign, term: 2 }),
+      ...{ ...kept, engine, generation, directivesIssued: 5, plansIssued: 1, startedAt: now, reuseKnown: true },
+      ...{ eventSequence: eventSequence + 1, outbox: state.outbox, resumed: { times: 1, stepsRedone: 4, at: null } },
+    });
+    assert.deepEqual(effects.slice(seen), [{ kind: 'findStages' }]);
+  });
+
+  it('by the same coordinator wants as many trainers as its user has asked for since', () => {
+    const play = training(1);
+    play.tell({ kind: 'scale', replicas: 3 });
+    assert.equal(takeUp(play, { isSameReign: true }).state.reason, '1 of 3 trainers ready');
+  });
+
+  it('before any trainer was ready looks for no stages, and logs no damage', () => {
+    const play = takeUp(new Play(plan).gather(0));
+    assert.deepEqual([play.effects, logged(play, 'jobResumed').map((entry) => 'damaged' in entry)], [[], [false]]);
+  });
+
+  it('counts the time of its epoch up to the snapshot, whose step it has reached', () => {
+    const play = training(1);
+    const state = { digest: 'sha256:state', bytes: 10 } as const;
+    const taken = { step: 2, sums: sumsAfter(2), schedule: scheduleOf(play.state), at: play.now + 30_000 };
+    const snapshot = { ...taken, jobDigest: plan.jobDigest, state, pauseSeconds: 0 };
+    const restorePoints = [{ digest: state.digest, stage: 0, epoch: 0, step: 2, states: [] }];
+    play.now += stoodStill;
+    assert.equal(takeUp(play, { snapshot, restorePoints }).state.reachedStep, 2);
+    assert.equal(play.join(1, 5).answer().state.stages[0]?.epochs[0]?.trainSeconds, 30 + 1);
   });
 
   it('makes no first pass a second time', () => {

@@ -7,7 +7,7 @@ import type { Digest } from '@thaw/common/data/digest.ts';
 import type { EpochSums } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { SnapshotTaken__Output } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
 import { aPlan, aStage, aTaken, incarnationOf, Play, stateAfter, sumsAfter } from '../../testing/builders.ts';
-import { assertIgnored, training } from '../../testing/moves.ts';
+import { assertIgnored, logged, training } from '../../testing/moves.ts';
 import type { Effect } from '../state/events.ts';
 import { statesAfter } from '../state/kept-stage.ts';
 import { planMessage, restorePointsMax, schedulesKeptMax } from './snapshots.ts';
@@ -182,6 +182,21 @@ describe('a snapshot that members answer for', () => {
       ...{ jobDigest: longEpochs.jobDigest, state: { digest: stored.digest, bytes: 10 } },
       ...{ step: 20, sums: sumsAfter(20), pauseSeconds: 3, at: play.now },
     });
+  });
+
+  it('is logged with its place, its size and its pause, and not written a second time', () => {
+    const play = new Play(longEpochs).gather(2).answer().answer().answer();
+    takeSnapshot(play, 120, { pauseSeconds: 3 });
+    assert.deepEqual(logged(play, 'snapshotStored'), [
+      { kind: 'snapshotStored', stage: 0, epoch: 1, step: 120, digest: fileOf(120), bytes: 10, pauseSeconds: 3 },
+    ]);
+    for (const step of [110, 120]) assert.deepEqual(answerAll(play, step).effects, []);
+  });
+
+  it('stops the job where their states are equal and their sums are not', () => {
+    const play = new Play(longEpochs).gather(2);
+    for (const member of [0, 1]) say(play, aTaken(play.state, { step: 10, member, sums: sumsAfter(member) }), member);
+    assert.equal(play.state.failure?.code, 'StateDiverged');
   });
 
   it('closes no plan that is newer than the one that it answers', () => {

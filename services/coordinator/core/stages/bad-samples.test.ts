@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { aPlan, incarnationOf, Play } from '../../testing/builders.ts';
-import { assertIgnored, training } from '../../testing/moves.ts';
+import { assertIgnored, logged, training } from '../../testing/moves.ts';
 import { encodeState, stateBytesMax } from '../state/stored-form.ts';
 
 const bad = (id: string) => ({ split: 'train', id, reason: 'cut short' });
@@ -65,4 +65,16 @@ it('says its limit as it was given, without the error of a product', () => {
   play.tell({ kind: 'badSamples', from: incarnationOf(0), samples });
   const message = '2 of 20 test samples are unreadable; data.maxBadSamples allows 7 %:\n  a: cut short\n  b: cut short';
   assert.equal(play.state.failure?.message, message);
+});
+
+it('names samples in an event up to 12 KiB of ids and reasons, and counts only those beyond', () => {
+  const sample = bad('x'.repeat(4096 - 'cut short'.length));
+  const play = training(2, { maxBadSamples: 1 });
+  const samples = [sample, sample, sample];
+  for (const some of [samples, [...samples, bad('')]])
+    play.tell({ kind: 'badSamples', from: incarnationOf(0), samples: some });
+  assert.deepEqual(logged(play, 'badSamples'), [
+    { kind: 'badSamples', samples },
+    { kind: 'badSamples', samples, more: 1 },
+  ]);
 });

@@ -6,6 +6,7 @@ import { aPlan, aStage, Play } from '../../testing/builders.ts';
 import { logged } from '../../testing/moves.ts';
 
 import type { StageRecord } from '../state/state.ts';
+import { nextEpochsKey } from './longer-stage.ts';
 
 const facts = (digit: string) => `sha256:${digit.repeat(64)}`;
 
@@ -92,4 +93,22 @@ describe('a stage that was trained for fewer epochs before', () => {
     const play = new Play(planOf(4, { advanceOn }), kept).gather(1);
     assert.equal(play.work('train').train.firstStep, 1);
   });
+});
+
+it('a stage that is gone on with has its own length, the patience that is left, and the time that it took before', () => {
+  const advanceOn = { metric: 'accuracy', mode: 'max', patience: 3, minDelta: 0.5 } as const;
+  const play = new Play(planOf(4, { name: 'longer', advanceOn }), shorter.kept()).gather(1);
+  assert.deepEqual(logged(play, 'stageStarted'), [
+    { kind: 'stageStarted', stage: 0, name: 'longer', metric: 'accuracy', epochsMax: 4, stepsMax: 16 },
+  ]);
+  // The shorter one took six reports of a second each.
+  const { plateau, startedAt } = play.state.stages[0] as StageRecord;
+  assert.deepEqual([plateau, startedAt], [{ best: 0.5, stale: 1 }, play.now - 6000]);
+});
+
+it('a job that watches the old task looks for no shorter stage', () => {
+  const plan = planOf(4);
+  const retention = { classes: 2, maxDrop: 0.1, onExceed: 'rollback' } as const;
+  const keys = [plan, { ...plan, retention }].map((one) => nextEpochsKey({ ...shorter.state, plan: one }, []));
+  assert.deepEqual(keys, [shorter.state.stages[0]?.epochsKey, null]);
 });

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import { loadThawProto } from '@thaw/proto/load.ts';
-import { aPlan, aStage, Play } from '../../testing/builders.ts';
+import { aHello, aPlan, aStage, Play } from '../../testing/builders.ts';
+import { training } from '../../testing/moves.ts';
 import type { JobState, TestResult } from '../state/state.ts';
-import { jobStatus } from './progress.ts';
+import { jobProgress, jobStatus, learnedFigures } from './progress.ts';
 
 /** The progress as whoever asks the coordinator gets it. */
 function received(state: JobState, heartbeats: readonly Heartbeat__Output[] = []): JobProgress__Output {
@@ -86,4 +88,94 @@ it('counts the steps of the fastest trainer, and tells the pace of the one that 
   const guests = play.state.members.map((member, i) => ({ ...member, isGuest: i === 0, ready: i === 0 }));
   const status = jobStatus({ ...play.state, members: guests } as never, [], 0);
   assert.deepEqual([status.trainersReady, status.guests, status.trainersAsked], [1, 1, 2]);
+});
+
+function aBeat(changes: Partial<Heartbeat__Output>): Heartbeat__Output {
+  const times = { phaseSeconds: 0, stepSeconds: 0, samplesPerSecond: 0 };
+  return { step: 0, phase: 'compute', done: 0, total: 0, metrics: {}, ...times, ...changes } as Heartbeat__Output;
+}
+
+it('a status says how many trainers are ready, and how the job has ended', () => {
+  const play = training(2);
+  play.tell({ kind: 'hello', hello: aHello(5, { isGuest: true }) });
+  const { progress: _, ...status } = jobStatus(play.state, [], play.now);
+  const reason = 'stage "head", epoch 1 of at most 2';
+  assert.deepEqual(status, {
+    ...{ uid: '01TEST', name: 'digits', jobDigest: aPlan().jobDigest, state: 'Training', reason, message: reason },
+    ...{ generation: 1, trainersReady: 2, trainersWanted: 2, trainersAsked: 2, trainersMax: 8, guests: 0 },
+    ...{ weightsDigest: '', trainerNeeds: null, standing: null, serving: null },
+  });
+  play.playOn().tell({ kind: 'exported', weightsDigest: 'sha256:w' });
+  assert.equal(jobStatus(play.state, [], play.now).weightsDigest, 'sha256:w');
+  const broken = training(1);
+  broken.tell({ kind: 'broken', code: 'BrokerLost', message: 'gone' });
+  const failed = jobStatus(broken.state, [], broken.now);
+  assert.deepEqual([failed.state, failed.reason, failed.message], ['Failed', 'BrokerLost', 'gone']);
+});
+
+it('the slowest trainer tells the phase and how long the steps will take', () => {
+  const beats = [
+    aBeat({ step: 2, stepSeconds: 2, phase: 'exchange' }),
+    aBeat({ step: 3, stepSeconds: 7, phase: 'features', total: 4 }),
+  ];
+  const { phase, remainingSeconds } = jobProgress(training(2).state, beats, 0);
+  assert.deepEqual([phase, remainingSeconds], ['exchange', 5 * 2]);
+  const begun = aBeat({ total: 4, phaseSeconds: 2 });
+  assert.equal(jobProgress(training(2).state, [begun], 0).phaseRemainingSeconds, 0);
+});
+
+it('a heartbeat tells the figures only of steps that are being trained, and else the last epoch does', () => {
+  const validating = training(1).answer().state;
+  const { state } = training(1).answer().answer().answer();
+  const live = { step: 4, metrics: { loss: 0.25, accuracy: 0.75 }, learningRate: 0.125, samplesPerSecond: 9 };
+  for (const [of, changes, expected] of [
+    [state, {}, [0.25, 0.75, 0.125, 9]],
+    [state, { step: 3 }, [0.5, 0.6, 0.01, 9]],
+    [state, { metrics: {} }, [0.5, 0.6, 0.01, 9]],
+    [validating, {}, [0.5, 0.6, 0.01, 0]],
+  ] as const) {
+    const { loss, accuracy, learningRate, samplesPerSecond } = jobProgress(of, [aBeat({ ...live, ...changes })], 0);
+    assert.deepEqual([loss, accuracy, learningRate, samplesPerSecond], expected);
+  }
+});
+
+it('a stage that has ended early counts in full, and steps count from the beginning of their epoch', () => {
+  const advanceOn = { metric: 'accuracy', mode: 'max', patience: 1, minDelta: 0 } as const;
+  const stages = [aStage({ steps: 40, advanceOn }), aStage({ name: 'all', stepsPerEpoch: 6, steps: 10 })];
+  const play = new Play(aPlan({ stages })).gather(0);
+  assert.equal(jobProgress(play.state, [], 0).ratio, 0);
+  play.join(2);
+  while (play.state.cursor.epoch < 3) play.answer();
+  // The first stage has taken eight steps, and the first epoch of the second one six.
+  const { stageName, stepInEpoch, stepsInEpoch, ratio } = jobProgress(play.state, [aBeat({ step: 15 })], 0);
+  assert.deepEqual([stageName, stepInEpoch, stepsInEpoch, ratio], ['all', 1, 4, (40 + 7) / 50]);
+  assert.equal(jobProgress(training(1, { stages: stages.slice(0, 1) }).playOn().state, [], 0).ratio, 1);
+});
+
+it('the time left has the first pass in it until trainers are past it', () => {
+  const { state, now } = training(2, {
+    usualTimes: { stages: [{ passSeconds: 60, shardSeconds: 0 }], testSeconds: 10 },
+  });
+  const steps = 8 * 0.02 + 2 * 0.1;
+  const passing = (done: number, phaseSeconds: number) => aBeat({ phase: 'features', total: 100, done, phaseSeconds });
+  for (const [beats, seconds] of [
+    [[], 30 - 4 + steps + 5],
+    ...['', 'loading', 'idle'].map((phase) => [[aBeat({ phase })], 30 - 4 + steps + 5] as const),
+    [[aBeat({})], steps + 5],
+    // The slower pass takes (20 + 30 / 4) / (1 / 4 + 1 / 4) = 55 s where 30 are usual, and the test is as slow.
+    [[aBeat({ step: -1, phase: 'idle' }), passing(50, 15), passing(25, 20)], 55 - 20 + steps + (5 * 55) / 30],
+  ] as const) {
+    assertNear([jobProgress(state, beats, now + 4000).remainingSeconds], [seconds]);
+  }
+});
+
+it('what is left of the old task is that of the last epoch that has measured it', () => {
+  const sets = { samples: { ...aPlan().samples, retention: 30 }, parts: { validation: 3, test: 3, retention: 3 } };
+  const play = training(1, {
+    ...sets,
+    retention: { classes: 2, maxDrop: null, onExceed: 'stop' },
+    stages: [aStage({ steps: 12 })],
+  });
+  while (play.state.cursor.step < 12) play.answer([10, 5]);
+  assert.deepEqual(learnedFigures(play.state, []).retention, { accuracy: 0.5, loss: 0.5, drop: 0.5 });
 });

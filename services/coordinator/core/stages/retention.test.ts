@@ -52,6 +52,14 @@ describe('the old task', () => {
     assert.deepEqual(told, [epoch?.retention]);
   });
 
+  it('is measured with the source before training, and afterwards with what members hold', () => {
+    const play = new Play(aWatchedPlan(null)).gather(2);
+    const told = () => [play.work('evaluate').restoreDigest, play.state.reason];
+    assert.deepEqual(told(), ['source', 'the old task before training']);
+    play.answer().answer().answer();
+    assert.deepEqual(told(), ['', 'what is left of the old task']);
+  });
+
   it('is not asked for in a job without retention', () => {
     const play = new Play(aPlan({ stages: [aStage({ steps: 4 })] })).gather(2).playOn();
     assert.ok(!play.kinds().includes('oldTaskMeasured'));

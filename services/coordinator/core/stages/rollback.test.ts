@@ -195,3 +195,8 @@ describe('a stage that is undone where it is worse than the one before', () => {
     assert.deepEqual([test?.stage, test?.epoch, undone], [0, 1, [undefined, 1, 1]]);
   });
 });
+
+it('no source is stored where a reused stage is what training begins with', () => {
+  const again = new Play(aRuledPlan([head, block]), play([head], good).kept()).gather(2).answer([9]);
+  assert.equal(again.work('train').train.restoreDigest, stateOf(0));
+});

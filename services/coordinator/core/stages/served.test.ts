@@ -2,7 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { aPlan, aStage, Play } from '../../testing/builders.ts';
+import { ScoreTally } from '@thaw/common/objectives/many-labels/scores.ts';
+import { aPlan, aStage, Play, someParts } from '../../testing/builders.ts';
+import { logged } from '../../testing/moves.ts';
 import { directiveMessage } from '../membership/directive.ts';
 import { servingOf } from '../state/standing.ts';
 import { jobStatus } from './progress.ts';
@@ -51,4 +53,38 @@ it('decides once it is tested, and says so in its status once it has succeeded',
   play.tell({ kind: 'exported', weightsDigest: 'sha256:w' });
   const reason = 'no better than last-night on the same test set: accuracy 60.0 % against 70.0 %';
   assert.deepEqual(jobStatus(play.state, [], 0).serving, { isServed: false, reason, before: 'last-night' });
+});
+
+it('tests the served model in the stage that stands, and logs whose it is', () => {
+  const stages = [...plan.stages, aStage({ name: 'block', steps: 4, onWorse: 'rollback' })];
+  const play = new Play({ ...plan, stages }).gather(2);
+  while (play.state.reason !== 'testing the model that is served') play.answer([8, 5]);
+  assert.equal(play.work('evaluate').stage, 0);
+  assert.deepEqual(
+    logged(tested(play, 7), 'servedTested').map(({ run, test }) => [run, test.accuracy]),
+    [['last-night', 0.7]],
+  );
+});
+
+it('judges the served model by the thresholds that are served with it', () => {
+  const countsOf = (samples: number) => {
+    const scores = new ScoreTally(1, 30);
+    for (let sample = 0; sample < samples; sample++) scores.add(0, true, 0.625);
+    return scores.counts();
+  };
+  const found = [0.5, 0.75].map((threshold) => {
+    const play = atTest();
+    const tagging = {
+      task: 'imageTagging',
+      classes: 1,
+      repeat: { ...repeat, served: { run: 'a', thresholds: [threshold] } },
+    } as const;
+    play.state = { ...play.state, plan: { ...plan, ...tagging } };
+    for (const [member, [from, report]] of [...play.reports()].entries()) {
+      const evaluated = { parts: someParts([0, 0, 1], member, 5), counts: countsOf(10 * (2 - member)) };
+      play.tell({ kind: 'report', from, report: { ...report, evaluated } });
+    }
+    return play.state.servedTest?.microF1;
+  });
+  assert.deepEqual(found, [1, 0]);
 });

@@ -241,3 +241,17 @@ function keyOf(changed: JobPlan, ready = aReady()): string | undefined {
   for (let i = 0; i < changed.replicas; i++) play.tell({ kind: 'ready', from: incarnationOf(i), ready });
   return play.state.stages[0]?.key;
 }
+
+it('a job stands where the last stage that it reuses has ended', () => {
+  const { cursor } = new Play(plan, kept).gather(2).state;
+  assert.deepEqual(cursor, { stage: 2, epochInStage: 1, epoch: 5, step: 24, stageFirstStep: 17, epochStartedAt: 0 });
+});
+
+it('a result that does not follow from the one before is not taken over', () => {
+  const results = kept.filter((_, stage) => stage !== 1);
+  const play = new Play(plan, null).gather(2);
+  assert.throws(
+    () => play.tell({ kind: 'stagesFound', results, badSamples: [] }),
+    /the result of stage 1 does not follow/,
+  );
+});

@@ -1,0 +1,120 @@
+// What the event log says of a job. The page, the report and the command line show nothing else.
+
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { aPlan, aStage, incarnationOf, Play } from '../testing/builders.ts';
+import { logged, lose, stand, training } from '../testing/moves.ts';
+
+it('a job logs what it begins with', () => {
+  const plan = aPlan({
+    replicas: 1,
+    shards: 3,
+    warnings: ['few samples'],
+    stages: [aStage({ steps: 10, metric: 'loss' })],
+  });
+  const { state } = new Play(plan).gather(1);
+  const { jobDigest, warnings } = plan;
+  assert.deepEqual(
+    state.outbox.map(({ entry }) => entry),
+    [
+      {
+        kind: 'jobStarted',
+        uid: '01TEST',
+        name: 'digits',
+        jobDigest,
+        trainers: 1,
+        shards: 3,
+        stages: ['head'],
+        warnings,
+      },
+      { kind: 'trainerJoined', trainer: 'trainer-0', incarnation: incarnationOf(0), pid: 100 },
+      { kind: 'trainerReady', trainer: 'trainer-0', engineClass: state.engine?.engineClass, probeDigest: 'abc' },
+      {
+        kind: 'generationStarted',
+        generation: 1,
+        trainers: ['trainer-0'],
+        shardOwners: [0, 0, 0],
+        firstStep: 1,
+        reason: 'every trainer is ready',
+      },
+      { kind: 'stageStarted', stage: 0, name: 'head', epochsMax: 3, stepsMax: 10, metric: 'loss' },
+    ],
+  );
+  assert.equal(state.startedAt, state.outbox[0]?.at);
+});
+
+it('a job logs what its epochs and stages come to', () => {
+  const play = training(1, { stages: [aStage({ steps: 4 }), aStage({ name: 'block' })] }).playOn([6, 8, 5]);
+  play.tell({ kind: 'exported', weightsDigest: 'sha256:w' });
+  // One trainer reports once a second.
+  assert.deepEqual(logged(play, 'epochTrained').at(-1), {
+    ...{ kind: 'epochTrained', stage: 1, epoch: 2, step: 12, loss: 0.5, accuracy: 0.6, learningRate: 0.01 },
+    ...{ seconds: 1, reducedBytes: 1000 },
+    secondsByPart: { data: 0, features: 1, compute: 2, exchange: 0.5, apply: 0.1 },
+  });
+  for (const kind of ['epochEvaluated', 'stateStored'] as const) {
+    assert.deepEqual(
+      logged(play, kind).map(({ stage, epoch, best }) => [stage, epoch, best]),
+      [
+        [0, 0, true],
+        [1, 1, true],
+        [1, 2, false],
+      ],
+    );
+  }
+  assert.deepEqual(logged(play, 'stageEnded').at(-1), {
+    kind: 'stageEnded',
+    stage: 1,
+    name: 'block',
+    reason: 'all 8 steps are done',
+    bestEpoch: 1,
+    bestValue: 0.8,
+    seconds: 6,
+  });
+  assert.deepEqual(
+    logged(play, 'tested').map(({ epoch, test }) => [epoch, test.accuracy]),
+    [[1, 0.5]],
+  );
+  assert.deepEqual(logged(play, 'jobSucceeded'), [{ kind: 'jobSucceeded', weightsDigest: 'sha256:w', steps: 12 }]);
+});
+
+it('a generation is logged with the step that it begins with, and with who has gone or come', () => {
+  const play = stand(lose(training(3), 1), { 0: 2, 2: 2 }).answer();
+  lose(play.answer(), 2).answer().answer();
+  play.tell({ kind: 'scale', replicas: 2 });
+  stand(play.join(1, 5).prepared(), { 0: 6 }).answer();
+  assert.deepEqual(
+    logged(play, 'generationStarted').map(({ generation, firstStep, reason }) => [generation, firstStep, reason]),
+    [
+      [1, 1, 'every trainer is ready'],
+      [2, 3, 'without trainer-1'],
+      [3, 5, 'without trainer-2'],
+      [4, 7, 'with trainer-5'],
+    ],
+  );
+  assert.deepEqual(logged(play, 'trainersScaled'), [{ kind: 'trainersScaled', from: 3, to: 2 }]);
+});
+
+it('a job that stands still logs why, and after which step', () => {
+  const play = lose(training(2).answer(), 0, 1);
+  play.tell({ kind: 'suspend', reason: 'for the night' });
+  play.tell({ kind: 'resume' });
+  const reason = 'no trainer is left that holds the state; going back to the newest snapshot';
+  assert.deepEqual(
+    play.state.outbox.slice(-3).map(({ entry }) => entry),
+    [
+      { kind: 'trainingPaused', reason, step: 4 },
+      { kind: 'jobSuspended', reason: 'for the night', step: 4 },
+      { kind: 'jobUnsuspended', trainers: 2, step: 4 },
+    ],
+  );
+});
+
+it('events leave the state up to the one that was published, and later ones stay', () => {
+  const play = training(1);
+  play.tell({ kind: 'published', sequence: 3 });
+  assert.deepEqual(
+    play.state.outbox.map(({ sequence }) => sequence),
+    [4, 5],
+  );
+});
