@@ -11,6 +11,7 @@ import { moments } from './moments/moments.ts';
 import { nextToken } from './next-token/next-token.ts';
 import type { Objective } from './objective.ts';
 import { oneAnswer } from './one-answer/one-answer.ts';
+import { oneClass } from './one-class/one-class.ts';
 import { oneNumber } from './one-number/one-number.ts';
 import { outlines } from './outlines/outlines.ts';
 import { points } from './points/points.ts';
@@ -74,6 +75,8 @@ interface Case {
   /** The shape of one sample's outputs. */
   readonly shape: Numbers;
   readonly kind?: string;
+  /** Further settings of the loss. */
+  readonly settings?: object;
   defined(outputs: Numbers, targets: Numbers): number;
 }
 
@@ -132,6 +135,37 @@ const cases: Readonly<Record<string, Case>> = {
     kind: 'binaryCrossEntropy',
     defined: (outputs, targets) => sum(paired(outputs.map(sigmoid), targets, entropy)) / 3,
   },
+  'a smoothed class gives a part of its target to all classes evenly': {
+    objective: oneClass,
+    shape: [3],
+    settings: { labelSmoothing: 0.3 },
+    defined: (outputs, targets) =>
+      crossEntropy(
+        outputs,
+        targets.map((share) => 0.7 * share + 0.1),
+      ),
+  },
+  'a smoothed label turns a part of its target into one half': {
+    objective: manyLabels,
+    shape: [3],
+    kind: 'binaryCrossEntropy',
+    settings: { labelSmoothing: 0.3 },
+    defined: (outputs, targets) =>
+      sum(paired(outputs, targets, (logit, is) => entropy(sigmoid(logit), 0.7 * is + 0.15))) / 3,
+  },
+  'the focal loss weighs the smoothed target of each class by how improbable it is': {
+    objective: oneClass,
+    shape: [3],
+    kind: 'focal',
+    settings: { labelSmoothing: 0.3, alpha: 0.5 },
+    defined(outputs, targets) {
+      const rest = (logit: number): number => 1 - Math.exp(logit) / sum(outputs.map(Math.exp));
+      return crossEntropy(
+        outputs,
+        paired(outputs, targets, (logit, share) => 0.5 * rest(logit) ** gamma * (0.7 * share + 0.1)),
+      );
+    },
+  },
   'a number is learned by its error': {
     objective: oneNumber,
     shape: [1],
@@ -140,7 +174,7 @@ const cases: Readonly<Record<string, Case>> = {
   },
 };
 
-for (const [name, { objective, shape, kind = 'crossEntropy', defined }] of Object.entries(cases)) {
+for (const [name, { objective, shape, kind = 'crossEntropy', settings, defined }] of Object.entries(cases)) {
   test(name, () => {
     const stream = keyedStream(1, 'initialise', name);
     const drawn = (length: number, low: number, high: number): number[][] =>
@@ -154,7 +188,7 @@ for (const [name, { objective, shape, kind = 'crossEntropy', defined }] of Objec
     ];
     const found = tf.tidy(() => {
       const batch = { outputs: tf.tensor(outputs.flat(), [2, ...shape]), targets: tf.tensor(targets), skeleton };
-      return losses(tf, batch, { kind, gamma, labelSmoothing: 0 }).dataSync();
+      return losses(tf, batch, { kind, gamma, labelSmoothing: 0, ...settings }).dataSync();
     });
     assertNear(
       found,

@@ -88,3 +88,13 @@ test('a transformer needs no convolutions to look around a place', () => {
     [0, 3],
   );
 });
+
+test('a found mask is as high as its picture, whatever the height of the row', () => {
+  const placement = { width: 1, height: 4, map: { ...unmovedPlaces, yy: 2 } };
+  const seen = { outputs: 2, scale, grid: { height: 2, width: 1 }, size: { width: 1, height: 2 }, placement };
+  assert.deepEqual(classPerPlace.answers.found?.(Float32Array.of(1, 0, 0, 1), seen), {
+    kind: 'mask',
+    ...seen.size,
+    mask: aMask(1, [0, 1]),
+  });
+});

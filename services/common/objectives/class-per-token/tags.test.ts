@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { foundEntities } from './found-entities.ts';
-import { entitiesIn, tagsOf } from './tags.ts';
+import { entitiesIn, tagsOf, typesIn } from './tags.ts';
 
 const names = tagsOf(['LOC', 'PER']);
 
@@ -39,4 +39,8 @@ test('an answer is the piece of the text that its words are', () => {
   assert.deepEqual(foundEntities(outputs, names, words), [
     { class: 'PER', text: 'Ada King-', start: 0, end: 10, score: 0.5 },
   ]);
+});
+
+test('a kind of entity may have a name that looks like a tag', () => {
+  assert.deepEqual(typesIn(tagsOf(['WEB-PAGE', 'B-CELL'])), ['WEB-PAGE', 'B-CELL']);
 });

@@ -147,3 +147,14 @@ test('times are rounded to hundredths, and a moment behind the end of the video 
   const expected = [{ class: 'jump', score: 0.5, start: 0, end: 6.67 }];
   assert.deepEqual([answer.fields, answer.moments], [{ moments: expected }, expected]);
 });
+
+test('the shorter moment is in front, whichever is named first, also of one that counts for nothing', () => {
+  for (const isIgnored of [false, true]) {
+    const both = [
+      { label: 1, start: 13, end: 15 },
+      { label: 0, start: 4, end: 20, isIgnored },
+    ];
+    for (const told of [both, both.toReversed()])
+      assertNear(numbersAt(targetOf(told), 27), [0, 1, 0, 1.5, 2.5, 1 / 8, 1 / 8]);
+  }
+});

@@ -88,3 +88,7 @@ it('gives a class that is never predicted precision 0, not NaN', () => {
   const [first] = perClassMetrics(sparseOf([0, 3, 0, 5]), 2);
   assert.deepEqual(first, { precision: 0, recall: 0, f1: 0, support: 3, predicted: 0 });
 });
+
+it('leaves a class out of macro-F1 that has no sample and is never predicted', () => {
+  assert.equal(metricsOf(sumsOf([2, 0, 0, 0, 0, 0, 0, 0, 3]), 3).macroF1, 1);
+});

@@ -7,6 +7,7 @@ import { evaluated } from '../testing/evaluated.ts';
 import { logitsOfClasses } from './losses.ts';
 import { crossEntropies } from './metrics.ts';
 import { oneClass } from './one-class.ts';
+import { storedCalibrationSchema } from './stored-calibration.ts';
 
 test('a class is among the first five by its probability, and of equal ones the first class is ahead', () => {
   const outputs = [0.1, 0.3, 0.05, 0.1, 0.2, 0.1, 0.15];
@@ -48,4 +49,18 @@ test('probabilities become the logits of their activation, which stay finite at 
     logitsOfClasses(Float32Array.of(0.2, 0, 1), { kind, labelSmoothing: 0 });
   assertNear(logits('crossEntropy'), [Math.log(0.2), -126 * Math.LN2, 0]);
   assertNear(logits('binaryCrossEntropy'), [Math.log(0.2 / 0.8), -126 * Math.LN2, 24 * Math.LN2]);
+});
+
+test('only the test set has its mistakes kept, and how sure the model was', () => {
+  const { sums } = evaluated(oneClass, { outputs: 2, scale, isTest: false }, [{ label: 0, outputs: [0.2, 0.8] }]);
+  assert.deepEqual(
+    [sums.kept, Object.keys(sums.counts).sort()],
+    [{}, ['confusion', 'negativeScores', 'positiveScores']],
+  );
+});
+
+test('a stored temperature is read only where it is above 0', () => {
+  const isRead = (temperature: number) =>
+    storedCalibrationSchema.safeParse({ version: 1, temperature, samples: 0 }).success;
+  assert.deepEqual([-1, 0, 0.25, 16].filter(isRead), [0.25, 16]);
 });

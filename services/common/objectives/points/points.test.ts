@@ -17,8 +17,8 @@ function withNose(nose: Point, more: Partial<LabelledBox> = {}): LabelledBox {
   return { label: 0, isIgnored: false, edges: [0, 0, 32, 12], pose: { area: 50, points: [nose] }, ...more };
 }
 
-/** Where the targets of a point have how much being near counts, the way across, and how much the way counts. */
-const [nearWeight, wayAcross, wayWeight] = [4, 5, 7];
+/** Where the targets of a point have how much the guess and being near count, the way across, and how much it counts. */
+const [guessWeight, nearWeight, wayAcross, wayWeight] = [2, 4, 5, 7];
 
 /** One of the targets, for three rows of four places of 8 x 4 pixels. */
 function targetsAt(number: number, ...boxes: LabelledBox[]): number[] {
@@ -79,4 +79,49 @@ test('points count by objects of their own class that people are shown, and thos
   };
   assert.deepEqual(rowsOf({ ...truth, score: shownMin }, truth, { ...truth, isIgnored: true }), [['nose', 1, 1]]);
   assert.deepEqual(rowsOf({ ...truth, score: 1, label: 1 }, truth), [['nose', 1, 0]]);
+  assert.deepEqual(rowsOf({ ...truth, score: 1 }, truth, { ...truth, label: 1 }), [['nose', 2, 0.5]]);
+});
+
+test('a vote is worth the less the further it is from the guess, by a quarter of the size of its object', () => {
+  const [grid, size] = [
+    { width: 10, height: 5 },
+    { width: 20, height: 15 },
+  ];
+  const seen = { outputs: 10, grid, scale, skeleton, size, placement: { ...size, map: unmovedPlaces } };
+  const poseWith = (score: number) => {
+    const outputs = new Float32Array(50 * 10).fill(-30);
+    outputs.set(
+      [outputOfScore(0.9), ...outputsOfDistances(1.5, 0.5, 7.5, 3.5), 0, 0, outputOfScore(score), 0, 0],
+      12 * 10,
+    );
+    outputs.set([outputOfScore(0.9), 0, 0], 24 * 10 + 7);
+    const { points = [], area = 0 } = foundPoints(outputs, seen, 0.5)[0]?.pose ?? {};
+    return [...points.flat(), area];
+  };
+  // The object has 9 x 4 places. A vote two across and one down is worth 0.9 · exp(-5 / (2 · 1.5²)) = 0.296.
+  assertNear(poseWith(0.29), [9, 7.5, 0.9, 18 * 12]);
+  assertNear(poseWith(0.3), [5, 4.5, 0.3, 18 * 12]);
+});
+
+test('a guess counts by the size of its object, wherever that lies', () => {
+  // Four places tell of an object of two by two, and a guess is in units of four places.
+  const weights = targetsAt(guessWeight, withNose([12, 6, 1], { edges: [8, 4, 24, 12] }));
+  assertNear(weights, [...[0, 0, 0, 0], ...[0, 0.5, 0.5, 0], ...[0, 0.5, 0.5, 0]]);
+});
+
+test('places learn the way to a point up to one and a half places away', () => {
+  const weights = targetsAt(wayWeight, withNose([9.6, 6, 1]));
+  assertNear(
+    weights.map((weight) => 7 * weight),
+    [...[1, 1, 0, 0], ...[1, 1, 1, 0], ...[1, 1, 0, 0]],
+  );
+});
+
+test('an object without labelled points is ignored once, and a crowd again and again', () => {
+  const objects = [withNose([1, 1, 1]), withNose([0, 0, 0]), withNose([1, 1, 1], { isIgnored: true })];
+  assert.deepEqual(objects.map(bySimilarity(skeleton).truthOf), [
+    { isIgnored: false, isSingle: true },
+    { isIgnored: true, isSingle: true },
+    { isIgnored: true, isSingle: false },
+  ]);
 });
