@@ -119,7 +119,19 @@ test('settings of pictures that contradict each other are found at their places'
   assert.match(found({ input: { preset: 'tf', mean: [0, 0, 0] } })[0] ?? '', /^input.preset: found a preset beside/);
   assert.match(found({ input: { range: [1, 1] } })[0] ?? '', /^input.range: found 1 to 1/);
   assert.deepEqual(found({ input: { range: [-1, 1] } }), []);
-  assert.match(found({ input: { size: 100, width: 100 } })[0] ?? '', /size beside height or width/);
+  for (const side of ['height', 'width']) {
+    assert.match(found({ input: { size: 100, [side]: 100 } })[0] ?? '', /size beside height or width/);
+    assert.match(
+      found({ input: { height: 75, width: 75, [side]: 74 } }).join(),
+      new RegExp(`^input.${side}: found 74; expected at least 75,`),
+    );
+  }
+  for (const beside of [{ range: [0, 1] }, { std: [1, 1, 1] }, { channels: 'bgr' }]) {
+    assert.match(found({ input: { preset: 'tf', ...beside } }).join(), /^input.preset: found a preset beside/);
+  }
+  assert.deepEqual(found({ augment: [{ crop: { aspect: [2, 1] } }] }), [
+    'augment.0.crop.aspect: found 2 before 1; expected the smaller first',
+  ]);
   assert.match(found({ input: { height: 100 } })[0] ?? '', /only one of height and width/);
   assert.deepEqual(
     [74, 75].map((size) => found({ input: { size } }).length),

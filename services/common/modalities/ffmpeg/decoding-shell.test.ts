@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { readdir, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { smallVideo } from '../../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { ffmpegProgram } from '../../environment/ffmpeg-program.ts';
@@ -103,4 +105,13 @@ test('a decoder that never ends is ended with its shell, which runs nothing afte
   });
   assert.equal(shell.isUsable, false);
   await assert.rejects(shell.run(['-c', 'exit 0']), isNoBadSample);
+});
+
+test('a shell that is ended takes its decoder and its files with it', { timeout: 60_000 }, async (context) => {
+  const { shell, folder } = await shellIn(context, '/bin/sh');
+  const running = shell.run(['-c', ': >begun; exec sleep 600']);
+  while (!existsSync(path.join(folder, 'begun'))) await delay(1, null, { signal: context.signal });
+  shell.end();
+  await assert.rejects(running, { message: 'the shell that starts ffmpeg has ended' });
+  while (existsSync(folder)) await delay(1, null, { signal: context.signal });
 });

@@ -54,7 +54,8 @@ test('a box has its four edges in the colour of its class, and hides nothing wit
 
 test('a true box is white and dashed', async () => {
   const at = await drawn({ regions: ofBoxes(box), isTruth: true });
-  assert.deepEqual([at(26, 10), at(38, 10), at(50, 10)], [white, black, white]);
+  assert.deepEqual([at(31, 10), at(32, 10), at(43, 10), at(44, 10)], [white, black, black, white]);
+  assert.deepEqual([at(26, 7), at(26, 8), at(26, 11), at(26, 12)], [black, white, white, black]);
 });
 
 test('a caption may have any signs', async () => {
@@ -81,6 +82,12 @@ test('points have the colour of their side and lines between them, unless they a
     [white, '#ff8c00', '#00bfff', black],
   );
   assert.deepEqual([at(250, 30), at(350, 30), at(450, 30)], ['#7cfc00', black, black]);
+  // A dot is coloured up to five pixels from its point, and a line is four pixels wide.
+  assert.deepEqual([at(396, 30), at(403, 30), at(400, 26), at(400, 33)], Array(4).fill('#00bfff'));
+  assert.deepEqual(
+    [at(394, 30), at(405, 30), at(400, 24), at(400, 35), at(250, 27), at(250, 32)],
+    Array(6).fill(black),
+  );
   const truth = await drawn({ regions, skeleton, isTruth: true });
   assert.deepEqual([truth(250, 30), truth(400, 30)], [white, black]);
 });

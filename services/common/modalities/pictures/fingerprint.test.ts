@@ -13,6 +13,8 @@ async function printOf(levelAt: (x: number, y: number) => number): Promise<Finge
 test('the hash has a bit for each place that is darker than its right neighbour, row by row', async () => {
   const print = await printOf((x, y) => (y < 2 ? 10 * x : y >= 8 && y < 10 && x >= 2 ? 200 : 0));
   assert.deepEqual(print?.hash, [0b1111_1111, 0b1]);
+  // A place is two pixels wide, so that every other one of these stripes is the darker.
+  assert.deepEqual((await printOf((x) => (x % 4 < 2 ? 0 : 200)))?.hash, [0x5555_5555, 0x5555_5555]);
 });
 
 test('a picture whose levels deviate by less than 2 is a plain surface', async () => {

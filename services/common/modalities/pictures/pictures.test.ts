@@ -52,7 +52,8 @@ test('a thumbnail of noise gives up quality to stay within 24 KiB', async () => 
 
 test('stored settings are read as they were written, and those of clips are not', () => {
   const cropped = { ...settings, cropFraction: 1 };
-  for (const stored of [settings, cropped]) assert.deepEqual(pictures.stored.parse(stored), stored);
+  const others = ['squash', 'pad'].map((resize) => ({ ...settings, ...pixelPresets.caffe, resize }));
+  for (const stored of [settings, cropped, ...others]) assert.deepEqual(pictures.stored.parse(stored), stored);
   for (const odd of [
     { frames: 8 },
     { height: 0 },
@@ -68,5 +69,22 @@ test('stored settings are read as they were written, and those of clips are not'
 test('files of the usual formats are taken for pictures', () => {
   for (const ending of 'jpg jpeg jpe jfif png webp gif bmp tif tiff avif heic heif hif'.split(' ')) {
     assert.ok(pictures.extensions.has(`.${ending}`), ending);
+  }
+});
+
+test('a reader varies a picture only for a view that is drawn, and its labels are placed alike', async () => {
+  const samples = {
+    settings: { ...settings, height: 1, width: 2 },
+    augment: [{ kind: 'flip', axis: 'horizontal' }],
+  } as const;
+  const reader = await pictures.open(samples);
+  const bytes = bitmapFile({ bits: 24, width: 2, rows: [[3, 2, 1, 6, 5, 4]] });
+  const mirroring = { uniform: () => 0.9, uint32: () => 0, below: () => 0 };
+  for (const [vary, pixels, across] of [
+    [null, [1, 2, 3, 4, 5, 6], 1],
+    [mirroring, [4, 5, 6, 1, 2, 3], -1],
+  ] as const) {
+    assert.deepEqual([reader.rowBytes, [...(await reader.read({ bytes }, vary))]], [6, pixels]);
+    assert.equal(pictures.placing?.(samples)({ width: 2, height: 1 }, vary).map.xx, across);
   }
 });

@@ -150,4 +150,7 @@ test('settings are said in words, with or without a size', () => {
   const values = 'rgb, each byte times 0.00392157, minus 0, 0, 0, divided by 1, 1, 1';
   assert.equal(settingsText(settingsOf({ preset: 'unit' })), `24 x 24 pixels, squash, ${values}`);
   assert.equal(settingsText({ ...own, resize: 'crop', cropFraction: 0.875 }), `crop to the middle 87.5 %, ${values}`);
+  const uneven = { channelOrder: 'bgr', scale: 2, mean: [3, 4, 5], std: [6, 7, 8] } as const;
+  assert.equal(settingsText(uneven), 'bgr, each byte times 2, minus 3, 4, 5, divided by 6, 7, 8');
+  assert.match(settingsText({ ...uneven, height: 6, width: 8, resize: 'pad' }), /^6 x 8 pixels, pad, bgr/);
 });

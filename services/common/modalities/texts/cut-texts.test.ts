@@ -66,7 +66,7 @@ test('a chat model is asked with what the system says in all conversations alike
     return (await aCutter(context, all, { labels: 'replies', tokenizer })).settings;
   };
   const { tokens, chat } = await settingsOf(['Be kind.', 'Be kind.']);
-  assert.deepEqual([tokens, chat?.system, typeof chat?.end], [100, 'Be kind.', 'number']);
+  assert.deepEqual([tokens, chat], [100, { system: 'Be kind.', end: 256 }]);
   assert.equal((await settingsOf(['Be kind.', 'Be short.'])).chat?.system, undefined);
   assert.deepEqual(turnsBefore('Who?', chat).map(({ role }) => role), ['system', 'user']); // biome-ignore format: one line
   assert.throws(() => turnsBefore(' ', chat), /found an empty question; expected some words/);

@@ -7,6 +7,7 @@ import { packRegions, unpackRegions } from '../../data/regions.ts';
 import { unlabelled } from '../../objectives/label.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
 import type { CutRow, CutWishes, TokenizerFiles } from '../modality.ts';
+import { unmovedPlaces } from '../placement.ts';
 import { openTextCutter } from './cut-texts.ts';
 import { wordTokenizer, writtenTokenizer } from './testing/written-tokenizer.ts';
 import type { TextSettings } from './text-settings.ts';
@@ -146,6 +147,7 @@ test('a finished network reads as much as it has places for, of one text and of 
     return row && [spelled(row), row.cut];
   };
   assert.deepEqual(await read('x'.repeat(30)), [`|${'x'.repeat(18)}|`, { tokens: 32, read: 20 }]);
+  assert.deepEqual(await read('abc'), ['|abc|___', undefined]);
   assert.deepEqual(await read('abc\ndef', { hasPairs: true }), ['|abc|def|_______', undefined]);
   assert.deepEqual(await read(`ab\n${'x'.repeat(30)}`, { hasPairs: true }), [
     `|ab|${'x'.repeat(15)}|`,
@@ -185,6 +187,7 @@ test('rows are as long as most texts need with what stands between two, within t
     [{ arePairs: true }, [x(14)], 32],
     [{ labels: 'answers' }, [x(14)], 32],
     [{ labels: 'answers' }, [x(400)], 384],
+    [{}, [x(400)], 416],
     [{}, [x(100), '', x(40), x(7)], 112],
     [{}, [], 128],
     [{ labels: 'none' }, [x(14)], 128],
@@ -203,6 +206,7 @@ test('a result keeps how its task reads texts, and each way has a key of its own
     [{ tokenizer: filesOf('plain') }, {}],
     [{ input: { tokens: 9 } }, { tokens: 9 }],
     [{ labels: 'none' }, {}],
+    [{ graph: { ...graph, layers: graph.layers.map((layer) => ({ ...layer, kind: 'TokenTypes' })) } }, {}],
     [{ arePairs: true }, { hasPairs: true }],
     [{ labels: 'entities' }, { hasWords: true, keepsTokens: true }],
     [{ labels: 'answers' }, { questions: { mayLack: false }, keepsTokens: true }],
@@ -277,4 +281,15 @@ test('a job may ask for rows of 8 to 4096 tokens, which are stored in four bytes
   const settings = { tokens: 9 };
   const { rowBytes } = await texts.open({ settings, augment: [] });
   assert.deepEqual([rowBytes, texts.inputShape(settings), texts.describe(settings)], [36, [9], '9 tokens']);
+  assert.deepEqual(texts.pace?.(settings), { unit: 'tokens', ofSample: 9 });
+  const placement = texts.placing?.({ settings, augment: [] })({ width: 70, height: 1 }, null);
+  assert.deepEqual(placement, { width: 9, height: 1, map: unmovedPlaces });
+});
+
+test('a text keeps its many labels in its row, also where it is one of two', async () => {
+  const regions = packRegions({ kind: 'tags', width: 0, height: 0, tags: [1, 4] });
+  for (const wishes of [{}, { arePairs: true }] as const) {
+    const [row] = (await aCutter({ labels: 'tags', ...wishes })).begin('train')('x', Buffer.from('a\nb'), regions);
+    assert.deepEqual([row?.id, row?.regions], ['x', regions]);
+  }
 });

@@ -345,3 +345,15 @@ test('the same bytes are the same pixels in another process', async (context) =>
   });
   assert.equal(digestOf(there), digestOf(here));
 });
+
+test('the fraction of a crop cuts nothing off a picture that is squashed or padded', async () => {
+  const bytes = await picture(8, 4, (x, y) => [30 * x, 60 * y, 0])
+    .png()
+    .toBuffer();
+  for (const resize of ['squash', 'pad'] as const) {
+    assert.deepEqual(
+      await decodePicture(bytes, { ...square, resize, cropFraction: 0.5 }),
+      await decodePicture(bytes, { ...square, resize }),
+    );
+  }
+});

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { crc32 } from 'node:zlib';
 import sharp, { type Metadata } from 'sharp';
 import { heicPhoto } from '../../../../../test/support/fixtures/heic-photo.ts';
 import { temporaryFolder } from '../../../../../test/support/fixtures/temporary-folder.ts';
@@ -38,7 +39,12 @@ test('a photo keeps its colour profile, and is refused where it would not come o
   const photo = await plain().png().toBuffer();
   const header = await sharp(await plain().withIccProfile('p3').png().toBuffer()).metadata();
   assert.ok(header.icc);
-  assert.deepEqual((await sharp(await heicAsPng(photo, header)).metadata()).icc, header.icc);
+  const png = Buffer.from(await heicAsPng(photo, header));
+  assert.deepEqual((await sharp(png).metadata()).icc, header.icc);
+  const kindAt = png.indexOf('iCCP');
+  const end = kindAt + 4 + png.readUInt32BE(kindAt - 4);
+  assert.equal(png.readUInt32BE(end), crc32(png.subarray(kindAt, end)));
+  await assert.rejects(heicAsPng(Buffer.from('no photo'), header), /rightly: Invalid data found/);
   for (const [changes, why] of [
     [{ pages: 2 }, /it holds several pictures/],
     [{ hasAlpha: true }, /it is transparent/],

@@ -2,9 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import sharp from 'sharp';
 import { bitmapFile } from '../../../../../test/support/fixtures/bitmap-file.ts';
+import { keyedStream } from '../../../random/stream.ts';
 import { assertNear } from '../../../testing/assert-near.ts';
 import { BadSample } from '../../bad-sample.ts';
 import { pictureWarnings } from '../picture-warnings.ts';
+import { augmentedPicture } from '../variation/augment.ts';
 import { decodePicture } from './decode-picture.ts';
 import { openPicture } from './open-picture.ts';
 import { requireRange } from './picture-range.ts';
@@ -102,13 +104,16 @@ test('12 bits in a file of 16 are no picture, and an even black is one', async (
   await requireRange(tiff({ values: new Uint16Array(side * side) }));
   const opaque = Uint16Array.from(ramp.flatMap((share) => [...Array(3).fill(share * 4095), 65_535]));
   const rgba = sharp(opaque, { raw: { width: side, height: side, channels: 4 } }).toColourspace('rgb16');
-  await assert.rejects(requireRange(await rgba.png().toBuffer()), /to 4095/);
+  await assert.rejects(requireRange(await rgba.png().toBuffer()), /to 4095, and white is 65535: it would be black/);
 });
 
 test('a picture that comes out black for want of bits is no sample, and is warned of', async () => {
   const twelve = tiff({ values: Uint16Array.from(ramp, (share) => share * 4000) });
   const reason = /its values go from 0 to 4000, and white is 65535: it would be black/;
-  await assert.rejects(decodePicture(twelve, { height: 4, width: 4, resize: 'squash' }), reason);
+  const geometry = { height: 4, width: 4, resize: 'squash' } as const;
+  await assert.rejects(decodePicture(twelve, geometry), reason);
+  const augment = [{ kind: 'crop', area: [1, 1], aspect: [1, 1] }] as const;
+  await assert.rejects(augmentedPicture(twelve, { geometry, augment, stream: keyedStream(1, 'probe', 'a') }), reason);
   assert.match((await pictureWarnings('train', [{ id: 'a.tif', read: async () => twelve }])).join(), reason);
 });
 
@@ -189,4 +194,9 @@ test('a picture that is transparent all over is black', async () => {
 test('reads a BMP', async () => {
   const file = bitmapFile({ bits: 24, rows: [[10, 20, 30]] });
   assert.deepEqual([...(await levelsOf(file))], [30, 20, 10]);
+});
+
+test('a drawing in pure blue is no black ink, and lies on black', async () => {
+  const drawn = sharp(Uint8Array.of(0, 0, 0, 0, 0, 0, 200, 255), { raw: { width: 2, height: 1, channels: 4 } });
+  assert.deepEqual([...(await levelsOf(await drawn.png().toBuffer()))], [0, 0, 0, 0, 0, 200]);
 });

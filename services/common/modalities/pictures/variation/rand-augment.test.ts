@@ -150,3 +150,14 @@ test('equalize gives a level for each step of darker pixels, and begins at half 
   const even = apply('equalize', 0, { pixels: Uint8Array.from(levels.flatMap((level) => [level, level, level])) });
   assert.deepEqual([even[0], even[3], even[6], even.at(-1)], [0, 0, 1, 255]);
 });
+
+test('equalize leaves the brightest level out of its steps, however many pixels have it', () => {
+  const pixels = Uint8Array.from({ length: 3 * 1110 }, (_, i) => 10 * Math.min(3, 1 + Math.floor(i / (3 * 255))));
+  assert.deepEqual([...new Set(apply('equalize', 0, { pixels }))], [0, 128, 255]);
+});
+
+test('contrast turns about the mean grey of the picture', () => {
+  // The two greys are 29.9 and 117.4, and a tenth of the distance from their mean is left.
+  const pixels = Uint8Array.of(100, 0, 0, 0, 200, 0);
+  assert.deepEqual(apply('contrast', 1, { sign: -1, pixels }), [76, 66, 66, 66, 86, 66]);
+});
