@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { isLess, metricRules } from './results/metric-text.ts';
 import { taskNames } from './task-names.ts';
 import { askCommand, modelWords, nounOf, tasks } from './tasks.ts';
 
@@ -27,4 +28,31 @@ it('a finished network is asked as its task wants it', () => {
   assert.deepEqual([nounOf(), nounOf('textClassification')], ['sample', 'text']);
   assert.equal(modelWords(undefined, ['a', 'b']), 'An image classifier for 2 classes');
   assert.equal(modelWords('objectDetection'), 'A detector of objects');
+});
+
+it('every task reads the samples and the labels that its name promises', () => {
+  const read = taskNames.map((task) => [task, `${tasks[task].modality.noun}: ${tasks[task].objective.labels}`]);
+  assert.deepEqual(Object.fromEntries(read), {
+    imageClassification: 'picture: classes',
+    imageTagging: 'picture: tags',
+    regression: 'picture: numbers',
+    semanticSegmentation: 'picture: masks',
+    objectDetection: 'picture: boxes',
+    instanceSegmentation: 'picture: outlines',
+    keypointDetection: 'picture: points',
+    videoClassification: 'clip: classes',
+    videoTagging: 'clip: tags',
+    actionDetection: 'video: moments',
+    languageModeling: 'text: none',
+    chat: 'text: replies',
+    textClassification: 'text: classes',
+    textTagging: 'text: tags',
+    textRegression: 'text: numbers',
+    tokenClassification: 'text: entities',
+    questionAnswering: 'text: answers',
+  });
+});
+
+it('less is better of the figures that count errors, and more of all others', () => {
+  assert.deepEqual([...metricRules.keys()].filter(isLess).sort(), ['loss', 'mae', 'perplexity']);
 });

@@ -39,3 +39,7 @@ test('a boundary has no grids where a tensor has another height or width, or non
     assert.deepEqual(boundaryGrids(graph, [graph.input, graph.output]), []);
   }
 });
+
+test('a vector and a sequence have no height and width', () => {
+  for (const shape of [[6], [6, 5]]) assert.deepEqual(inputGrids(layerChain(shape)), []);
+});

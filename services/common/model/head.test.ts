@@ -254,3 +254,10 @@ test('a head may have 500 million parameters in all, beside those of the backbon
 test('only the head gets first values', () => {
   assert.deepEqual([...initialHeadWeights(tinyGraph(), 7).keys()], ['head/output/kernel', 'head/output/bias']);
 });
+
+test('the head of a network that was fine-tuned before belongs to the backbone', () => {
+  const source = layerChain([4], ['head/dense', 'Dense', { units: 3 }]);
+  const graph = replaceHead(source, { cut: source.output, head: [dense], inputShape: [4] });
+  assert.equal(headInput(graph), 'backbone/head/dense');
+  assert.deepEqual([...initialHeadWeights(graph, 1).keys()].sort(), ['head/output/bias', 'head/output/kernel']);
+});

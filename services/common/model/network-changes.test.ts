@@ -121,6 +121,10 @@ test('the previous task needs a classifier of two classes or more that fits the 
   for (const [graph, message] of [
     [source('GlobalMaxPooling2D', 1), /backbone\/end: found an output of \[1\]; expected two classes or more$/],
     [source('Flatten', 2), /found a classifier that does not fit an input of 8 x 8 x 3/],
+    [
+      layerChain([4, 4, 3], ['middle', 'GlobalMaxPooling2D'], ['end', 'Dense', { units: 2, activation: 'relu' }]),
+      /found relu at its end/,
+    ],
   ] as const) {
     assert.throws(() => oldTaskGraph(graph, [8, 8, 3]), { code: 'NotSupported', message });
   }

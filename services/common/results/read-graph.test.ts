@@ -28,3 +28,11 @@ test('a graph is read where its layers give what it says of them, and refused ot
     await assert.rejects(read(changes), { code: 'ModelInvalid', message });
   }
 });
+
+test('a graph is read with weights of every role', async (context) => {
+  const file = path.join(await temporaryFolder(context), 'graph.json');
+  const graph = layerChain([4], ['dense', 'Dense', { units: 2 }], ['norm', 'BatchNormalization', { axis: -1 }]);
+  await writeFile(file, JSON.stringify(graph));
+  const roles = (await readGraph(file)).layers.flatMap(({ weights }) => weights.map(({ role }) => role));
+  assert.deepEqual(roles, ['kernel', 'bias', 'gamma', 'beta', 'movingMean', 'movingVariance']);
+});

@@ -159,4 +159,6 @@ test('known points of the curves', () => {
   assert.ok(Math.abs(at('oneCycle', 30) - 1) < rounding);
   assert.equal(at('slantedTriangular', 0), 1 / 32);
   assert.equal(at('slantedTriangular', 10), 1);
+  // The paper rounds the tenth of the steps down.
+  assert.equal(curveFactor('slantedTriangular', 2, 25), 1);
 });

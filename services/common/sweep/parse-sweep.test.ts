@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isSweep, namedJob, parseSweep, placeOfSweep, trialName } from './parse-sweep.ts';
+import { sweepSchema } from './schema.ts';
 
 test('trials with other networks keep what the job says of the input', () => {
   const text = `kind: FineTuneSweep
@@ -107,4 +108,21 @@ test('a sweep with nothing in its spec is refused, and of very many problems twe
   assert.throws(() => parseSweep(empty), { code: 'JobInvalid' });
   const wrong = Array.from({ length: 25 }, (_, i) => `field${i}: 1`).join(', ');
   assert.throws(() => parsedWith(`{${wrong}}`), { message: /^(.+\n){19}.+$/ });
+});
+
+test('the numbers of a sweep are taken up to their bounds, and not beyond', () => {
+  const { trials, atOnce, seed, failuresMax, halving } = sweepSchema.shape.spec.shape;
+  for (const [field, taken, refused] of [
+    [trials, [1, 1000], [0, 1001, 1.5]],
+    [atOnce, [1, 1000], [0, 1001, 1.5]],
+    [seed, [0, 2 ** 32 - 1], [-1, 2 ** 32]],
+    [failuresMax, [0], [-1]],
+    [halving.unwrap().shape.factor, [2, 10], [1, 11]],
+    [halving.unwrap().shape.epochs, [1], [0]],
+  ] as const) {
+    assert.deepEqual(
+      [...taken, ...refused].filter((value) => field.safeParse(value).success),
+      taken,
+    );
+  }
 });

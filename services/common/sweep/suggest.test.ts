@@ -119,3 +119,11 @@ describe('the density of places', () => {
     );
   });
 });
+
+it('another seed draws other values', () => {
+  const drawn = [1, 2].map((seed) => {
+    const spec = { parameters: { rate }, seed, search: { random: {} } };
+    return suggest(spec, { number: 0, order: ['rate'], seen: [] }, []).settings.rate;
+  });
+  assert.notEqual(drawn[0], drawn[1]);
+});

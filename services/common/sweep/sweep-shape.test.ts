@@ -6,6 +6,7 @@ import { parse } from 'yaml';
 import { repositoryRoot } from '../../setup/locations.mjs';
 import type { JobFile } from '../job/schema/job.ts';
 import { parseSweep } from './parse-sweep.ts';
+import type { Settings } from './schema.ts';
 import { stagesOfJob } from './stages-of-job.ts';
 import { type JobStages, sweepShape } from './sweep-shape.ts';
 
@@ -81,4 +82,11 @@ describe('the shape of a sweep', () => {
     assert.deepEqual(needs, { trainers: 3, processors: 4, memoryBytes: 30 });
     assert.deepEqual(times, { startSeconds: 5, testSeconds: 2, passSeconds: 40, sharedSeconds: 0, epochSeconds: 1 });
   });
+});
+
+it('trials with other data, or of which one retains the previous task, share no stage', async () => {
+  const { trialJob } = parseSweep({ text, fileName: 'digits-sweep.yaml', named: null, set: [] });
+  const firstOf = (settings: Settings) => stagesOfJob(trialJob('one', settings).job).facts[0];
+  const changes: Settings[] = [{}, { 'data.source': 'file:other' }, { retention: { source: 'file:old-task' } }];
+  assert.equal(new Set(changes.map(firstOf)).size, changes.length);
 });

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { type FileHandle, open, readdir, readFile, writeFile } from 'node:fs/promises';
+import files, { type FileHandle, open, readdir, readFile, writeFile } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { writeFileBy, writeFileWhole, writeJsonWhole } from './write-file.ts';
+import { makeFolder, writeFileBy, writeFileWhole, writeJsonWhole } from './write-file.ts';
 
 test('a file takes the place of the old one as a whole, in folders that are made for it', async (context) => {
   const folder = await temporaryFolder(context);
@@ -52,4 +53,20 @@ test('of two that write a file at once, one has written all of it', async (conte
   const file = path.join(await temporaryFolder(context), 'a');
   await Promise.all(['first', 'second'].map((text) => writeFileWhole(file, text, 'writing')));
   assert.match(await readFile(file, 'utf8'), /^(first|second)$/);
+});
+
+test('a folder that cannot be made tells the true cause, which the recursive call of Node hides', async (context) => {
+  const folder = await temporaryFolder(context);
+  const mkdir = context.mock.method(files, 'mkdir', async (made: string, options?: object) => {
+    throw Object.assign(new Error(made), { code: options ? 'ENOENT' : 'EROFS' });
+  });
+  syncBuiltinESMExports();
+  context.after(() => {
+    mkdir.mock.restore();
+    syncBuiltinESMExports();
+  });
+  await assert.rejects(makeFolder(path.join(folder, 'a', 'b', 'c')), {
+    code: 'EROFS',
+    message: path.join(folder, 'a'),
+  });
 });

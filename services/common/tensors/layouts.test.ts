@@ -42,3 +42,9 @@ test('a large tensor has another origin in another layout, and is itself again w
   assert.equal(new Set(origins).size, 3);
   assert.equal(transposed(transposed(large)), large);
 });
+
+test('a large tensor without an origin has none in another layout, so that no two are taken for the same', () => {
+  const { shape, data } = counted(3, 3);
+  const large = largeTensor(shape, { type: 'F32' }, () => data);
+  for (const moved of [transposed(large), channelsLast(large)]) assert.deepEqual(storedFormOf(moved), { type: 'F32' });
+});

@@ -153,6 +153,10 @@ from safetensors import safe_open
 with safe_open(sys.argv[1], framework='numpy') as file:
     print(json.dumps({name: [list(file.get_tensor(name).shape), file.get_tensor(name).ravel().tolist()] for name in file.keys()}))
 `;
+
+import { largeTensor } from './large-tensor.ts';
+import { safetensorsLength } from './safetensors.ts';
+
 const python = await pythonWith(['numpy>=1.24,<3', 'safetensors>=0.4,<1']);
 
 test("Python's safetensors reads the same values", {
@@ -205,4 +209,12 @@ test('tensors of a file that is owned are views of it where they lie aligned, an
     const read = readSafetensors(file, 'file', { isOwned: true }).tensors.get('a');
     assert.deepEqual([read, read?.data.buffer === file.buffer], [tensor, before === 8]);
   }
+});
+
+test('a large tensor that was stored in 16 bits is written with all 32, in a file of the foretold length', () => {
+  const data = Float32Array.of(1 + 2 ** -20, -3);
+  const named = new Map([['large', largeTensor([2], { type: 'BF16' }, () => data)]]);
+  const file = writeSafetensors(named, { step: '7' });
+  assert.deepEqual(readSafetensors(file, 'the file').tensors.get('large'), { shape: [2], data });
+  assert.equal(safetensorsLength(named, { step: '7' }), file.length);
 });

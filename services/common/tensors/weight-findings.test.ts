@@ -11,7 +11,7 @@ import type { Weights } from '../model/graph.ts';
 import { largeTensor } from './large-tensor.ts';
 import { writeSafetensors } from './safetensors.ts';
 import { openSafetensors } from './safetensors-file.ts';
-import { foundOnce, tensorDigest, weightFindings } from './weight-findings.ts';
+import { factsOfWeights, foundOnce, tensorDigest, weightFindings } from './weight-findings.ts';
 
 const length = 2 ** 21;
 const bytesOf = (value: number): Uint8Array =>
@@ -73,5 +73,22 @@ test('the digest of a tensor is found again by its origin, and computed where it
   assert.deepEqual(
     [found(1, 'a'), found(2, 'a'), found(3, 'b'), found(4), found(5)],
     [1, 1, 3, 4, 5].map((value) => digestOf(viewBytes(Float32Array.of(value)))),
+  );
+});
+
+test('weights are known by their origins without being read, and not at all where none has one', () => {
+  const unread = largeTensor([2, 3], { type: 'F32', origin: 'a file' }, () => assert.fail('it was read'));
+  assert.deepEqual(factsOfWeights(new Map([['kernel', unread]])), [['kernel', [2, 3], 'a file']]);
+  assert.equal(factsOfWeights(new Map([['bias', { shape: [1], data: Float32Array.of(1) }]])), null);
+});
+
+test('without a cache everything is computed, whatever its origin', () => {
+  const data = Float32Array.of(1);
+  const tensor = largeTensor([1], { type: 'F32', origin: 'a file' }, () => data);
+  assert.equal(`sha256:${tensorDigest(tensor)}`, digestOf(viewBytes(data)));
+  const question = { findings: weightFindings({}), weights: new Map([['kernel', tensor]]), asked: 'a' };
+  assert.equal(
+    foundOnce(question, () => 'computed'),
+    'computed',
   );
 });

@@ -21,5 +21,11 @@ test('names are offered up to half of the length away, the nearest first and in 
   const candidates = ['epochs12', 'epochs1', 'EPOCHS', 'epXYZ'];
   assert.deepEqual(nearest('epoch', candidates, 9), ['EPOCHS', 'epochs1']);
   assert.deepEqual(nearest('Epoch', candidates), ['EPOCHS']);
+  assert.deepEqual(nearest('EPOCH', ['epoch']), ['epoch']);
   assert.deepEqual(nearest('x', ['y']), ['y']);
+});
+
+test('nothing is offered for a name of more than 300 characters', () => {
+  const offered = [300, 301].map((length) => nearest('a'.repeat(length), ['a'.repeat(200)]).length);
+  assert.deepEqual(offered, [1, 0]);
 });

@@ -39,6 +39,7 @@ const cases: readonly (readonly [found: string, expected: string])[] = [
   [durationText(360_000), '100:00:00'],
   [durationText(Number.POSITIVE_INFINITY), '–'],
   [timeText(2832.04), '47:12.0'],
+  [timeText(62.7), '1:02.7'],
   [timeText(59.96), '1:00.0'],
   [timeText(Number.NaN), '–'],
   [secondsText(12.34), '12.3 s'],

@@ -90,7 +90,7 @@ test('a text that begins like a formula comes back from its cell as it was, and 
   for (const text of ['=a', '+a', '-a', '@a', '\ta', '\ra', "'=a"]) {
     assert.deepEqual([csvText([text], []), textOfCell(`'${text}`)], [`"'${text}"\n`, text]);
   }
-  assert.deepEqual(["'tis", '-3'].map(textOfCell), ["'tis", '-3']);
+  for (const text of ["'tis", '-3', "-it's"]) assert.equal(textOfCell(text), text);
   assert.deepEqual(['=a', '+a', '-a', '@a', 'a=b'].map(unlikeFormula), ['./=a', './+a', './-a', './@a', 'a=b']);
 });
 

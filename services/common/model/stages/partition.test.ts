@@ -13,6 +13,8 @@ import { tinyGraph, tinyOutput } from '../../../../test/support/fixtures/tiny-gr
 import { layerChain } from '../../testing/layer-chain.ts';
 import { adapterKernels, withAdapters } from '../adapters/adapters.ts';
 import type { Graph } from '../graph.ts';
+import { replaceHead } from '../head.ts';
+import { withTimeLine } from '../windows.ts';
 import { partitionFor } from './partition.ts';
 
 const graphOf = (...layers: KerasLayer[]): Graph =>
@@ -143,4 +145,26 @@ test('tokens that are only looked up before an adapter are not stored', () => {
 test('what the loss reads crosses the boundary too', () => {
   const graph = layerChain([4], ['a', 'Dense', { units: 3 }], ['b', 'Dense', { units: 2 }]);
   assert.deepEqual(boundaryOf({ ...graph, targets: graph.input }, 'backbone/b/kernel'), [['input', 'a'], 7]);
+});
+
+test('windows are joined behind the boundary, so that features are kept for each window', () => {
+  const trunk = withTimeLine(layerChain([2, 4, 6, 3]), 5);
+  const head = [{ kind: 'flatten' }, tinyOutput] as const;
+  const graph = replaceHead(trunk, { cut: trunk.output, head, inputShape: [2, 4, 6, 3] });
+  assert.deepEqual(boundaryOf(graph, 'head/output/kernel'), [['moments'], 2 * 3]);
+});
+
+test('a padding that a frozen layer reads too stays before the boundary', () => {
+  const graph = graphOf(
+    kerasLayer('ZeroPadding2D', 'padded', ['input'], {
+      padding: [
+        [1, 1],
+        [1, 1],
+      ],
+    }),
+    convolution('frozen', ['padded']),
+    convolution('trained', ['padded']),
+    kerasLayer('Add', 'sum', ['frozen', 'trained']),
+  );
+  assert.deepEqual(boundaryOf(graph, 'backbone/trained/kernel')[0], ['padded', 'frozen']);
 });

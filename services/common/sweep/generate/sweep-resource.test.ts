@@ -24,3 +24,8 @@ test('a cluster takes the file of a laptop, and refuses what is no sweep', () =>
   assert.match(valueProblems(schema, wrong).join('\n'), /has 2 keys/);
   assert.match(valueProblems(schema, { ...example, spec: { job: {} } }).join('\n'), /parameters is missing/);
 });
+
+test('the definition is of the kind that files name, and keeps what a newer operator writes into the status', () => {
+  assert.equal(definition.spec.names.kind, example.kind);
+  assert.equal(schema.properties?.status?.['x-kubernetes-preserve-unknown-fields'], true);
+});

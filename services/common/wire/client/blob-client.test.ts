@@ -94,7 +94,10 @@ it('hands out nothing whose digest is wrong', async () => {
       call.end();
     },
   });
-  await assert.rejects(fetchBlob(client, digestOf('another')), { code: 'BlobCorrupt' });
+  await assert.rejects(fetchBlob(client, digestOf('another')), {
+    code: 'BlobCorrupt',
+    message: `fetched 3000 bytes for ${digestOf('another')}, but they have digest ${digestOf(blob)}`,
+  });
 });
 
 it('names a blob that is not there, and does not try again', async () => {
@@ -156,7 +159,10 @@ it('does not try again where the disk is full', async () => {
 
 it('does not believe a store that answers another digest', async () => {
   const client = await clientOf({ answer: digestOf('another') });
-  await assert.rejects(storeBlob(client, blob), { code: 'BlobCorrupt' });
+  await assert.rejects(storeBlob(client, blob), {
+    code: 'BlobCorrupt',
+    message: `stored 3000 bytes as ${digestOf(blob)}; the store answered ${digestOf('another')}`,
+  });
 });
 
 it('asks for what was stored to be kept, again where the answer was lost', async () => {
@@ -250,4 +256,20 @@ it('sends the next chunk only when the connection has taken the one before', asy
     }).on('finish', () => answer(null, { digest: digestOf(bytes) }));
   await storeBlob({ store } as unknown as BlobsClient, bytes);
   assert.deepEqual(waiting, [1, 1, 1]);
+});
+
+it('sends no more of a blob that was refused, and outlives the error of its stream', async () => {
+  let chunks = 0;
+  const store = (answer: (error: object) => void) => {
+    const call = new Writable({ objectMode: true });
+    call.write = () => {
+      chunks += 1;
+      answer({ code: status.RESOURCE_EXHAUSTED, details: 'no space' });
+      return call.emit('error', new Error('no space'));
+    };
+    return call;
+  };
+  const storing = storeBlob({ store } as unknown as BlobsClient, new Uint8Array(blobChunkBytes + 1));
+  await assert.rejects(storing, { code: 'StorageFailed', message: 'storing 524289 bytes: no space' });
+  assert.equal(chunks, 1);
 });

@@ -1,13 +1,15 @@
 // Over a real gRPC server on loopback that breaks off and gets things wrong.
 
 import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { type handleServerStreamingCall, Server, ServerCredentials, status } from '@grpc/grpc-js';
+import type { SamplesClient } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import type { SamplesChunk } from '@thaw/proto/gen/thaw/v1/SamplesChunk.ts';
 import type { SamplesRequest__Output } from '@thaw/proto/gen/thaw/v1/SamplesRequest.ts';
 import { loadThawProto } from '@thaw/proto/load.ts';
 import { connectSamples } from './connect.ts';
-import { type FetchedSample, fetchSamples } from './sample-client.ts';
+import { type FetchedSample, fetchOrLocate, fetchSamples } from './sample-client.ts';
 
 type Fetch = handleServerStreamingCall<SamplesRequest__Output, SamplesChunk>;
 
@@ -97,3 +99,32 @@ for (const [what, parts, message] of [
     await assert.rejects(fetching, { code: 'ProtocolViolation', message });
   });
 }
+
+/** A coordinator that answers every call with these parts, and notes what it is asked and told. */
+function answering(...parts: object[]) {
+  const told: unknown[] = [];
+  const empty = { totalBytes: 0, data: Buffer.alloc(0), unreadable: null, address: null };
+  const fetch = ({ wantsBytes }: SamplesRequest__Output) => {
+    told.push({ wantsBytes });
+    const chunks = Readable.from([{ parts: parts.map((part) => ({ ...empty, ...part })) }]);
+    return Object.assign(chunks, { cancel: () => told.push('cancelled') });
+  };
+  return { client: { fetch } as unknown as SamplesClient, told };
+}
+
+test('samples may come as addresses, beside others that come as bytes', async () => {
+  const address = { url: 'bucket/seven', look: 'x', offset: 2, bytes: 5 };
+  const { client, told } = answering({ row: 7, totalBytes: 5, address }, aPart(3, 2, 'ab'), { row: 5, address });
+  assert.deepEqual(await fetchOrLocate(client, { ...wanted, wantsBytes: false }), [
+    address,
+    Uint8Array.of(97, 98),
+    address,
+  ]);
+  assert.deepEqual(told[0], { wantsBytes: false });
+});
+
+test('bytes are asked for where only bytes will do, and a call that goes wrong is cancelled', async () => {
+  const { client, told } = answering(aPart(3, 1, 'x'));
+  await assert.rejects(fetchSamples(client, wanted), { code: 'ProtocolViolation' });
+  assert.deepEqual(told, [{ wantsBytes: true }, 'cancelled']);
+});

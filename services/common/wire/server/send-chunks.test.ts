@@ -72,3 +72,14 @@ it('waits until the other side has taken a chunk, and stops when it is gone', as
   await Promise.all([sending, drained(call)]);
   assert.deepEqual([sent, call.eventNames()], [[1, 2], []]);
 });
+
+it('says how long a blob is to a caller that has all of it', async () => {
+  const told: unknown[] = [];
+  const call = { request: { offset: 10 }, write: (chunk: object) => told.push(chunk), end: () => told.push('end') };
+  await sendChunks(call as unknown as FetchCall, {
+    totalBytes: 10,
+    data: () => assert.fail('it was opened'),
+    sent: () => undefined,
+  });
+  assert.deepEqual(told, [{ offset: 10, data: Buffer.alloc(0), totalBytes: 10 }, 'end']);
+});
