@@ -10,7 +10,7 @@ import {
   messagesOf,
   textsOf,
 } from '../../../../test/support/exported/protobuf-fields.ts';
-import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { curvesIn } from '../../testing/curves-in.ts';
 import type { RunNews } from '../tracker.ts';
 import { recordsIn } from './record-frames.ts';
@@ -133,4 +133,35 @@ test('settings are there from the start, as a table for people and with their ty
     return [...textsOf(entry(1)), ...numbers, ...texts, ...truths];
   });
   assert.deepEqual(typed, Object.entries(parameters));
+});
+
+test('each set is a run of its own, and files of other programs stay', async (context) => {
+  const own = await temporaryFolder(context);
+  await writeFiles(own, { 'events.out.tfevents.1.laptop.v2': '' });
+  const sets = ['validation', 'test', 'retention'] as const;
+  const points = sets.map((set, i) => ({ set, epoch: 4, figures: { loss: i + 1, accuracy: 0.5 } }));
+  const board = await openTensorboard({ folder: own, uid: 'A', now: 5000, parameters: {} });
+  await board.add({ events: [{ event: { kind: 'tested' } as never, at: 9000, points }], losses: [] });
+  await board.close();
+  for (const [i, set] of sets.entries())
+    assert.deepEqual(await curvesIn(path.join(own, set)), { epoch_loss: [[4, i + 1]], epoch_accuracy: [[4, 0.5]] });
+  assert.ok((await readdir(own)).includes('events.out.tfevents.1.laptop.v2'));
+});
+
+test('a run that has failed and was resumed has the ending that it comes to then, or none', async (context) => {
+  for (const [last, statuses] of [
+    ['jobSucceeded', [1]],
+    ['jobCancelled', []],
+  ] as const) {
+    const own = await temporaryFolder(context);
+    const board = await openTensorboard({ folder: own, uid: 'A', now: 5000, parameters: {} });
+    for (const kind of ['jobFailed', 'jobResumed', last])
+      await board.add({ events: [{ event: { kind } as never, at: 9000, points: [] }], losses: [] });
+    await board.close();
+    const [_version, _settings, ...ends] = await eventsIn(own);
+    assert.deepEqual(
+      ends.flatMap((event) => inner(event, 5, 1, 9, 1, 2, 4)(1)),
+      statuses,
+    );
+  }
 });

@@ -55,6 +55,8 @@ export async function openTensorboard({ folder, now, uid, parameters }: Tensorbo
   await fileOf(above).flush();
   // Of how a run ended, TensorBoard shows the first that it finds: a run that goes on has not ended.
   for (const old of found[0]?.files ?? []) await rm(old, { force: true });
+  // It is written last, because the events begin with those of earlier processes, which may have failed.
+  let ending: TimedValues | null = null;
 
   return {
     async add({ events, losses }: RunNews) {
@@ -64,13 +66,16 @@ export async function openTensorboard({ folder, now, uid, parameters }: Tensorbo
           fileOf(set).add({ at, step: epoch, values });
         }
         const hasSucceeded = endings[event.kind];
-        if (hasSucceeded !== undefined) fileOf(above).add({ at, step: 0, values: [endingValue(hasSucceeded, at)] });
+        if (hasSucceeded !== undefined) ending = { at, step: 0, values: [endingValue(hasSucceeded, at)] };
+        if (event.kind === 'jobResumed') ending = null;
       }
       for (const { at, step, loss } of losses)
         fileOf('train').add({ at, step, values: [{ tag: 'batch_loss', simpleValue: loss }] });
       for (const file of files.values()) await file.flush();
     },
     async close() {
+      if (ending) fileOf(above).add(ending);
+      await fileOf(above).flush();
       for (const file of files.values()) await file.close();
     },
   };
