@@ -95,3 +95,47 @@ test('the job and the views of its test take less time at a faster pace, and non
   assert.deepEqual(testViews, { clips: 2, crops: 3, rows, cacheBytes, seconds: 3 });
   assert.deepEqual([data.pace, data.windows], [pace, windows]);
 });
+
+test('a job is told with its sources, its old task, and the features that each stage keeps of every view', async (context) => {
+  const baseDir = await temporaryFolder(context);
+  await writeTinyJob(baseDir, { images: { classes: ['circle', 'square'], perClass: 10 } });
+  const jobText = aTinyJob({ spec: { data: { augment: [{ flip: {} }], views: 4 }, trainers: { replicas: 2 } } });
+  const prepared = await prepareJob({
+    jobText,
+    fileName: 'job.yaml',
+    baseDir,
+    cacheDirectory: path.join(baseDir, 'cache'),
+  });
+  const { job, plan } = prepared;
+  const limits = { maxDrop: 0.1, onExceed: 'rollback' } as const;
+  const { name, jobDigest, model, data, oldTask, trainers, warnings, stages } = planSummary({
+    ...prepared,
+    job: { ...job, retention: { source: 'file:old', ...limits } },
+    plan: {
+      ...plan,
+      samples: { ...plan.samples, retention: 30 },
+      retention: { classes: 5, ...limits },
+      warnings: ['careful'],
+    },
+  } as PreparedJob);
+  assert.deepEqual([name, jobDigest, trainers, warnings], ['tiny', prepared.jobDigest, 2, ['careful']]);
+  assert.deepEqual([model.source, data.source, data.views, data.differentViews], ['file:model', 'file:images', 4, 2]);
+  assert.deepEqual(data.classSamples[1], { class: 'square', train: 8, validation: 1, test: 1 });
+  assert.deepEqual(oldTask, { source: 'file:old', samples: 30, classes: 5, ...limits });
+  assert.deepEqual(
+    stages.map((stage) => [
+      stage.name,
+      stage.select,
+      stage.optimizer,
+      stage.microBatch,
+      stage.statisticsLayers,
+      stage.storedBefore,
+    ]),
+    [
+      ['head', ['head/**'], 'adam', 4, 0, false],
+      ['last-block', ['head/**', 'last(1)'], 'adam', 4, 0, true],
+    ],
+  );
+  for (const { viewsMet, cacheBytes, boundaryBytesPerSample } of stages)
+    assert.deepEqual([viewsMet, cacheBytes], [2, (2 * 16 + 2) * boundaryBytesPerSample]);
+});

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { copyFile, rm, writeFile } from 'node:fs/promises';
+import { copyFile, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
+import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
@@ -12,6 +13,7 @@ import {
   nameChanges,
   questionChanges,
   textChanges,
+  textClassChanges,
   writeTinyQuestions,
   writeTinyTexts,
 } from '../../test/support/fixtures/tiny-texts.ts';
@@ -144,13 +146,31 @@ test('a run that was begun without TensorFlow goes on where there is one now', a
   requireSameJob(given, again);
 });
 
-test('a run goes on with the micro-batch that it got by default', async (context) => {
+test('a run goes on with the micro-batch and the views that it got by default', async (context) => {
   const folder = await temporaryFolder(context);
   await writeTinyJob(folder);
-  const jobText = aTinyJob({ spec: { train: { microBatch: undefined } } });
+  const jobText = aTinyJob({ spec: { data: { augment: [{ flip: {} }] }, train: { microBatch: undefined } } });
   const options = { jobText, fileName: 'job.yaml', baseDir: folder, cacheDirectory: path.join(folder, 'cache') };
-  const begun = await prepareJob({ ...options, overrides: { microBatch: 6 } });
+  const begun = await prepareJob({ ...options, overrides: { microBatch: 6, views: 1 } });
   assert.equal((await prepareJob(options)).job.train.microBatch, 16);
   const { job } = await goneOnWith(path.join(folder, 'out'), options, begun);
-  assert.deepEqual([job.train.microBatch, job.stages[0]?.microBatch], [6, 6]);
+  assert.deepEqual([job.train.microBatch, job.stages[0]?.microBatch, job.data.views], [6, 6, 1]);
+});
+
+test('a run goes on with the commit that it was begun with, whatever the branch has become', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyTexts(folder);
+  const bert = path.join(folder, 'bert');
+  const files = await Promise.all(
+    (await readdir(bert)).map(async (name) => [name, await readFile(path.join(bert, name))]),
+  );
+  const hub = await smallHub(Object.fromEntries(files));
+  context.after(hub.close);
+  const spec = { ...textClassChanges, model: { ...(textClassChanges.model as Fields), source: 'hf:owner/net' } };
+  const text = { jobText: aTinyJob({ spec }), fileName: 'job.yaml', baseDir: folder };
+  const options = { ...text, cacheDirectory: path.join(folder, 'cache'), hub: { endpoint: hub.endpoint } };
+  const begun = await prepareJob(options);
+  hub.commit = 'b'.repeat(40);
+  const { pretrained } = await goneOnWith(path.join(folder, 'out'), options, begun);
+  assert.equal(pretrained?.commit, 'a'.repeat(40));
 });

@@ -45,6 +45,8 @@ test('a path that was mistyped is told what lies there', async (context) => {
   assert.equal(await said('file:pictures/of/dogs'), 'it has images, labels');
   for (const name of [...'gfedcba', 'zebra']) await mkdir(path.join(baseDir, 'labels', name));
   assert.equal(await said('file:labels/zebru'), 'labels has zebra, a, b, c, d, and 3 more');
+  await mkdir(path.join(baseDir, 'images', 'jobs'));
+  assert.equal(await said('file:images/elephants'), 'images has cats, jobs');
 });
 
 test('what nobody uploads is not waited for: results of other jobs, and other volumes', async (context) => {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, rename } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
@@ -123,6 +123,9 @@ describe('a coordinator', () => {
     assert.match(await read(`http://${metricsAddress}/metrics`), /finetunejob="tiny"/);
     const viewer = connectJobs(viewListen, { certificates: null, token: null });
     await logged(viewer, 'jobStarted').finally(() => viewer.close());
+    const stranger = connectJobs(address, { certificates: null, token: null });
+    const refused = promisify(stranger.scale.bind(stranger))({ replicas: 2 }).finally(() => stranger.close());
+    await assert.rejects(refused, /token/);
     const [sessions, jobs] = [connectSession(address, access), connectJobs(address, access)];
     const session = sessions.open().on('error', () => undefined);
     session.write({ hello: aHello(0) });
@@ -149,6 +152,14 @@ describe('a coordinator', () => {
     const given = { jobText: aTinyJob({ spec: { train: { seed: 8 } } }), fileName: 'job.yaml', baseDir: folder };
     await assert.rejects(start('resumed', { resume: true, given }).ended, /found train\.seed 8; expected 7/);
     const again = { resume: true, given: null, newUid: () => 'unused' };
+    const [images, elsewhere] = [path.join(folder, 'images'), path.join(folder, 'elsewhere')];
+    await rename(images, elsewhere);
+    try {
+      await assert.rejects(start('resumed', again).ended, /does not exist .*; if it was moved/);
+      await assert.rejects(start('resumed', { resume: true }).ended, { message: /does not exist \(looked at [^;]*$/ });
+    } finally {
+      await rename(elsewhere, images);
+    }
     const { uid, term, plan } = await start('resumed', { ...again, finish: true }).cancel();
     assert.deepEqual([uid, term, plan.isToFinish, await readdir(blobs)], ['resumed', 2, true, artifacts]);
     assert.deepEqual(await eventsOf('resumed'), ['jobStarted', 'jobCancelled', 'jobResumed', 'jobCancelled']);

@@ -4,6 +4,7 @@ import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { digestOf, fileNameOf } from '@thaw/common/data/digest.ts';
+import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import { largeTensor } from '@thaw/common/tensors/large-tensor.ts';
 import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
@@ -18,6 +19,7 @@ it('the plan names what trainers fetch, and of the rest only what the job has', 
   const blobs = diskBlobStore(await temporaryFolder(context));
   const { artifacts: plain } = await storeArtifacts(prepared, { blobs });
   assert.deepEqual(Object.keys(plain).sort(), ['dataRoot', 'graph', 'job', 'manifest', 'weights']);
+  assert.deepEqual([plain.dataRoot, plain.manifest], ['/data', digestOf(writeManifest(prepared.manifest))]);
   const [oldGraph, servedState] = [{ ...prepared.graph, output: 'backbone/scale' }, Buffer.from('served')];
   const { artifacts } = await storeArtifacts({ ...prepared, oldGraph, servedState }, { blobs });
   const read = async (digest = '') => JSON.parse(Buffer.from(await blobs.read(digest)).toString());
@@ -47,7 +49,7 @@ it('weights that an earlier run has stored are only offered, where that is allow
     const gamma = largeTensor([4], { type: 'F32', origin: `all ${value}` }, () => new Float32Array(4).fill(value));
     const weights = new Map([...prepared.weights, ['backbone/scale/gamma', gamma]]);
     const blobs = diskBlobStore(path.join(folder, run));
-    const findings = weightFindings({ cacheDirectory: folder });
+    const findings = run === 'uncached' ? null : weightFindings({ cacheDirectory: folder });
     const [digest = ''] = (await storeArtifacts({ ...prepared, weights }, { blobs, findings, offers })).artifacts
       .weights;
     const isWritten = (await readdir(path.join(folder, run))).includes(fileNameOf(digest));
@@ -58,5 +60,6 @@ it('weights that an earlier run has stored are only offered, where that is allow
   assert.equal(isWritten, true);
   assert.deepEqual(await stored('second', true), { digest, isWritten: false });
   assert.deepEqual(await stored('third', false), { digest, isWritten: true });
+  assert.deepEqual(await stored('uncached', true), { digest, isWritten: true });
   assert.notEqual((await stored('other', true, 4)).digest, digest);
 });

@@ -36,3 +36,8 @@ it('the kernels of adapters are drawn too', () => {
   const all = new Map([...weights, ...kernels.map((name) => [name, hollow(4)] as const)]);
   assert.deepEqual(namesIn(adapted, all), [source, [...drawn, ...kernels]]);
 });
+
+it("a source's own head is not drawn", () => {
+  const withOld = new Map([...weights, ['backbone/head/kernel', hollow(4)]]);
+  assert.deepEqual(namesIn(graph, withOld), [source, drawn, ['backbone/head/kernel']]);
+});

@@ -58,3 +58,7 @@ it('tells no event while there is no file, and all of them once there is', async
   await read();
   assert.deepEqual(numbers, [1, 2]);
 });
+
+it('tells an event once that a later coordinator has written again', async () => {
+  assert.deepEqual(await readAfterEach([two, line(2) + line(3)]), [[1, 2], [3]]);
+});

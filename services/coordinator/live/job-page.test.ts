@@ -40,6 +40,8 @@ it('shows a run from its gathering to its end, and names from outside as text', 
     /Stage 1 of 2 .* Only 1 of the 2 trainers is ready that the job wants\. .* lost: .* was ended by SIGKILL/,
   );
   assert.match(training.sections.join(), /="chart-loss-title /);
+  assert.match(training.sections.join(), /="chart-seconds-title /);
+  assert.doesNotMatch(training.lost, /kubectl/);
   play.tell({ kind: 'broken', code: 'StorageFailed', message: `cannot write ${hostile}` });
   await run.write();
   const ended = await page.make();
@@ -63,9 +65,10 @@ it('shows all of a run that another coordinator began, and stays small however l
     ];
     return events.map((event) => `${JSON.stringify(event)}\n`).join('');
   });
-  await appendFile(eventsFile, `${lines.join('')}{"id":"1.1","seq`);
   const { page, play } = showRun(eventsFile);
   play.gather(2);
+  assert.match(textOf(await page.make()), /Curves of losses and accuracies begin at the first epoch/);
+  await appendFile(eventsFile, `${lines.join('')}{"id":"1.1","seq`);
   const { sections } = await page.make();
   assert.match(sections.join(), /training: from 2 in epoch 1 to [\d.]+ in epoch 10000\./);
   const bytes = sections.join().length;
@@ -119,4 +122,16 @@ it('is made at most once a second for those who only load it', async () => {
   assert.equal(await page.recent(), first);
   play.now += 1;
   assert.notEqual(await page.recent(), first);
+});
+
+it('draws the losses of the steps that it has noted, and counts a wait for two against each', async () => {
+  const { page, play, beats } = showRun(path.join(folder, 'noted.jsonl'), { replicas: 3 });
+  play.gather(3);
+  for (let second = 0; second < 20; second++) {
+    const trained = second === 0 ? { step: 1, metrics: { loss: 2.5 } } : { step: 3, metrics: { loss: 0.25 } };
+    for (const [i, waitingFor] of ['trainer-1, trainer-2', 'trainer-2', ''].entries())
+      beats.set(incarnationOf(i), { ...beat(waitingFor), ...trained });
+    page.note();
+  }
+  assert.match(textOf(await page.make()), /wait for trainer-2 100 % .* From 2\.5 at step 1 to 0\.25 at step 3\./);
 });

@@ -73,6 +73,16 @@ test('a trainer is told from 15 % of the time on, and never one that trains alon
   assert.deepEqual([two.longest(), alone.longest()], [{ trainer: 'b', share: 0.15 }, null]);
 });
 
+test('seconds are counted anew when the members change', () => {
+  const waits = createWaits();
+  const after = (seconds: number, other: string) => {
+    const looks = [other, 'slow'].map((trainer) => ({ trainer, waitingFor: trainer === other ? ['slow'] : [] }));
+    for (let second = 0; second < seconds; second++) waits.note(looks);
+    return waits.longest()?.trainer;
+  };
+  assert.deepEqual([after(15, 'a'), after(14, 'b'), after(1, 'b')], ['slow', undefined, 'slow']);
+});
+
 test('numbers are shown as ranges', () => {
   assert.deepEqual([[], [4], [0, 1, 2, 5, 7, 8]].map(rangesText), ['none', '4', '0–2, 5, 7–8']);
 });
@@ -98,6 +108,37 @@ test('the log has the newest events, without those that charts and the newest sn
   assert.match(shown, /188 earlier events .* 3 older events in events\.jsonl\.$/);
   const over = textOf(eventsSection({ log: made, state: { phase: 'Succeeded' } } as unknown as LiveData).body);
   assert.doesNotMatch(over, /snapshot/);
+});
+
+test('twelve events are shown at once, and earlier ones are mentioned only where there are some', () => {
+  const endOf = (length: number): string => {
+    const made = log(...Array.from({ length }, (_, i) => ({ kind: 'trainersScaled', from: i + 2, to: i + 3 })));
+    return textOf(eventsSection({ log: made, state: {} } as unknown as LiveData).body).replace(
+      /^.* from 3 trainers to 4 /,
+      '',
+    );
+  };
+  const first = '12:34:56 UTC scaled from 2 trainers to 3';
+  assert.deepEqual([endOf(12), endOf(13)], [first, `1 earlier event ${first}`]);
+});
+
+test('the log tells a stage by what came before it, and keeps epochs for the charts alone', () => {
+  const validation = { loss: 0.5, count: 8 };
+  const made = log(
+    {
+      kind: 'jobStarted',
+      name: 'digits',
+      jobDigest: 'sha256:a',
+      trainers: 1,
+      shards: 8,
+      stages: ['head', 'all', 'last'],
+    },
+    { kind: 'stageStarted', stage: 0, name: 'head', epochsMax: 2, stepsMax: 8 },
+    { kind: 'epochTrained', stage: 0, epoch: 0, loss: 0.25 },
+    { kind: 'epochEvaluated', stage: 0, epoch: 0, validation },
+  );
+  assert.match(made.events.at(-1)?.told.text ?? '', /^stage 1 of 3 /);
+  assert.deepEqual([made.epochs.get(0)?.loss, made.epochs.get(0)?.validation], [0.25, validation]);
 });
 
 const status = {
@@ -271,4 +312,23 @@ test('a model that was tested before training ends with both results', () => {
 test('any other model ends with the result of its test alone', () => {
   const { state } = new Play(aPlan()).gather(2).playOn([9]);
   assert.match(textOf(endingMarkup(data({ state }, { state: 'Succeeded' }))), /^Succeeded test .*0\.1000/);
+});
+
+test('a run that waits says so in its title and at its top, and guests count among its trainers', () => {
+  const waiting = data({}, { progress, state: 'Suspended', reason: 'for the night', trainersReady: 1, guests: 1 });
+  assert.equal(pageTitle(waiting), 'digits: suspended');
+  assert.match(textOf(nowMarkup(waiting)), /^Suspended: for the night .* trainers 1 of 3 ready$/);
+  assert.doesNotMatch(nowMarkup(waiting).text, /class="delays"/);
+});
+
+test('the stage under way and a bad end stand out, and a cancelled run has no code', () => {
+  const classesIn = (part: unknown) =>
+    Array.from((part as Markup).text.matchAll(/class="(current|other|end \w+)"/g), ([, name]) => name);
+  const { state } = new Play(aPlan({ stages: [aStage(), aStage({ name: 'all' })] })).gather(2);
+  assert.deepEqual(classesIn(stagesSection(data({ state })).body), ['current', 'other']);
+  const ends = ['Succeeded', 'Cancelled'].map((end) =>
+    endingMarkup(data({}, { state: end, reason: 'SIGINT', message: 'SIGINT' })),
+  );
+  assert.deepEqual(ends.flatMap(classesIn), ['end good', 'end bad']);
+  assert.match(textOf(ends[1]), /^Cancelled SIGINT events /);
 });

@@ -53,6 +53,12 @@ it('lets the page run its own script and style, and ask nobody else', async () =
     /^default-src 'none'; img-src data:; style-src 'sha256-[^ ]+'; script-src 'sha256-[^ ]+'; .*connect-src 'self'; frame-ancestors 'none'$/,
   );
   assert.deepEqual([headers['cache-control'], headers['x-content-type-options']], ['no-store', 'nosniff']);
+  assert.deepEqual(
+    ['content-type', 'x-accel-buffering', 'referrer-policy', 'cross-origin-resource-policy'].map(
+      (name) => headers[name],
+    ),
+    ['text/html; charset=utf-8', 'no', 'no-referrer', 'same-origin'],
+  );
 });
 
 it('answers HEAD for the updates without anybody watching, and names the methods that it takes', async () => {

@@ -71,3 +71,15 @@ it('200 may watch at once, and one more is told why not', async (context) => {
   assert.equal(refused.statusCode, 503);
   assert.match(await text(refused), /^200 others watch this run/);
 });
+
+it('losses are noted every second, also while nobody watches', async (context) => {
+  const { ask, job } = await aPage(context);
+  const status = job.status();
+  const progress = { ...status.progress };
+  context.mock.method(job, 'status', () => ({ ...status, progress }));
+  for (const step of [1, 2]) {
+    Object.assign(progress, { step, loss: 1 / step });
+    context.mock.timers.tick(1000);
+  }
+  assert.match(await text(await ask('/')), /From 1 at step 1 to 0\.5 at step 2\./);
+});

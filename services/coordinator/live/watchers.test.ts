@@ -102,3 +102,19 @@ it('sends something every five seconds at least, by which watchers can tell that
   }
   assert.deepEqual([sentAt, reader.sections], [[0, 5, 10], [['a']]]);
 });
+
+it('gives the whole page to who comes later, and thirty seconds from the last time that it had read all', () => {
+  const watchers = createWatchers();
+  const reader = new Reader();
+  watchers.show(page('a', 'b'), 100_000);
+  watchers.add(reader);
+  watchers.show(page('a', 'b'), 101_000);
+  watchers.show(page('a', 'c'), 120_000);
+  assert.deepEqual(reader.sections, [['a', 'b'], ['c']]);
+  reader.writableLength = 1;
+  const isGoneAt = (now: number): boolean => {
+    watchers.show(page('a', 'c'), now);
+    return reader.isDestroyed;
+  };
+  assert.deepEqual([149_999, 150_000].map(isGoneAt), [false, true]);
+});

@@ -93,6 +93,7 @@ test('a trainer that loads is not ready, and no rate is served before a step has
   const found = await metricsOf(play, { figures: () => ({ train: {}, validation: {}, test: {}, retention: {} }) });
   assertServed(found, { trainers_ready: 0, trainers_wanted: 2, learning_rate: undefined });
   assert.ok(!Object.keys(found).some((name) => name.startsWith('engine_info')));
+  assert.ok(!Object.keys(found).some((name) => name.startsWith('failure')));
 });
 
 test('a job that is trained has no stage and no time left, and tells what its stops have cost', async () => {
@@ -117,9 +118,27 @@ test('the pass of the frozen layers is served as the share of its samples that a
     [{ phase: 'loading', step: 0 }, 0],
     [{ phase: 'features', phaseDone: 0, phaseTotal: 0, step: 0 }, 0],
     [{ phase: 'features', phaseDone: 32, phaseTotal: 80, step: 0 }, 0.4],
+    [{ phase: 'features', phaseDone: 96, phaseTotal: 80, step: 0 }, 1],
     [{ phase: 'compute', phaseDone: 1, phaseTotal: 8, step: 1 }, 1],
   ] as const) {
     assertServed(await metricsOf(play, { status: () => ({ progress }) }), { features_ratio: share });
+  }
+});
+
+test('a job in a later stage serves where it is, and each figure under its own name', async () => {
+  const plan = aPlan({ trainersMin: 2, replicas: 3, stages: [aStage(), aStage({ name: 'all', steps: 20 })] });
+  const play = new Play(plan, new Play(plan).gather(3).playOn().kept().slice(0, 1)).gather(3);
+  const badSamples = { counts: { train: 6, validation: 7, test: 8 }, listed: [] };
+  play.state = { ...play.state, term: 4, badSamples, outbox: play.state.outbox.slice(0, 3) };
+  const figures = () => ({ train: { loss: 2, accuracy: 0.5 }, validation: {}, test: { loss: 3, accuracy: 0.25 } });
+  assertServed(await metricsOf(play, { figures }), {
+    ...{ stage: 1, epoch: 2, stages_reused: 1, stage_epochs_max: 5, 'stage_info{stage="all"}': 1 },
+    ...{ term: 4, trainers_min: 2, outbox_depth: 3, 'bad_samples{set="validation"}': 7, missing_samples: 0 },
+    ...{ train_loss: 2, train_accuracy: 0.5, test_accuracy: 0.25 },
+  });
+  for (const phase of ['Evaluating', 'Storing'] as const) {
+    play.state = { ...play.state, phase };
+    assertServed(await metricsOf(play), { snapshot_age_seconds: 4 });
   }
 });
 

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
-import { aHello, aPlan, aStage, Play } from '../testing/builders.ts';
+import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
+import { noFeatureGain } from '../core/stages/feature-gain.ts';
+import { aHello, aPlan, aReady, aStage, Play } from '../testing/builders.ts';
 import { buildReport, testedFold } from './build-report.ts';
 
 const facts = {
@@ -47,7 +50,8 @@ test('steps of a stage that another job has trained are told apart, and its time
   const again = new Play(plan, before.kept().slice(0, 1)).gather(2).playOn([6, 8, 5, 7]);
   const report = buildReport(again.state, { ...facts, endedAt: again.now });
   assert.deepEqual([report.steps, report.stepsReused], [16, 8]);
-  assert.equal(report.stages[0]?.reused?.job, 'digits');
+  const trainedAt = new Date(Number(before.state.stages[0]?.endedAt)).toISOString();
+  assert.deepEqual(report.stages[0]?.reused, { job: 'digits', uid: '01TEST', trainedAt });
   const [, own] = report.stages;
   assert.equal(report.seconds.training, own?.seconds);
 });
@@ -63,6 +67,7 @@ test('what is left of the old task is told of the epoch whose weights are the re
   const { state, now } = new Play(plan).gather(2).playOn([6, 8, 5]);
   const { test: tested, oldTask } = buildReport(state, { ...facts, endedAt: now });
   assert.deepEqual([tested.epoch, oldTask?.after?.accuracy], [1, 0.8]);
+  assert.deepEqual([oldTask?.before, oldTask?.maxDrop, oldTask?.onExceed], [state.oldTask, null, 'stop']);
 });
 
 test('a calibrated run has the cross-entropy of the test before and after, and a resumed one what that cost', () => {
@@ -93,4 +98,66 @@ test('trainers are named in the order of their names, whichever came first', () 
   for (const [i, name] of ['b', 'a'].entries()) play.tell({ kind: 'hello', hello: aHello(i, { name }) });
   const { state, now } = play.join(2).playOn();
   assert.deepEqual(buildReport(state, { ...facts, endedAt: now }).trainers, ['a', 'b']);
+});
+
+test('the report says what was trained on what, and has no field of what the job has not done', () => {
+  const { state, now } = new Play(aPlan()).gather(2).playOn();
+  const classSamples = { train: [1, 2], validation: [3, 4], test: [5, 6] };
+  const report = buildReport(state, { ...facts, classSamples, endedAt: now });
+  const { seconds: _seconds, stages, test: tested, ...others } = report;
+  const { engineClass, probeDigest } = aReady();
+  assert.deepEqual(others, {
+    ...{ version: 1, task: 'imageClassification', name: 'digits', uid: '01TEST', jobDigest: state.plan.jobDigest },
+    ...{ weightsDigest: 'w', dataDigest: 'd', modelDigest: 'm', seed: 7, loss: plainCrossEntropy },
+    ...{ engineClass, probeDigest, trainers: ['trainer-0', 'trainer-1'], shards: 8, generations: 1 },
+    ...{
+      steps: 8,
+      stepsReused: 0,
+      samples: state.plan.samples,
+      badSamples: state.badSamples,
+      featureCache: noFeatureGain,
+    },
+  });
+  assert.deepEqual(
+    stages.map(({ ended, reused, history }) => [ended, reused, history]),
+    [['all 8 steps are done', null, state.stages[0]?.epochs]],
+  );
+  assert.deepEqual(tested.perClass?.[1]?.samples, { train: 2, validation: 4, test: 6 });
+});
+
+test('the report has the order of the blocks, what was undone, and what the cache has saved', () => {
+  const { state, now } = new Play(aPlan({ stages: [aStage(), aStage({ name: 'one', ranked: 1 })] })).gather(2).playOn();
+  const [rolledBack, featureGain] = [{ toEpoch: 1 }, { ...noFeatureGain, read: 7 }];
+  const stages = state.stages.map((stage) => (stage.stage === 1 ? { ...stage, rolledBack } : stage));
+  const report = buildReport({ ...state, stages, featureGain }, { ...facts, endedAt: now });
+  assert.deepEqual(
+    [
+      report.ranking?.blocks.map(({ block }) => block),
+      report.stages.map((stage) => stage.rolledBack),
+      report.featureCache,
+    ],
+    [['middle', 'first', 'last'], [undefined, rolledBack], featureGain],
+  );
+});
+
+test('a calibrated run says how far sureness was from being right, before and after', () => {
+  const { state, now } = new Play(aPlan({ calibrate: 'temperature' })).gather(2).playOn();
+  const { pending, test: tested } = state;
+  assert.ok(pending.testSums && tested);
+  // Of eight answers four are right, and all are as sure as this.
+  const cell = (name: string, sureness: number) => ({
+    [name]: sparseOf([8]),
+    [`${name}Right`]: sparseOf([4]),
+    [`${name}Sum`]: sparseOf([8 * sureness * fixedPointScale]),
+  });
+  const counts = { ...pending.testSums.counts, ...cell('confidence', 0.75), ...cell('temperedConfidence', 0.625) };
+  const changes = {
+    pending: { ...pending, testSums: { ...pending.testSums, counts } },
+    test: { ...tested, crossEntropy: { plain: 1, tempered: 1 } },
+  };
+  const { calibrated } = buildReport({ ...state, ...changes }, { ...facts, endedAt: now }).test;
+  assert.deepEqual(
+    [calibrated?.errorBefore, calibrated?.errorAfter, calibrated?.calibration[0]?.confidence],
+    [0.25, 0.125, 0.625],
+  );
 });

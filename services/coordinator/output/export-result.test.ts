@@ -6,25 +6,33 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { tinyGraph, tinyOutput, tinyWeights } from '../../../test/support/fixtures/tiny-graph.ts';
+import { tinyModelSize } from '../../../test/support/fixtures/tiny-model.ts';
 import type { BlobStore } from '../adapters/blob-store.ts';
 import type { JobState } from '../core/state/state.ts';
 import { aPreparedJob } from '../testing/a-prepared-job.ts';
 import { aPlan, aStage, Play } from '../testing/builders.ts';
-import { resultExporter } from './export-result.ts';
+import { type ExportOptions, resultExporter } from './export-result.ts';
+import { weightsDigest } from './final-weights.ts';
 
 const plain = aPreparedJob({ stages: [aStage()] });
 const trained = writeSafetensors(new Map([['head/output/bias', { shape: [2], data: Float32Array.of(1, 2) }]]), {});
 
 /** Exports a job, and returns what was written of the files that only some jobs have. */
-async function exported(context: TestContext, state: JobState, prepared: PreparedJob) {
+async function exported(
+  context: TestContext,
+  state: JobState,
+  prepared: PreparedJob,
+  more: Partial<ExportOptions> = {},
+) {
   const out = await temporaryFolder(context);
   const blobs = { read: async () => trained } as unknown as BlobStore;
-  await resultExporter({ out, prepared, blobs, clock: { wall: () => 2_000_000 } }).export(state);
+  await resultExporter({ out, prepared, blobs, clock: { wall: () => 2_000_000 }, ...more }).export(state);
   const files = resultFiles(out);
-  const names = (['calibration', 'thresholds', 'trained', 'testedFold'] as const).filter((one) =>
+  const names = (['calibration', 'thresholds', 'trained', 'testedFold', 'questions'] as const).filter((one) =>
     existsSync(files[one]),
   );
-  return { names, read: async (name: keyof typeof files) => JSON.parse(await readFile(files[name], 'utf8')) };
+  return { names, files, read: async (name: keyof typeof files) => JSON.parse(await readFile(files[name], 'utf8')) };
 }
 
 it('a plain job leaves no file and no field of what it has not done', async (context) => {
@@ -58,4 +66,62 @@ it('the report names the files of a pretrained model, and the first 200 of the m
     [report.pretrained, report.missingSamples],
     [pretrained, { count: 201, listed: missing.slice(0, 200) }],
   );
+});
+
+it('the best state is exported, with how samples are prepared and all that the job knows of its data', async (context) => {
+  const { state } = new Play(aPlan()).gather(2).playOn([8, 5]);
+  const best = state.stages[0]?.best?.stored?.digest;
+  const blobs = {
+    read: async (digest: string) => (digest === best ? trained : assert.fail(digest)),
+  } as unknown as BlobStore;
+  const nearDuplicates = {
+    compared: { train: 1, validation: 1, test: 1 },
+    found: { validation: 0, test: 0 },
+    listed: [],
+  };
+  const [ofData, questions] = [
+    { columns: { label: 'kind' }, testViews: { clips: 1, crops: 3 } } as const,
+    [{ text: 'Hi', tokens: [7] }],
+  ];
+  const prepared = {
+    ...plain,
+    job: { ...plain.job, data: { ...plain.job.data, ...ofData } },
+    labelForm: 'csv',
+    questions,
+  };
+  const { read } = await exported(context, state, prepared, {
+    blobs,
+    lookalikes: { conclude: async () => nearDuplicates },
+  });
+  const report = await read('report');
+  const weights = new Map(plain.weights).set('head/output/bias', { shape: [2], data: Float32Array.of(1, 2) });
+  assert.deepEqual(report, {
+    ...report,
+    ...{ weightsDigest: weightsDigest(weights), dataDigest: plain.manifest.digest, modelDigest: plain.modelDigest },
+    ...{ seed: 7, labelForm: 'csv', nearDuplicates, ...ofData },
+  });
+  assert.deepEqual(report.test.perClass[0].samples, { train: 1, validation: 1, test: 1 });
+  assert.deepEqual(await read('questions'), { version: 1, questions });
+  assert.deepEqual(await read('preprocessing'), {
+    ...plain.job.model.preprocessing,
+    interpolation: 'bicubic',
+    antialias: true,
+  });
+});
+
+it('a model that answers with probabilities is written with the fitted temperature', async (context) => {
+  const { state } = new Play(aPlan({ calibrate: 'temperature' })).gather(2).playOn();
+  const graph = tinyGraph({
+    head: [{ kind: 'globalAveragePooling' }, { ...tinyOutput, units: 2 } as typeof tinyOutput],
+  });
+  const { model, output } = plain.job;
+  const preprocessing = { ...model.preprocessing, height: tinyModelSize, width: tinyModelSize };
+  const job = {
+    ...plain.job,
+    model: { ...model, preprocessing },
+    output: { ...output, formats: ['savedModel'] as const },
+  };
+  const fitted = { ...state, calibration: { ...state.calibration, temperature: 1.2345 } } as JobState;
+  const { files } = await exported(context, fitted, { ...plain, job, graph, weights: tinyWeights(graph) });
+  assert.ok((await readFile(files.savedModel)).includes(Buffer.from(Float32Array.of(1.2345).buffer)));
 });

@@ -3,7 +3,7 @@ import { mkdir, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { jobFolder, orMoved } from './job-folder.ts';
 
@@ -29,4 +29,23 @@ test('only a source that is missing brings the advice to name its new place', ()
   assert.equal(code, 'SourceNotFound');
   assert.match(message, /^no photos; if it was moved, `thaw run JOB --resume '\/out\/a b'`/);
   for (const other of [new ThawError('JobInvalid', 'no'), new Error('no')]) assert.equal(orMoved(other, '/out'), other);
+});
+
+test('a project is the nearest folder that has all sources, also those that were set on the command line', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, {
+    model: '',
+    'set.csv': '',
+    'a/model': '',
+    'a/set.csv': '',
+    'a/b/model': '',
+    'a/b/images': '',
+  });
+  const given = {
+    jobText: aTinyJob(),
+    fileName: 'job.yaml',
+    set: ['data.source=file:set.csv'],
+    baseDir: path.join(folder, 'gone'),
+  };
+  assert.equal(jobFolder(given, path.join(folder, 'a/b/out')), path.join(folder, 'a'));
 });

@@ -37,6 +37,7 @@ it('refuses one that holds another job, unless it may be overwritten', async () 
 it('says of a run whose job file has changed that it is that', async () => {
   await claimOutput(out, claim);
   await assert.rejects(claimOutput(out, { ...claim, jobDigest: 'sha256:b' }), {
+    data: { out, held: 'sha256:a', wanted: 'sha256:b' },
     message:
       /holds a run of "digits" with another job file, model or data \(sha256:a, now sha256:b\); give another folder/,
   });
@@ -182,4 +183,17 @@ it('refuses a mark of another version, and finds no mark and no address below a 
   const message = `${jobMark} has version 2; this Thaw knows version 1`;
   await assert.rejects(claimOutput(out, { ...claim, overwrite: true }), { code: 'VersionUnknown', message });
   assert.deepEqual([await readMark(resultFiles(jobMark).jobMark), await readRunAddress(jobMark)], [null, null]);
+});
+
+it('keeps the blobs of a run that the same job overwrites, and not those of another job', async () => {
+  await claimOutput(out, claim);
+  const { blobs } = resultFiles(out);
+  await writeFile(path.join(blobs, 'sha256-a'), 'x');
+  for (const [jobDigest, left] of [
+    ['sha256:a', ['sha256-a']],
+    ['sha256:b', []],
+  ] as const) {
+    await claimOutput(out, { ...claim, jobDigest, overwrite: true });
+    assert.deepEqual(await readdir(blobs), left);
+  }
 });

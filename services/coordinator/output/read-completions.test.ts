@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { openSpeaker } from '@thaw/common/modalities/texts/tokenize.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { writeTinyChat } from '../../../test/support/fixtures/tiny-texts.ts';
+import { writeModel, writeTinyChat } from '../../../test/support/fixtures/tiny-texts.ts';
 import type { JobState } from '../core/state/state.ts';
 import { readCompletions } from './read-completions.ts';
 
@@ -15,7 +15,7 @@ it('quotes a question without its template, and an answer up to its end, or wher
   const tokenizer = { tokenizer: file as string, config: config as string };
   const { template, encodePart, end = -1 } = await openSpeaker(tokenizer);
   const user = { role: 'user', content: 'Is it so?' };
-  const system = 'Be kind.';
+  const system = 'Be kind, will you?';
   const told = { role: 'system', content: system };
   const prompts = [
     [told, user],
@@ -48,4 +48,23 @@ it('quotes nothing of a job that lacks what was written before training, or afte
     const state = { plan: { prompts: [[1]] }, ...written } as unknown as JobState;
     assert.deepEqual(await readCompletions(state, prepared), {});
   }
+});
+
+it('quotes what continues a text up to the token that ends texts, and never says that it was cut', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeModel(folder, {}, new Map());
+  const tokenizer = {
+    tokenizer: path.join(folder, 'tokenizer.json'),
+    config: path.join(folder, 'tokenizer_config.json'),
+  };
+  const tokensOf = (text: string): number[] => [...Buffer.from(text)];
+  const state = {
+    plan: { prompts: [tokensOf('Once')] },
+    baseline: { completions: [tokensOf('aaaa')] },
+    test: { completions: [[...tokensOf('on'), 256, ...tokensOf('e')]] },
+  } as unknown as JobState;
+  const prepared = { tokenizer, job: { model: { preprocessing: { tokens: 4 } } } } as unknown as PreparedJob;
+  assert.deepEqual(await readCompletions(state, prepared), {
+    completions: [{ prompt: 'Once', before: 'aaaa', after: 'on' }],
+  });
 });

@@ -39,7 +39,9 @@ it('old runs are removed, but not the served one, one under way, its own, or wha
     writeRun(at(runOf(3)), nightly, process.pid),
     writeRun(at(runOf(5)), once),
     writeRun(at('beasts-300101-020000')),
-    ...[runOf(9), `${runOf(10)}.removed`, 'beasts-300102-020000.removed'].map((name) => mkdir(at(name))),
+    ...[runOf(9), `${runOf(10)}.removed`, `${runOf(11)}.archive`, 'beasts-300102-020000.removed'].map((name) =>
+      mkdir(at(name)),
+    ),
   ]);
   await rm(resultFiles(at(runOf(6))).jobMark);
   await serveRun(at('films'), runOf(2));
@@ -47,6 +49,7 @@ it('old runs are removed, but not the served one, one under way, its own, or wha
   assert.deepEqual((await readdir(folder)).sort(), [
     ...['beasts-300101-020000', 'beasts-300102-020000.removed', 'films'],
     ...[2, 3, 4, 5, 7, 8, 9].map(runOf),
+    `${runOf(11)}.archive`,
   ]);
 });
 

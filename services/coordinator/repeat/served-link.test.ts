@@ -42,3 +42,9 @@ it("a place for the link that is somebody's folder, or cannot be written, is ref
   await assert.rejects(requireLinkPlace(path.join(folder, 'films')), { code: 'OutputConflict' });
   await assert.rejects(requireLinkPlace(path.join(folder, 'file', 'films')), { code: 'StorageFailed' });
 });
+
+it('the folder of a first run is made for its link, and holds nothing yet', async (context) => {
+  const out = path.join(await temporaryFolder(context), 'out');
+  await requireLinkPlace(path.join(out, 'films'));
+  assert.deepEqual(await readdir(out), []);
+});

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { rm, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
@@ -57,6 +57,12 @@ it('a first run has only the rules, and needs room for the link; other jobs stay
   assert.equal(await withServed(once, out), once);
   assert.equal(await withServed(nightly, path.join(folder, 'films')), nightly);
   assert.deepEqual((await withServed(nightly, out)).plan.repeat, rules);
+  const job = {
+    ...nightly.job,
+    repeat: { serve: 'always', keep: 1 },
+    output: { ...nightly.job.output, metric: 'loss' },
+  } as const;
+  assert.deepEqual((await withServed({ ...nightly, job }, out)).plan.repeat, { serve: 'always', metric: 'loss' });
   await writeFiles(folder, { 'films/holiday.mp4': '' });
   await assert.rejects(withServed(nightly, out), { code: 'OutputConflict' });
 });
@@ -81,6 +87,10 @@ it('a served model that cannot be tested says why', async (context) => {
     [withClasses('yes', 'no'), 'it has its classes in another order'],
     [{ ...nightly, modelDigest: digestOf('another') }, 'it began with another pretrained model'],
     [withModel({ cut: 'input' }), 'its model.cut is "scale", not "input"'],
+    [
+      { ...nightly, job: { ...nightly.job, task: 'imageTagging' } },
+      'its task is "imageClassification", not "imageTagging"',
+    ],
   ] as const) {
     assert.equal(await whyNot(prepared), why);
   }
@@ -102,6 +112,7 @@ it('a served network for numbers gives the same answers at the scale of the new 
     assert.deepEqual(valuesIn((await second(scaledBy(scale, offset))).servedState), values);
   }
   await keepTrained(out, aState({ [bias]: 2 }));
+  assert.deepEqual(valuesIn((await second(scaledBy(2, 9))).servedState), { [bias]: 2 });
   const { plan } = await second(scaledBy(4, 1));
   assert.equal(plan.repeat?.served?.unlike, `it has other labels, and no stage trains ${kernel}`);
 });
@@ -111,4 +122,11 @@ it('a served model is tested with its own thresholds, and with a half where it h
   await writeFile(resultFiles(out).thresholds, JSON.stringify({ version: 1, thresholds: { yes: 0.25 } }));
   const { plan } = await second({ ...nightly, plan: { ...nightly.plan, calibrate: 'thresholds' } });
   assert.deepEqual(plan.repeat?.served, { run: runOf(1), thresholds: [0.5, 0.25] });
+});
+
+it('what is kept of a state has its kind and version, and is marked as served', async (context) => {
+  const out = await temporaryFolder(context);
+  await keepTrained(out, writeSafetensors(new Map(), { kind: 'thaw-state', version: '3', step: '8' }));
+  const { metadata } = readSafetensors(await readFile(resultFiles(out).trained), 'what was kept');
+  assert.deepEqual(metadata, { kind: 'thaw-state', version: '3', of: 'served' });
 });

@@ -108,3 +108,28 @@ it('gives a trainer at most two at once', () => {
   assert.deepEqual(all, ['trainer-1', 'trainer-1', 'coordinator']);
   assert.equal(childrenMax, 2);
 });
+
+it('prefers one that has the whole blob to one that still fetches it, and nobody who has another blob', () => {
+  const holders = createBlobHolders();
+  holders.hold(trainer(9), { held: ['sha256:2'], fetching: [], now: 0 });
+  assert.equal(locate(holders, trainer(1)), 'coordinator');
+  holds(holders, trainer(2));
+  assert.equal(locate(holders, trainer(3)), 'trainer-2');
+});
+
+it('leaves its place to one that asks again', () => {
+  const holders = createBlobHolders();
+  holds(holders, trainer(1));
+  const all = [2, 3, 3].map((index) => locate(holders, trainer(index), { failed: ['i2', 'i3'] }));
+  assert.deepEqual(all, ['trainer-1', 'trainer-1', 'trainer-1']);
+});
+
+it('forgets one that has stopped fetching, and one that had the blob and fetches it anew', () => {
+  const [stopped, anew] = [createBlobHolders(), createBlobHolders()];
+  locate(stopped, trainer(1));
+  stopped.hold(trainer(1), { held: [], fetching: [digest], now: 0 });
+  holds(anew, trainer(1));
+  anew.hold(trainer(1), { held: [], fetching: [digest], now: holdMilliseconds });
+  for (const holders of [stopped, anew])
+    assert.equal(locate(holders, trainer(2), { now: holdMilliseconds + 1 }), 'coordinator');
+});

@@ -3,15 +3,15 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
-import { aPlan, incarnationOf, Play } from '../testing/builders.ts';
+import { aPlan, aTaken, incarnationOf, Play } from '../testing/builders.ts';
 import { aWorld, settled } from './testing/a-world.ts';
 
 /** A coordinator that has just taken over two trainers, on a clock that has run for a while. */
-async function takenOver(context: TestContext) {
+async function takenOver(context: TestContext, plan = aPlan()) {
   context.mock.timers.enable({ apis: ['setInterval'] });
   let now = 100_000;
   const clock = { monotonic: () => now, wall: () => 5_000_000 + now };
-  const world = aWorld({ ...new Play(aPlan()).gather(2).state, outbox: [] }, { clock }, { kind: 'tookOver' });
+  const world = aWorld({ ...new Play(plan).gather(2).state, outbox: [] }, { clock }, { kind: 'tookOver' });
   const run = world.coordinator.run();
   context.after(() => {
     world.coordinator.post({ kind: 'cancel', reason: 'seen enough' });
@@ -27,7 +27,10 @@ async function takenOver(context: TestContext) {
   };
   const says = (trainer: number, message: object): void =>
     world.coordinator.message(incarnationOf(trainer), message as TrainerMessage__Output);
-  return { ...world, pass, says };
+  const stall = (milliseconds: number): void => {
+    now += milliseconds;
+  };
+  return { ...world, pass, says, stall };
 }
 
 it('a trainer has ten seconds to come back to a coordinator that has taken over', async (context) => {
@@ -87,4 +90,38 @@ it('sessions are closed when the last trainer has left, or after a second and a 
     await coordinator.run();
     assert.deepEqual(closedAt, [expected]);
   }
+});
+
+it('nobody is lost for the time in which the coordinator itself stood still', async (context) => {
+  const { coordinator, pass, stall } = await takenOver(context);
+  stall(60_000);
+  await pass(500);
+  assert.equal(coordinator.state.members.length, 2);
+});
+
+it('a trainer whose session has closed is lost after a second, and counted among those that are gone', async (context) => {
+  const { coordinator, pass } = await takenOver(context);
+  coordinator.closed(incarnationOf(1));
+  await pass(1000);
+  const reason = 'its session closed and did not come back within 1 s';
+  assert.deepEqual(coordinator.departures, [{ trainer: 'trainer-1', how: 'lost', reason, count: 1 }]);
+});
+
+it('the time until the next snapshot counts from the last one, also where nobody had asked for that', async (context) => {
+  const { coordinator, pass, says } = await takenOver(context, aPlan({ snapshotSeconds: 1 }));
+  await pass(500);
+  for (const member of [0, 1]) says(member, { snapshotTaken: aTaken(coordinator.state, { step: 2, member }) });
+  await settled();
+  await pass(750);
+  assert.equal(coordinator.state.plansIssued, 0);
+  await pass(250);
+  assert.equal(coordinator.state.openPlan?.kind, 'snapshot');
+});
+
+it('the status advises on the number of trainers by their heartbeats', async (context) => {
+  const { coordinator, pass, says } = await takenOver(context);
+  const heartbeat = { phase: 'compute', generation: 1, step: 1, ownSeconds: 400, exchangeSeconds: 0, gradientBytes: 0 };
+  for (const trainer of [0, 1]) says(trainer, { heartbeat: { ...heartbeat, metrics: {} } });
+  await pass(250);
+  assert.equal(coordinator.status().advice?.trainers, 8);
 });

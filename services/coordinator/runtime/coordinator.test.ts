@@ -259,7 +259,8 @@ describe('the export', () => {
     const { coordinator, journal } = aWorld(state, { exporter });
     const run = coordinator.run();
     for (const event of last) coordinator.post(event);
-    assert.equal((await run).failure?.message, 'disk full');
+    const { failure } = await run;
+    assert.deepEqual([failure?.code, failure?.message], ['StorageFailed', 'disk full']);
     assert.ok(journal.includes('withdraw'));
   });
 });
@@ -291,6 +292,7 @@ describe('snapshots', () => {
     const { coordinator, journal, saved, run } = await aLongEpoch(async () => `sha256:${'5'.repeat(64)}`);
     const asked = journal.indexOf('plan 1 to 0');
     assert.ok(asked > 0, journal.join(', '));
+    assert.deepEqual([coordinator.snapshotsStored, coordinator.snapshotAgeSeconds], [1, 0]);
     assert.equal(saved.find(({ openPlan }) => openPlan?.number === 1)?.restorePoints.length, 0);
     assert.deepEqual(
       saved.at(-1)?.restorePoints.map(({ step }) => step),

@@ -108,6 +108,18 @@ describe('a trainer whose heartbeats go on', () => {
     assert.equal(liveness.check(1000 * (103 + limit), 0).length, 1);
   });
 
+  it('gets no more time for what lay between two ticks in other phases, or for a wait between two ticks', () => {
+    const phaseAt = (second: number): string => (second < 2 ? 'loading' : second <= 100 ? 'idle' : 'compute');
+    const ticksAt = (second: number): number => (second < 100 ? Math.min(second, 1) : 2);
+    const idle = watched(300, (second) => ({ phase: phaseAt(second), ticks: ticksAt(second) }));
+    const waiting = watched(300, (second) => ({
+      ticks: ticksAt(second),
+      waitingFor: second > 1 && second < 99 ? 'b' : '',
+    }));
+    const hung = `hung in compute: no progress for ${limit} s`;
+    assert.deepEqual([idle, waiting], [[`${101 + limit} s: ${hung}`], [`${100 + limit} s: ${hung}`]]);
+  });
+
   it('counts anew in another phase', () => {
     const losses = watched(3 * limit, (second) => ({ phase: second < 30 ? 'features' : 'compute' }));
     assert.deepEqual(losses, [`${30 + limit} s: hung in compute: no progress for ${limit} s`]);

@@ -53,6 +53,7 @@ test('heartbeats are those of who trains, or of all before training', () => {
     beats.training(trained.state).map(({ step }) => step),
     [0],
   );
+  assert.equal(beats.training({ ...trained.state, members: play.state.members, directive: null }).length, 2);
   assert.equal(beats.of(incarnationOf(5)), null);
 });
 
@@ -78,6 +79,7 @@ test('an open plan goes to members alone, and is repeated also to those who have
   const send = (to: string, message: object) => sent.push(`${Object.keys(message)} to ${Number(to)}`);
   const directives = createDirectives({ send } as never);
   directives.sendPlan(play.state, incarnationOf(5));
+  directives.send(play.state, incarnationOf(5));
   directives.send(play.state, incarnationOf(0));
   directives.acknowledged(incarnationOf(0), play.state.directive?.revision ?? 0);
   directives.resend(play.state);

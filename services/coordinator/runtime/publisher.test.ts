@@ -94,3 +94,13 @@ it('begins with the newest lines of an earlier process', () => {
   const { lines, next } = publisher.lines(0);
   assert.deepEqual([lines[0], lines.length, next], ['2', linesMax, linesMax]);
 });
+
+it('tries again while the broker is away', async () => {
+  const errors = [new ThawError('BrokerLost', 'no answer')];
+  const { publisher, published, projected, failed } = recorded(async () => {
+    if (errors.length > 0) throw errors.pop();
+  });
+  publisher.offer([anEvent(1), anEvent(2)]);
+  await publisher.idle();
+  assert.deepEqual([published, projected, failed], [[1, 2], [], []]);
+});

@@ -97,3 +97,17 @@ it('a number of trainers that was faster before is advised again', () => {
   advisor.observe(four.state, [...beats({ ownSeconds: 8 }), ...beats({ ownSeconds: 8 })]);
   assert.deepEqual(advisor.advice, { trainers: 2, savedSeconds: 900 * (8 - 4), limit: 'computing' });
 });
+
+it('advice ends with its stage, and counts the steps that are left from the first one of the next', () => {
+  const play = aJob({
+    stages: [aStage({ stepsPerEpoch: 500, steps: 500 }), aStage({ stepsPerEpoch: 500, steps: 1500 })],
+  });
+  const advisor = scaleAdvisor();
+  const after = (heard: readonly Heartbeat__Output[]) => {
+    advisor.observe(play.state, heard);
+    return advisor.advice?.savedSeconds;
+  };
+  assert.equal(after(beats()), 400 * (4 - 1) - 4);
+  while (play.kind() !== 'train' || play.state.cursor.epoch < 2) play.answer();
+  assert.deepEqual([after([]), after(beats({ step: 1100 }))], [undefined, 900 * (4 - 1) - 4]);
+});

@@ -9,6 +9,7 @@ test('names settings by their places, and leaves out what lets others in', () =>
   const source = 'https://user:word@example.com/pictures.zip?sig=abc';
   const found = jobParameters({ ...job, data: { ...job.data, source } });
   assert.equal(found['data.source'], 'https://example.com/pictures.zip');
+  assert.deepEqual([found['model.source'], found['model.cut'], found['data.shards']], ['file:model', 'scale', 8]);
   assert.equal(found['stages.head.learningRate'], job.stages[0]?.learningRate);
   assert.equal(found['train.seed'], job.train.seed);
   assert.ok(Object.values(found).every((value) => typeof value !== 'object'));

@@ -77,3 +77,17 @@ test('only the last of several requests says how far the run was told', () => {
   );
   assert.equal(joined(last, small), null);
 });
+
+test('the newest ending tells how a run stands, and each set has a prefix of its own', () => {
+  const points = ['test', 'retention'].map((set) => ({ set, epoch: 0, figures: { loss: 1 } }));
+  const events = [
+    news(1, { kind: 'jobFailed', code: 'A', message: 'b' }),
+    news(2, { kind: 'jobResumed' }),
+    news(3, { kind: 'tested' }, points),
+  ];
+  const [request] = figuresOf({ events, losses: [] } as never, 0);
+  assert.deepEqual(
+    [request?.status?.name, request?.tags, request?.metrics.map(({ key }) => key)],
+    ['RUNNING', [{ key: 'thaw.ended', value: '[A] b' }], ['test_loss', 'retention_loss']],
+  );
+});

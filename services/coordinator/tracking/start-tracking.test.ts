@@ -22,7 +22,11 @@ for (const trackingUri of ['databricks', 'databricks://team', 'sqlite:///runs.db
     }));
 
 /** Tracks a whole run in a new folder, with MLflow at the place that `uriIn` names there. */
-async function tracked(context: TestContext, uriIn: (folder: string) => string) {
+async function tracked(
+  context: TestContext,
+  uriIn: (folder: string) => string,
+  named: object = { experimentName: 'pets' },
+) {
   const out = await temporaryFolder(context);
   const { job, play, write } = showRun(resultFiles(out).events);
   play.gather(2).playOn().tell({ kind: 'exported', weightsDigest: 'sha256:w' });
@@ -31,7 +35,7 @@ async function tracked(context: TestContext, uriIn: (folder: string) => string) 
   const warnings: string[] = [];
   await startTracking({
     ...{ job, prepared: aPreparedJob({ stages: [aStage()] }), out, uid: '01TEST', clock: systemClock },
-    mlflow: { trackingUri: uriIn(out), experimentName: 'pets', credentialsFile: '' },
+    mlflow: { trackingUri: uriIn(out), credentialsFile: '', ...named },
     log: createLogger({ name: 'test', level: 'silent' }),
     warn: (message) => warnings.push(message),
   }).close();
@@ -66,4 +70,17 @@ test('a folder that takes no run is a warning, as is the end that it has missed'
   const { out, warnings } = await tracked(context, (folder) => resultFiles(folder).events);
   const missed = `MLflow at ${resultFiles(out).events} was not told how the run ended; the output folder has it`;
   assert.deepEqual([warnings.length, warnings.at(-1)], [2, missed]);
+});
+
+test('the environment may name an experiment by its id, or a run that somebody has begun', async (context) => {
+  const { out } = await tracked(context, (folder) => path.join(folder, 'runs'), { experimentId: '7' });
+  const [run = ''] = await readdir(path.join(out, 'runs', '7'));
+  const read = (name: string) => readFile(path.join(out, 'runs', '7', run, name), 'utf8');
+  assert.deepEqual(await Promise.all(['tags/thaw.uid', 'tags/thaw.out', 'params/train.seed'].map(read)), [
+    '01TEST',
+    out,
+    '7',
+  ]);
+  const { warnings } = await tracked(context, (folder) => folder, { runId: 'theirs' });
+  assert.match(warnings.join(), /holds no run theirs/);
 });

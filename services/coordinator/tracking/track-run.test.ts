@@ -118,3 +118,20 @@ test('what is left of the old task has a curve of its own', async () => {
     { set: 'retention', epoch: 2, figures: { accuracy: 0.5 } },
   ]);
 });
+
+test('a tool hears what is logged while it is being told, with its time, and is closed once after that', async () => {
+  const heard: unknown[] = [];
+  const { run, write } = aRun({
+    closing: {
+      async add({ events }) {
+        if (heard.push(...events.map(({ event, at }) => [event.kind, at])) === 1) await write({ kind: 'jobCancelled' });
+      },
+      close: async () => void heard.push('closed'),
+    },
+  });
+  await write({ kind: 'jobSuspended' });
+  await Promise.all([run.tell(), run.close()]);
+  await run.close();
+  const at = Date.UTC(2026, 0, 4, 10);
+  assert.deepEqual(heard, [['jobSuspended', at], ['jobCancelled', at], 'closed']);
+});

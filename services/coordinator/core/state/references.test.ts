@@ -2,10 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { sourceState } from '@thaw/common/wire/source-state.ts';
 import fc from 'fast-check';
 import { aPlan, aStage, Play } from '../../testing/builders.ts';
+import { discards } from './references.ts';
 import { chosenWeights } from './standing.ts';
-import type { Work } from './state.ts';
+import type { JobState, Work } from './state.ts';
 
 const stages = (['continue', 'restoreBest', 'continue', 'restoreBest'] as const).map((onEnter, i) =>
   aStage({ name: `stage-${i}`, onEnter }),
@@ -42,3 +44,34 @@ it('no state is removed that is restored or exported later', () => {
   );
   assert.ok(removed > 0, 'something is removed');
 });
+
+const { state: bare } = new Play(aPlan());
+const stored = (digest: string) => ({ digest });
+const stage = (best: string, more = {}) => ({ best: { stored: stored(best) }, ...more });
+const schedule = { stages: [stage('best')], held: stored('held') };
+const restoring = (restoreDigest: string) => ({ directive: { work: { kind: 'halt', train: { restoreDigest } } } });
+const undone = stage('undone', { rolledBack: {} });
+
+for (const [what, holder, digests] of [
+  ['a restore point', { restorePoints: [{ digest: 'file', states: ['own', 'best'] }] }, 'file own best'],
+  ['halted training', restoring('restored'), 'restored'],
+  ['training from the source', restoring(sourceState), ''],
+  ['the newest epoch', { held: stored('held') }, 'held'],
+  [
+    'a stage after one that was undone',
+    { stages: [stage('old'), stage('before'), undone, stage('best', { entry: stored('entry') })] },
+    'best before entry',
+  ],
+  ['a snapshot that may come', { pending: { ...bare.pending, schedules: [{ schedule }] } }, 'held best'],
+  [
+    'a snapshot that is being written',
+    { pending: { ...bare.pending, writing: [{ state: stored('own'), schedule }] } },
+    'own held best',
+  ],
+] as const) {
+  it(`what ${what} refers to is removed with it`, () => {
+    const holding = { ...bare, ...holder } as unknown as JobState;
+    const removed = discards(holding, bare).map((effect) => effect.kind === 'discard' && effect.digest);
+    assert.deepEqual([removed.join(' '), discards(bare, holding)], [digests, []]);
+  });
+}

@@ -46,3 +46,9 @@ test('a state is written again for every change but of reports and of events tha
     [true, true, false],
   );
 });
+
+test('reports are not stored, and everything else is', () => {
+  const { state } = training(1);
+  const { pending: _, ...stored } = state;
+  assert.deepEqual(JSON.parse(Buffer.from(encodeState(state)).toString()), stored);
+});

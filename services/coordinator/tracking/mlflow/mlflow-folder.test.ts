@@ -3,6 +3,7 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
+import { parse } from 'yaml';
 import { mlflowFolder } from './mlflow-folder.ts';
 
 let folder = '';
@@ -43,4 +44,38 @@ test('has the experiment 0 as its default, numbers for how runs end, and no run 
     assert.match(await readFile(path.join(root, '0', id, 'meta.yaml'), 'utf8'), new RegExp(`^status: ${number}$`, 'm'));
   }
   await assert.rejects(store.logBatch('other', {}), { message: `${root} holds no run other` });
+});
+
+test('an experiment and a run have all fields that MLflow asks for, and a run has its tags', async () => {
+  const root = path.join(folder, 'fields');
+  const store = mlflowFolder(root, () => 5);
+  const experimentId = await store.experimentOf('pets');
+  assert.match(experimentId, /^\d{18}$/);
+  assert.deepEqual((await readdir(root)).sort(), ['0', experimentId]);
+  const id = await store.createRun({ experimentId, name: 'digits', user: 'ann', startTime: 2 });
+  await store.logBatch(id, { tags: [{ key: 'thaw.ended', value: 'succeeded' }] });
+  const [experiment, run] = [path.join(root, experimentId), path.join(root, experimentId, id)];
+  const metaOf = async (place: string) => parse(await readFile(path.join(place, 'meta.yaml'), 'utf8'));
+  const common = { experiment_id: experimentId, lifecycle_stage: 'active' };
+  assert.deepEqual(await metaOf(experiment), {
+    ...common,
+    name: 'pets',
+    artifact_location: experiment,
+    creation_time: 5,
+    last_update_time: 5,
+  });
+  assert.deepEqual(await metaOf(run), {
+    ...{
+      ...common,
+      run_id: id,
+      run_uuid: id,
+      run_name: 'digits',
+      user_id: 'ann',
+      artifact_uri: path.join(run, 'artifacts'),
+    },
+    ...{ status: 1, start_time: 2, end_time: null, tags: [], entry_point_name: '' },
+    ...{ source_type: 4, source_name: '', source_version: '' },
+  });
+  assert.deepEqual((await readdir(run)).sort(), ['artifacts', 'meta.yaml', 'metrics', 'params', 'tags']);
+  assert.equal(await readFile(path.join(run, 'tags', 'thaw.ended'), 'utf8'), 'succeeded');
 });

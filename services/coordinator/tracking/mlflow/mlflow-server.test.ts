@@ -57,8 +57,10 @@ test("shows credentials in the order of MLflow's client: user and password, toke
   assert.equal(await shown({ token: 'T' }), 'Bearer T');
   assert.equal(await shown({ token: 'T', username: 'ann', password: 'word' }), basic('ann:word'));
   assert.equal(await shown({ token: 'T', username: 'ann' }), 'Bearer T');
+  assert.equal(await shown({ token: 'T', password: 'word' }, `http://ann:pass@${address}`), 'Bearer T');
   await writeFile(credentialsFile, '[mlflow]\nMLFLOW_TRACKING_USERNAME = bob\nmlflow_tracking_password = deep=er\n');
   assert.equal(await shown({ token: 'T' }), basic('bob:deep=er'));
+  assert.equal(await shown({ username: 'ann', password: 'word' }), basic('ann:word'));
 });
 
 test('tells what is refused from what may pass', async () => {

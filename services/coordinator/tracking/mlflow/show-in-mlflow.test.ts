@@ -18,6 +18,7 @@ class Server implements MlflowStore {
   readonly runs = new Map<string, { batches: MlflowBatch[]; status: string }>();
   readonly begun: NewRun[] = [];
   reason: Error | null = null;
+  failures = 0;
 
   async experimentOf(): Promise<string> {
     return '1';
@@ -40,7 +41,9 @@ class Server implements MlflowStore {
     (this.runs.get(id) as { status: string }).status = status;
   }
   #orFail(): void {
-    if (this.reason) throw this.reason;
+    if (!this.reason) return;
+    this.failures += 1;
+    throw this.reason;
   }
   metrics(id = 'run-0'): (readonly [string, number, number])[] {
     const all = this.runs.get(id)?.batches.flatMap(({ metrics = [] }) => metrics) ?? [];
@@ -87,7 +90,7 @@ test('a server that is away costs one warning, and gets all of it later', async 
   const opening = show(server, 'away');
   const tracker = await opening;
   for (const epoch of [0, 1, 2]) await tracker.add(epochs(epoch));
-  await until(() => opening.warnings.length > 0);
+  await until(() => server.failures > 1);
   server.reason = null;
   await tracker.add(succeeded);
   await tracker.close();
@@ -100,7 +103,7 @@ test('a server that is away costs one warning, and gets all of it later', async 
   assert.equal(opening.warnings.length, 1);
   assert.match(
     opening.warnings[0] ?? '',
-    /^MLflow at http:\/\/mlflow: fetch failed: connect ECONNREFUSED; the run goes on/,
+    /^MLflow at http:\/\/mlflow: fetch failed: connect ECONNREFUSED; the run goes on, and shows it there later$/,
   );
 });
 
@@ -222,4 +225,34 @@ test('a run that somebody has begun gets the settings a hundred at a time, as ML
     { key: 'a.b/c _d_', value: 'x'.repeat(500) },
     { key: 'long', value: `${'x'.repeat(499)}…` },
   ]);
+});
+
+test('losses of steps do not make a run forget which epochs it has told', async () => {
+  const server = new Server();
+  for (const step of [7, 8]) {
+    const tracker = await show(server, 'stepped');
+    await tracker.add(epochs(0));
+    await tracker.add({ events: [], losses: [{ at: 0, step, loss: 1 }] });
+    await tracker.close();
+  }
+  assert.deepEqual(
+    server.metrics().map(([key, step]) => `${key} ${step}`),
+    ['val_loss 0', 'batch_loss 7', 'batch_loss 8'],
+  );
+});
+
+test('a part of the description that is refused is a warning, and all that follows it arrives', async () => {
+  const server = new Server();
+  const take = server.logBatch.bind(server);
+  server.logBatch = (id, batch) =>
+    batch.tags?.[0]?.key === 'mlflow.source.name' ? Promise.reject(new MlflowRefusal('no tags')) : take(id, batch);
+  const opening = show(server, 'untagged');
+  const tracker = await opening;
+  await tracker.add(epochs(0));
+  await tracker.close();
+  assert.deepEqual(
+    [server.runs.get('run-0')?.batches[0], server.metrics().length],
+    [{ params: [{ key: 'seed', value: '7' }] }, 1],
+  );
+  assert.match(opening.warnings.join(), /: no tags; the run goes on, and leaves it out there$/);
 });

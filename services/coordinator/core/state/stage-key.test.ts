@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { digestOfJson } from '@thaw/common/data/digest.ts';
+import { numericsVersion } from '@thaw/common/job/result-facts.ts';
+import { aPlan, aReady, aStage } from '../../testing/builders.ts';
+import { training } from '../../testing/moves.ts';
+import { epochsKey, stageKey } from './stage-key.ts';
+
+const input = { state: 'last state', best: 'best state', epoch: 1, step: 8 };
+const { state } = training(1, {
+  stages: [aStage(), aStage({ facts: 'of the stage', epochFacts: 'of its epochs' })],
+  artifacts: { ...aPlan().artifacts, oldGraph: 'old graph' },
+});
+
+test('the keys of a stage and of its epochs hold all that can change a bit of them, also the version of the numerics', () => {
+  const { facts: job, dataDigest: data, artifacts } = state.plan;
+  const { engineClass, probeDigest: probe } = aReady();
+  const { graph, oldGraph, weights } = artifacts;
+  const decisive = { input, numericsVersion, engineClass, probe, job, data, graph, oldGraph, weights };
+  assert.equal(stageKey(state, 1, input), digestOfJson({ ...decisive, kind: 'thaw-stage', stage: 'of the stage' }));
+  assert.equal(epochsKey(state, 1, input), digestOfJson({ ...decisive, kind: 'thaw-epochs', stage: 'of its epochs' }));
+});
+
+test('epochs that depend on their number have no key', () => {
+  assert.equal(epochsKey(state, 0, null), null);
+});

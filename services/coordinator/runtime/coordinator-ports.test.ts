@@ -1,0 +1,94 @@
+// What the loop hands to its ports, and what it makes of their answers.
+
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
+import { aHello, aPlan, aReady, aStage, aTaken, incarnationOf, Play } from '../testing/builders.ts';
+import { training } from '../testing/moves.ts';
+import type { Coordinator, CoordinatorPorts } from './coordinator.ts';
+import { aWorld, settled } from './testing/a-world.ts';
+
+const bad = (id: string) => ({ split: 'train', id, reason: 'torn' });
+
+/** Runs a coordinator, to which the first trainer says each of these things in a turn of its own, and cancels its job. */
+async function afterMessages(coordinator: Coordinator, ...messages: readonly object[]) {
+  const run = coordinator.run();
+  for (const message of messages) {
+    coordinator.message(incarnationOf(0), message as TrainerMessage__Output);
+    await settled();
+  }
+  const { state } = coordinator;
+  coordinator.post({ kind: 'cancel', reason: 'seen enough' });
+  await run;
+  return state;
+}
+
+it('training goes on after the stages and epochs that are found by their keys, whose bad samples count once', async () => {
+  const planOf = (steps: number) =>
+    aPlan({ replicas: 1, stages: [aStage(), aStage({ facts: `${steps} steps`, epochFacts: 'epochs', steps })] });
+  const [first, shorter] = new Play(planOf(8)).gather(1).playOn().kept();
+  assert.ok(first && shorter);
+  const find: CoordinatorPorts['stages']['find'] = async ({ next, nextEpochs }) => ({
+    results: next([]) === first.key ? [first] : [],
+    ...(nextEpochs([first]) === shorter.record.epochsKey && { shorter }),
+    badSamples: [bad('a'), bad('b')],
+  });
+  const { coordinator } = aWorld(new Play(planOf(16)).state, { stages: { find, keep: async () => undefined } });
+  const said = [{ hello: aHello(0) }, { ready: aReady() }, { badSamples: { samples: [bad('a')] } }];
+  const { directive, badSamples } = await afterMessages(coordinator, ...said);
+  assert.deepEqual(
+    [directive?.work.kind === 'train' && directive.work.train.firstStep, badSamples.counts.train],
+    [17, 2],
+  );
+});
+
+it('a snapshot is kept with the samples that could not be read', async () => {
+  const { state } = training(1);
+  const kept: unknown[] = [];
+  const keep: CoordinatorPorts['snapshots']['keep'] = async ({ step }, badSamples) =>
+    `sha256:${kept.push([step, badSamples])}`;
+  const { coordinator } = aWorld(state, { snapshots: { keep } });
+  await afterMessages(
+    coordinator,
+    { badSamples: { samples: [bad('a')] } },
+    { snapshotTaken: aTaken(state, { step: 2, member: 0 }) },
+  );
+  assert.deepEqual(kept, [[2, [bad('a')]]]);
+});
+
+it('a job that has lost all trainers still wants as many as were asked for, and knows its bad samples', async () => {
+  const { coordinator } = aWorld({ ...training(1).state, wanted: 3 });
+  const said = [{ badSamples: { samples: [bad('a')] } }, { goodbye: { reason: 'killed' } }];
+  const { resumed, wanted, badSamples } = await afterMessages(coordinator, ...said);
+  assert.deepEqual([resumed.times, wanted, badSamples.listed], [1, 3, [bad('a')]]);
+});
+
+it('a trainer is released under the term of the job, with a new revision and the reason', async () => {
+  const state = { ...training(2).state, term: 3 };
+  const sent: unknown[] = [];
+  const quiet = { disconnect: () => undefined, refuse: () => undefined, open: () => 0, closeAll: () => undefined };
+  const send = (to: string, message: object) => to === incarnationOf(0) && sent.push(message);
+  await afterMessages(aWorld(state, { sessions: { ...quiet, send } }).coordinator, { leaving: { reason: 'SIGTERM' } });
+  const finish = { outcome: 'Released', reason: 'SIGTERM' };
+  assert.deepEqual(sent, [{ directive: { term: 3, revision: state.directivesIssued + 1, finish } }]);
+});
+
+it('writes of the state are counted with their time, and none is made before it is due', async () => {
+  let now = 100_000;
+  const save = async (): Promise<void> => {
+    now += 250;
+  };
+  const { coordinator } = aWorld(new Play(aPlan()).state, {
+    clock: { monotonic: () => now, wall: () => 0 },
+    store: { save },
+  });
+  await afterMessages(coordinator, {}, { goodbye: { reason: 'a stranger' } });
+  assert.deepEqual([coordinator.stateWrites, coordinator.stateWriteSeconds], [2, 0.5]);
+});
+
+it('a broker that takes no state ends the job with that reason, where no other process follows', async () => {
+  const store = { save: () => Promise.reject(new ThawError('BrokerLost', 'no answer')) };
+  const { failure } = await aWorld(new Play(aPlan()).state, { store }).coordinator.run();
+  assert.deepEqual([failure?.code, failure?.message], ['BrokerLost', 'no answer']);
+});
