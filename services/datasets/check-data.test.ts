@@ -3,9 +3,13 @@ import { type TestContext, test } from 'node:test';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { openPretrained } from '@thaw/plan/open-pretrained.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
+import { aTinyJob, type Fields } from '../../test/support/fixtures/tiny-job.ts';
 import { chatChanges, writeTinyChat } from '../../test/support/fixtures/tiny-texts.ts';
 import { checkData } from './check-data.ts';
+import { photograph } from './formats/regions/testing/take-pictures.ts';
+import { smallBucket } from './remote/testing/small-bucket.ts';
+
+const picture = await photograph({ width: 4, height: 4 });
 
 /** Texts in two classes, one after the other in the three sets. Binary files are no texts. */
 async function checked(context: TestContext, files: Readonly<Record<string, string | Uint8Array>>, maxBadSamples = 0) {
@@ -36,8 +40,15 @@ const setOf = (i: number): string => (i < 12 ? 'train' : i < 16 ? 'validation' :
 
 test('data without a fault is enough, and each sample is read once', async (context) => {
   const { told, ...found } = await checked(context, {});
-  assert.deepEqual([found.samples, found.isEnough], [20, true]);
-  assert.deepEqual([found.missing, found.unreadable, found.copies, found.over], [[], [], [], []]);
+  assert.deepEqual(found, {
+    samples: 20,
+    isEnough: true,
+    missing: [],
+    unreadable: [],
+    copies: [],
+    over: [],
+    warnings: [],
+  });
   assert.deepEqual([told.length, told.at(-2), told.at(-1)], [40, 20, 20]);
 });
 
@@ -51,6 +62,10 @@ test('bad samples are too many in a set as soon as they are more than its share'
   assert.deepEqual([one.isEnough, one.over], [true, []]);
   const two = await checked(context, { '12.txt': torn, '15.txt': torn }, 0.25);
   assert.deepEqual([two.isEnough, two.over], [false, [{ of: 'validation', bad: 2, samples: 4, allowed: 1 }]]);
+  assert.deepEqual(
+    [two.unreadable.map(({ label, line }) => `${label} ${line}`), two.copies],
+    [['even 14', 'odd 17'], []],
+  );
 });
 
 test('a missing file is found beside the list, and counted over all of it', async (context) => {
@@ -124,4 +139,60 @@ test('a conversation that the model would see only the beginning of is doubtful,
   const { doubtful = [], isEnough } = await checkData(spec, { ...places, model }, () => {});
   assert.deepEqual([doubtful.map(({ id }) => id), isEnough], [['chat.jsonl:7'], true]);
   assert.match(doubtful[0]?.reason ?? '', /^is cut off after 40 tokens/);
+});
+
+/** Checks the data of the tiny job with these changes. */
+async function checkedAs(
+  context: TestContext,
+  spec: Fields,
+  files: Parameters<typeof writeFiles>[1],
+  s3?: { endpoint: string },
+) {
+  const folder = await temporaryFolder(context);
+  await writeFiles(folder, files);
+  const places = { baseDirectory: folder, cacheDirectory: `${folder}/cache`, s3 };
+  return checkData(parseJobFile(aTinyJob({ spec }), 'job.yaml').job.spec, places, () => {});
+}
+
+test('a conversation without an answer is missing from its list, also where it is the only one', async (context) => {
+  for (const answered of [9, 0]) {
+    const lines = Array.from({ length: answered }, (_, i) => JSON.stringify({ prompt: `Q${i}`, completion: 'a' }));
+    const list = ['{"messages": [{"role": "user", "content": "Who?"}]}', ...lines].join('\n');
+    const { missing, over, isEnough, problem } = await checkedAs(context, chatChanges, { 'chat.jsonl': list });
+    assert.deepEqual(missing, [{ id: 'chat.jsonl:1', set: null, reason: 'has no answer' }]);
+    assert.deepEqual(
+      [over, isEnough, problem],
+      [[{ of: 'listed', bad: 1, samples: answered + 1, allowed: 0 }], false, undefined],
+    );
+  }
+});
+
+test('samples of a bucket are read there, and have a label but no line', async (context) => {
+  const names = [1, 2, 3, 4].flatMap((i) => [`cat/${i}.jpg`, `dog/${i}.jpg`]);
+  const objects = { ...Object.fromEntries(names.map((name) => [name, picture])), 'dog/5.jpg': 'no picture' };
+  const s3 = { endpoint: await smallBucket(context, objects) };
+  const { samples, unreadable } = await checkedAs(context, { data: { source: 's3://data' } }, {}, s3);
+  assert.deepEqual(
+    [samples, unreadable.map(({ reason: _reason, set: _set, ...one }) => one)],
+    [9, [{ id: 'dog/5.jpg', label: 'dog' }]],
+  );
+});
+
+test('points without sides are warned of where a flip is among the augmentations', async (context) => {
+  const ids = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+  const coco = JSON.stringify({
+    images: ids.map((id) => ({ id, file_name: `${id}.jpg` })),
+    categories: [{ id: 1, name: 'fish', keypoints: ['eye'] }],
+    annotations: ids.map((id) => ({ image_id: id, category_id: 1, bbox: [0, 0, 2, 2], keypoints: [1, 1, 2] })),
+  });
+  const files = { 'points.json': coco, ...Object.fromEntries(ids.map((id) => [`${id}.jpg`, picture])) };
+  for (const [more, isWarned] of [
+    [[{ flip: {} }], true],
+    [[], false],
+  ] as const) {
+    const data = { source: 'file:points.json', augment: [{ crop: {} }, ...more] };
+    const spec = { task: 'keypointDetection', model: { head: undefined }, data, output: { metric: undefined } };
+    const { warnings } = await checkedAs(context, spec, files);
+    assert.equal(warnings.join().includes('swaps no points'), isWarned);
+  }
 });

@@ -6,7 +6,7 @@ import sharp from 'sharp';
 import { tarFile } from '../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { writeVideos } from './formats/moments/testing/take-moments.ts';
-import { guessJob } from './guess-job.ts';
+import { guessJob, isList } from './guess-job.ts';
 
 type Files = Readonly<Record<string, string | Buffer>>;
 
@@ -313,4 +313,21 @@ test('a mistake in a table is left to the commands that read it, and videos that
     [task, missing],
     ['actionDetection', '1 of 1 listed samples cannot be used: 1 is not there (gone.mp4)'],
   );
+});
+
+test('points and outlines beside the boxes are told', async (context) => {
+  const folder = await temporaryFolder(context);
+  const object = { bbox: [0, 0, 2, 2], keypoints: [1, 1, 2], segmentation: [[0, 0, 2, 0, 1, 2]] };
+  const coco = {
+    images: [{ id: 1, file_name: '1.jpg', width: 4, height: 4 }],
+    categories: [{ id: 1, name: 'fish', keypoints: ['eye'] }],
+    annotations: [{ image_id: 1, category_id: 1, ...object }],
+  };
+  await writeFiles(folder, { '1.jpg': '', 'labels.json': JSON.stringify(coco) });
+  assert.deepEqual((await guessJob(folder)).beside?.toSorted(), ['outlines', 'points']);
+});
+
+test('tables and lines of JSON are lists, and what may be a job file is none', () => {
+  const lists = ['a.csv', 'a.TSV', 'a.jsonl', 'a.ndjson'];
+  assert.deepEqual([...lists, 'a.json', 'a.yaml', 'a.csv.yaml'].filter(isList), lists);
 });

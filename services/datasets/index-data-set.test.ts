@@ -4,6 +4,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type DataManifest, splitNames } from '@thaw/common/data/manifest.ts';
 import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
+import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { anySample } from '@thaw/common/tasks.ts';
 import { tarFile } from '../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
@@ -413,4 +414,23 @@ test('a folder may have its format named, and each file as a group of its own', 
   } as const;
   const { listed } = await findSamples(spec, { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache') });
   assert.deepEqual([...listed.ids], ['a/0.png', 'b/0.png']);
+});
+
+test('texts of a list are written to a file of their own for each way of reading it', async (context) => {
+  const list = 'text,other,label\nHi,Ho,ham';
+  const folder = await folderWith(context, { 'a.csv': list, 'b.csv': list });
+  const fileOf = async (spec: Partial<DataSpec>, dataRules?: 3) => {
+    const places = { baseDirectory: folder, cacheDirectory: path.join(folder, 'cache'), dataRules };
+    return (await findSamples({ source: 'file:a.csv', split: byHash, of: texts, ...spec }, places)).listed.at(0)?.file;
+  };
+  const others: readonly Partial<DataSpec>[] = [
+    { source: 'file:b.csv' },
+    { columns: { text: 'other' } },
+    { encoding: 'windows-1252' },
+    { labels: 'none' },
+    { endMark: '</s>' },
+    { split: { ...byHash, group: 'other' } },
+  ];
+  const files = await Promise.all([fileOf({}), fileOf({}, 3), ...others.map((spec) => fileOf(spec))]);
+  assert.deepEqual([new Set(files).size, await fileOf({})], [files.length, files[0]]);
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { classesIn } from '@thaw/common/data/regions.ts';
+import { clips } from '@thaw/common/modalities/clips/clips.ts';
 import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
@@ -12,11 +13,18 @@ type Lists = readonly [train: string, validation: string, test: string];
 
 const picture = await photograph({ width: 4, height: 4 });
 
-/** Lists the samples of three lists that are one set each, beside three pictures. */
+/** Lists the samples of three lists that are one set each, beside three pictures and three videos. */
 async function listed(context: TestContext, ending: string, [train, validation, test]: Lists, spec: Partial<DataSpec>) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { [`a.${ending}`]: train, [`b.${ending}`]: validation, [`c.${ending}`]: test });
-  await writeFiles(folder, { '1.jpg': picture, '2.jpg': picture, '3.jpg': picture });
+  await writeFiles(folder, {
+    '1.jpg': picture,
+    '2.jpg': picture,
+    '3.jpg': picture,
+    '1.mp4': '',
+    '2.mp4': '',
+    '3.mp4': '',
+  });
   const split = {
     kind: 'explicit',
     train: `file:a.${ending}`,
@@ -91,4 +99,25 @@ test('the format that a job names does not matter for labels that stand in no co
     format: 'imageFolder',
   });
   assert.equal(format, 'imageFolder');
+});
+
+test('sets keep the lines, the form and the groups of their lists', async (context) => {
+  const list = (label: string) => `text,label,group\nHi,ham,1\nHo,${label},1`;
+  const { samples, areParts } = await listed(context, 'csv', [list('ham'), list('spam'), list('ham')], {});
+  assert.deepEqual(
+    [path.basename(samples.placeOf('spam')), samples.labelForm, samples.groupColumn, samples.alike, areParts],
+    ['b.csv:3', 'csv', 'group', 'of the column "group"', undefined],
+  );
+});
+
+test('the moments of all sets are counted together', async (context) => {
+  const list = (video: number) => `path,start,end,label,video_duration\n${video}.mp4,1,2,run,9\n${video}.mp4,3,4,run,9`;
+  const of = { ...clips, secondsOf: async () => null };
+  const { samples } = await listed(context, 'csv', [list(1), list(2), list(3)], { of, labels: 'moments' });
+  assert.deepEqual([samples.length, samples.momentCount], [3, 6]);
+});
+
+test('sets that are one text each are parts', async (context) => {
+  const text = 'A line of some words.\n\n'.repeat(20);
+  assert.equal((await listed(context, 'txt', [text, text, text], { labels: 'none' })).areParts, true);
 });

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
+import { DigestColumn } from '@thaw/common/data/columns.ts';
+import { classesIn, packRegions } from '@thaw/common/data/regions.ts';
 import { FactColumn } from './digests/digest-files.ts';
-import { makeManifest } from './make-manifest.ts';
-import { SampleList } from './sample-list.ts';
+import { type ManifestParts, makeManifest } from './make-manifest.ts';
+import { type ListedSample, SampleList } from './sample-list.ts';
 
 test('the digest is that of the classes, the points, and each sample once, however many there are', () => {
   const ids = Array.from({ length: 1000 }, (_, i) => `${1000 + i}.png`);
@@ -29,4 +31,53 @@ test('the digest is that of the classes, the points, and each sample once, howev
   listed.skeleton = { names: ['nose'], mirrored: [0], sigmas: [0.05], links: [] };
   const { digest, skeleton } = makeManifest(parts);
   assert.deepEqual([digest, skeleton], [digestWith([['cat'], listed.skeleton]), listed.skeleton]);
+});
+
+const box = (label: number, right = 1) =>
+  packRegions({ kind: 'boxes', width: 4, height: 4, boxes: [{ label, isIgnored: false, edges: [0, 0, right, 1] }] });
+const lookedAt = (look: number, isOfServer: boolean) => ({
+  bytes: Float64Array.of(Number.NaN, 7),
+  looks: new DigestColumn(Buffer.alloc(32, look), 32),
+  isOfServer,
+});
+
+/** The manifest of two samples that are not listed in the order of their ids, with changes to the first one. */
+function ofTwo(changes: Partial<ListedSample> = {}, parts: Partial<ManifestParts> = {}) {
+  const listed = new SampleList('/data', [
+    { id: 'b', file: '/data/in/b', label: '', stretch: { start: 1, end: 2 }, offset: 5, regions: box(0), ...changes },
+    { id: 'a', file: '/database/a', label: '', stretch: { start: 3, end: 4 }, offset: 9, regions: box(1) },
+  ]);
+  listed.regionNames = ['dog', 'cat'];
+  const files = new FactColumn(Float64Array.of(6, 7), new Uint8Array(64).fill(1, 32));
+  return makeManifest({
+    listed,
+    sets: ['test', 'test'],
+    classes: ['cat', 'dog'],
+    labelOf: () => 0,
+    files,
+    root: '/data',
+    ...parts,
+  });
+}
+
+test('every column is in the order of the ids, and regions have the numbers of the classes', () => {
+  const { paths, byteLengths, contents = [], stretches = [], offsets = [], regions = [] } = ofTwo().sets.test;
+  assert.deepEqual(
+    [paths, byteLengths, stretches, offsets, contents].map((column) => [...column].join()),
+    ['../database/a,in/b', '7,6', '3000,4000,1000,2000', '9,5', `${'01'.repeat(16)},${'00'.repeat(16)}`],
+  );
+  assert.deepEqual(
+    Array.from(regions, (one) => [...classesIn(one)]),
+    [[0], [1]],
+  );
+  assert.deepEqual(ofTwo({}, { files: lookedAt(1, true) }).sets.test.byteLengths, [], 'one of them is not known');
+});
+
+test('the digest follows stretches, regions, and what a server says of a file', () => {
+  const all = [
+    ...[{}, { stretch: { start: 0, end: 2 } }, { stretch: { start: 1, end: 3 } }].map((changes) => ofTwo(changes)),
+    ...[box(1), box(0, 2)].map((regions) => ofTwo({ regions })),
+    ...[1, 2].map((look) => ofTwo({}, { files: lookedAt(look, true) })),
+  ];
+  assert.equal(new Set(all.map(({ digest }) => digest)).size, all.length);
 });

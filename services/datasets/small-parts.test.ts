@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import { DigestColumn, TextList } from '@thaw/common/data/columns.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../test/support/fixtures/tiny-job.ts';
+import { writeModel } from '../../test/support/fixtures/tiny-texts.ts';
 import { dataSpecOf } from './data-spec.ts';
 import { FactColumn } from './digests/digest-files.ts';
+import { eachAhead } from './each-ahead.ts';
 import { eachOnce } from './each-once.ts';
+import { endMarkFor } from './end-mark.ts';
 import { locate } from './locate-source.ts';
 import { readLabels } from './read-labels.ts';
 import { SampleList } from './sample-list.ts';
@@ -35,6 +39,8 @@ test('a job says how its data is listed: lists in lines are lists, and any forma
   const { split, labels, missingMax, source } = specOf({ maxBadSamples: 0.25 });
   assert.deepEqual([source, labels, missingMax], ['file:images', 'classes', 0.25]);
   assert.deepEqual(split, { kind: 'hash', train: 0.8, validation: 0.1, test: 0.1 });
+  const { columns, encoding } = specOf({ source: 'file:a.csv', columns: { label: 'kind' }, encoding: 'windows-1252' });
+  assert.deepEqual([columns, encoding], [{ label: 'kind' }, 'windows-1252']);
   for (const [format, found] of [
     ['jsonl', 'csv'],
     ['csv', 'csv'],
@@ -88,4 +94,26 @@ test('a file that is only looked at has its look at each of its samples', async 
       ['aa', 'aa', 'bb'],
     ],
   );
+});
+
+test('a few items are worked on ahead, and their results and errors come in their order', async () => {
+  const journal: string[] = [];
+  const work = async (item: string): Promise<string> => {
+    journal.push(item);
+    if (item === 'd') throw new Error('d is torn');
+    await turn();
+    return item.toUpperCase();
+  };
+  await assert.rejects(async () => {
+    for await (const result of eachAhead('abcd', work, 3)) journal.push(result);
+  }, /d is torn/);
+  assert.equal(journal.join(''), 'abcAdBC');
+});
+
+test('only a language model has a mark by which files are divided', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeModel(folder, {}, new Map());
+  const files = { tokenizer: path.join(folder, 'tokenizer.json'), config: path.join(folder, 'tokenizer_config.json') };
+  assert.equal(await endMarkFor('languageModeling', files), '<|endoftext|>');
+  assert.equal(await endMarkFor('textClassification', files), undefined);
 });

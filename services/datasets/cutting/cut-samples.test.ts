@@ -2,11 +2,13 @@ import assert from 'node:assert/strict';
 import { readdir, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { readSampleFile, sampleFile } from '@thaw/common/data/sample-file.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
-import type { Cutter } from '@thaw/common/modalities/modality.ts';
+import type { Cutter, CutWishes } from '@thaw/common/modalities/modality.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { systemClock } from '@thaw/common/system/clock.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
@@ -90,7 +92,7 @@ test('three of the texts that are left out are named, and a set whose texts fill
     Object.fromEntries([1, 2, 3, 4, 5].map((i) => [`texts/calm/blank-${i}.txt`, ' '.repeat(i)])),
   );
   const { plan } = await prepared(folder, { maxBadSamples: 0.9 });
-  assert.match(plan.warnings?.join() ?? '', /5 texts are left out: .*; and 2 more/);
+  assert.match(plan.warnings?.join() ?? '', /5 texts are left out: ([^;]*blank-\d[^;]*; ){3}and 2 more/);
   await writeFiles(folder, Object.fromEntries([...'abcdefghij'].map((letter) => [`short/${letter}.txt`, letter])));
   await assert.rejects(prepared(folder, { source: 'file:short' }), {
     code: 'DataInvalid',
@@ -99,11 +101,16 @@ test('three of the texts that are left out are named, and a set whose texts fill
 });
 
 /** Cuts texts of a server into a row each. A text is its name and its look there, and the one called `bad` is none. */
-function cutOfServer(cacheDirectory: string, looksDigest: string, changes: Partial<Cutter> = {}) {
+function cutOfServer(
+  cacheDirectory: string,
+  looksDigest: string,
+  changes: Partial<Cutter> = {},
+  { task = 'languageModeling', ...more }: Fields = {},
+) {
   const setOf = (...ids: string[]) => ({
     ids,
     paths: ids,
-    labels: ids.map(() => 0),
+    labels: ids.map((_, i) => i),
     byteLengths: [],
     looks: ids.map(() => looksDigest),
   });
@@ -122,7 +129,13 @@ function cutOfServer(cacheDirectory: string, looksDigest: string, changes: Parti
   };
   const { spec } = parseJobFile(aTinyJob({ spec: { ...textChanges, data: { maxBadSamples: 0.25 } } }), 'job.yaml').job;
   const modality = { ...texts, openCutter: async () => cutter };
-  const options = { modality, spec, source: { tokenizer: {} }, cacheDirectory } as unknown as CutOptions;
+  const options = {
+    modality,
+    spec: { ...spec, task },
+    source: { tokenizer: {} },
+    cacheDirectory,
+    ...more,
+  } as unknown as CutOptions;
   return cutSamples({ data, samples: { settings: {} } } as unknown as UncutData, options);
 }
 
@@ -149,4 +162,57 @@ test('prompts are spread over the test set, and texts that give no prompt or que
 test('a set without rows is refused with the reason that the cutter knows', async (context) => {
   const cutting = cutOfServer(await temporaryFolder(context), '1', { begin: () => () => [], lacking: 'no answer' });
   await assert.rejects(cutting, { message: 'spec.data.source: found no row in the train set: no answer' });
+});
+
+test('rows have the labels of their texts, and the cutter adds last rows, classes, settings and warnings', async (context) => {
+  const twice = (id: string, bytes: Uint8Array) => [1, 2].map((part) => ({ id: `${id}${part}`, bytes }));
+  const { data, samples, ...others } = await cutOfServer(await temporaryFolder(context), '1', {
+    begin: (set) => Object.assign(twice, { rest: () => [{ id: `end of ${set}`, bytes: Buffer.from('.') }] }),
+    ...{ classesOf: () => ['O'], settings: { tokens: 8 }, said: () => ['one is long'] },
+  });
+  const { ids, labels } = data.manifest.sets.train;
+  assert.deepEqual([[...ids].join(), [...labels].join()], ['a1,a2,b1,b2,c1,c2,end of train', '0,0,1,1,3,3,0']);
+  assert.deepEqual(
+    [data.manifest.classes, samples.settings, data.warnings.at(-1), others],
+    [['O'], { tokens: 8 }, 'one is long', {}],
+  );
+});
+
+test('rows are known by the rules of the cutter, the texts, their looks and the limit, and by labels that are numbers', async (context) => {
+  const cache = await temporaryFolder(context);
+  for (const [task, ...more] of [['textClassification'], ['textRegression', 'any numbers']]) {
+    const { data } = await cutOfServer(cache, 'looks', { key: 'rules' }, { task });
+    assert.equal(data.manifest.digest, digestOfJson(['rules', 'd', 'looks', 0.25, ...more]));
+  }
+});
+
+test('a cutter may look at the training texts that can be read, and is told by which rules to cut', async (context) => {
+  const seen: unknown[] = [];
+  const openCutter = async ({ some, labels, input, dataRules }: CutWishes) => {
+    for await (const bytes of some()) seen.push(String(bytes));
+    seen.push(labels, input, dataRules);
+    return null;
+  };
+  await cutOfServer(await temporaryFolder(context), '1', {}, { modality: { ...texts, openCutter }, dataRules: 3 });
+  assert.deepEqual(seen, ['a1 ', 'b1 ', 'c1 ', 'none', { tokens: 16 }, 3]);
+});
+
+test('slow cutting is told among the texts of all sets, and more questions are kept than prompts', async (context) => {
+  let now = 0;
+  context.mock.method(systemClock, 'monotonic', () => {
+    now += 1000;
+    return now;
+  });
+  const told: string[] = [];
+  const questionOf = (bytes: Uint8Array) => ({ text: String(bytes), tokens: [1] });
+  const { questions } = await cutOfServer(
+    await temporaryFolder(context),
+    '',
+    { questionOf },
+    { cutting: (how: string) => told.push(how) },
+  );
+  assert.deepEqual(
+    [told, questions?.map(({ text }) => text).join('')],
+    [['5 of 11 texts', '10 of 11 texts'], 'e f g h i j '],
+  );
 });

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
-import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rename, stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { digestFiles, digestFolder } from './digest-files.ts';
+import { digestFiles, digestFolder, digestUpTo } from './digest-files.ts';
 
 const contents = ['one', 'two', 'three'];
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
@@ -118,4 +118,49 @@ test('a file that changes between the look at it and its reading is not kept', a
   };
   const found = await digestFiles({ length: 1, at }, { source: 'a', cacheDirectory, now: later() });
   assert.deepEqual([[...found], await readdir(cacheDirectory).catch(() => [])], [[factsOf('and after')], []]);
+});
+
+test('a copy that was just made is not kept, however old it says it is', async (context) => {
+  const now = Date.now();
+  const { files, digested, cacheDirectory } = await begun(context);
+  for (const file of files) await utimes(file, 1, 1);
+  await digested(now);
+  assert.deepEqual(await readdir(cacheDirectory).catch(() => []), []);
+});
+
+test('files that have settled are kept beside one that has not', async (context) => {
+  const { files, digested, kept } = await begun(context);
+  const tomorrow = new Date(Date.now() + 86_400_000);
+  await utimes(files[1] as string, tomorrow, tomorrow);
+  for (const first of ['one', 'six']) {
+    await writeFile(files[0] as string, first);
+    await digested();
+    const bytes = await readFile(await kept());
+    assert.deepEqual(
+      [first, 'two', 'three'].map((text) => bytes.includes(sha256(text), 0, 'hex')),
+      [true, false, true],
+    );
+  }
+});
+
+test('data sets of one name keep their digests apart, and a command that writes nothing keeps none', async (context) => {
+  const { files, cacheDirectory } = await begun(context);
+  for (const [source, keepsDigests] of [
+    ['/a/set', true],
+    ['/b/set', undefined],
+    ['/c/set', false],
+  ] as const)
+    await digestFiles(files, { source, cacheDirectory, keepsDigests, now: later() });
+  assert.equal((await readdir(path.join(cacheDirectory, digestFolder))).length, 2);
+});
+
+test('too large a data set is not read, and its files look alike where they have one length and time', async (context) => {
+  const { files, cacheDirectory } = await begun(context);
+  for (const file of files) await utimes(file, 1, 1);
+  // Reading a folder would fail.
+  const all = [...files, path.dirname(cacheDirectory)];
+  const found = await digestUpTo(10, all, { source: 'a', cacheDirectory, now: later() });
+  assert.ok('looks' in found);
+  const [one, two, three] = found.looks;
+  assert.deepEqual([found.looks.length, one === two, one === three], [4, true, false]);
 });

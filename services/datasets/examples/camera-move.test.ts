@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { ffmpegProgram } from '@thaw/common/environment/ffmpeg-program.ts';
-import { cameraMove, type MoveName } from './camera-move.ts';
+import { cameraMove, drawFor, type MoveName } from './camera-move.ts';
 
 const frames = 5;
 const side = 32;
@@ -73,5 +74,29 @@ test('a window is a part of the shorter side, and moves by 0.4 to 0.8 of its wid
     assert.ok(first.width >= 0.34 * 360 && first.width <= 0.44 * 360, `${move}: ${first.width} pixels`);
     const speed = Math.abs((last.y - first.y) / first.width + ((last.angle - first.angle) * 180) / Math.PI / 70);
     assert.ok(speed >= 0.4 && speed <= 0.8, `${move}: ${speed}`);
+  }
+});
+
+test('random numbers follow from the words and from how many were drawn', () => {
+  const shareOf = (text: string): number => createHash('sha256').update(text).digest().readUInt32BE() / 2 ** 32;
+  const draw = drawFor('cat', 7);
+  assert.deepEqual([draw(0, 1), draw(2, 6)], [shareOf('cat/7/0'), 2 + 4 * shareOf('cat/7/1')]);
+});
+
+test('a window has its drawn size, tilt and place in the middle of the clip, and pans at its drawn speed', () => {
+  const footage = { ...ramp, width: 720, height: 400 };
+  const draw = drawFor(footage.name, 'pan-right', 0);
+  const [width, degrees, speed] = [400 * draw(0.34, 0.44), draw(-10, 10), draw(0.4, 0.8)];
+  // No move reaches further than 0.44 of the shorter side, which is 176 pixels.
+  const [x, y] = [draw(176, 720 - 176), draw(176, 400 - 176)];
+  for (const [frame, time] of [
+    [0, -0.5],
+    [2, 0],
+    [4, 0.5],
+    [9, 0.5],
+  ] as const) {
+    const expected = { width, x: x + time * speed * width, y, angle: (degrees * Math.PI) / 180 };
+    const rounded = (window: object) => Object.values(window).map((value) => value.toFixed(4));
+    assert.deepEqual(rounded(windowIn('pan-right', frame, footage)), rounded(expected));
   }
 });

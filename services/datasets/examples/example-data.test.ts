@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import path from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { exampleData } from './example-data.ts';
 import { fetchingNothing } from './testing/fetching-nothing.ts';
 
@@ -22,5 +23,18 @@ test('each example says what it fetches, for itself or for the example that it i
     ['dolls', 'scikit-image'],
   ] as const) {
     await assert.rejects(exampleData(name, 'x', place), { message: new RegExp(`^${from} .* for example:${madeOf}$`) });
+  }
+});
+
+test('an example that is there is not fetched, and a run of earlier rules finds its own', async (context) => {
+  const cacheDirectory = await temporaryFolder(context);
+  for (const [dataRules, version] of [
+    [3, 'v1'],
+    [undefined, 'v2'],
+  ] as const) {
+    const list = `examples/camera-moves-3-${version}/clips.csv`;
+    await writeFiles(cacheDirectory, { [list]: '' });
+    const found = await exampleData('camera-moves', 'x', { cacheDirectory, fetching: fetchingNothing, dataRules });
+    assert.equal(found, path.join(cacheDirectory, list));
   }
 });

@@ -95,3 +95,19 @@ test('a list has the box and the runs of every object, down the columns', () => 
     },
   ]);
 });
+
+test('the map of an object takes each of its places to where the scene shows it', () => {
+  const marked = square(24, [0, 0, 255]);
+  for (let row = 0; row < 12; row++) marked.pixels.set(square(12, [255, 0, 0]).pixels.subarray(0, 48), 4 * 24 * row);
+  for (let i = 0; i < 8; i++) {
+    const stream = keyedStream(1, 'example', 'marked', i);
+    const { picture, sources } = drawScene(
+      { ...parts, objects: new Map([['marked', [marked]]]), side: [0.5, 0.6] },
+      stream,
+    );
+    const { xx, xy, yx, yy, left, top } = sources.at(-1)?.map ?? assert.fail('found no object');
+    const redAt = (x: number, y: number) =>
+      picture.pixels[4 * (Math.floor(yx * x + yy * y + top) * size.width + Math.floor(xx * x + xy * y + left))];
+    assert.deepEqual([redAt(9, 9), redAt(15, 9), redAt(9, 15)], [255, 0, 0], 'the upper left quarter alone is red');
+  }
+});

@@ -107,3 +107,66 @@ test('each kind of labels has the columns, tars and writers that fit it', () => 
     ['folders csv doccano labelstudio', 'doccano conll labelstudio', ''],
   );
 });
+
+test('each kind of labels is read from all formats that can hold it, first from the one that says most', () => {
+  const [inTars, list] = ['tar shards', 'a list of samples'];
+  for (const [kind, ...titles] of [
+    ['classes', inTars, 'a folder for each class', list],
+    ['numbers', inTars, 'a folder for each class', list],
+    ['none', inTars, 'texts', list],
+    ['boxes', 'COCO', 'Pascal VOC', 'YOLO', 'LabelMe', 'masks as PNG', 'CVAT'],
+    ['points', 'COCO', 'YOLO'],
+    ['outlines', 'COCO', 'LabelMe', 'YOLO', 'CVAT'],
+    ['masks', 'COCO', 'masks as PNG', 'LabelMe', 'YOLO', 'Pascal VOC', 'CVAT'],
+  ] as const)
+    assert.deepEqual(
+      formats[kind].map(({ title }) => title),
+      titles,
+      kind,
+    );
+  assert.match(
+    formats.moments.map(({ title }) => title).join(),
+    /ActivityNet.*Label Studio.*BORIS.*a list with the columns/,
+  );
+});
+
+test('a writer of one file knows its ending, and one for texts alone says so', () => {
+  const told = (kind: keyof typeof formats) =>
+    writersOf(kind).map(
+      ({ name, extension = '', isForTexts }) => `${name}${extension}${isForTexts ? ' of texts' : ''}`,
+    );
+  assert.deepEqual(told('classes'), ['folders', 'csv.csv', 'doccano.jsonl of texts', 'labelstudio of texts']);
+  assert.deepEqual(told('entities'), ['doccano.jsonl', 'conll.conll', 'labelstudio']);
+});
+
+test('lists of names and of questions are found in a folder by any of their usual endings', async (context) => {
+  const named = (text: string, ...endings: readonly string[]) =>
+    Object.fromEntries(endings.map((one) => [`a.${one}`, text]));
+  for (const [task, files] of [
+    ['tokenClassification', named('Ada B-PER', 'bio', 'conll', 'conll2003', 'iob', 'iob2', 'tsv', 'txt')],
+    [
+      'questionAnswering',
+      {
+        ...named(JSON.stringify(lists.questionAnswering), 'json'),
+        'a.tsv': 'question\tcontext\tanswer\nWho?\tAda\tAda',
+      },
+    ],
+  ] as const) {
+    const samples = await listed(context, task, files);
+    assert.deepEqual(
+      samples.map(({ id }) => id.split(':')[0]),
+      Object.keys(files),
+    );
+  }
+});
+
+test('texts with names keep the sets that their lists are called after', async (context) => {
+  const samples = await listed(context, 'tokenClassification', {
+    'test.conll': 'Ada B-PER',
+    'train.conll': 'Bob B-PER',
+  });
+  assert.deepEqual(
+    samples.map(({ set }) => set),
+    ['test', 'train'],
+  );
+});

@@ -3,7 +3,7 @@ import { symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { isOfSystem, ListedPlace } from './listed-place.ts';
+import { isOfSystem, ListedPlace, listingBelow } from './listed-place.ts';
 
 async function namesIn(place: ListedPlace): Promise<string[][]> {
   const { files, folders } = await place.listing();
@@ -52,4 +52,16 @@ test('folders of file servers, archives and desktops are no data', () => {
     'lost+found',
   ];
   assert.deepEqual([...made, '#1', 'a.b'].filter(isOfSystem), made);
+});
+
+test('what lies below a folder is not what lies below others that are called like it', () => {
+  const paths = ['old/train/a', 'train/b', 'train/c/d', 'training/e'];
+  const { files, folders } = listingBelow({ files: paths, folders: ['train', ...paths] }, 'train');
+  assert.deepEqual(
+    [[...files], folders],
+    [
+      ['b', 'c/d'],
+      ['b', 'c/d'],
+    ],
+  );
 });

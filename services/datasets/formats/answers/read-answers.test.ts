@@ -18,6 +18,7 @@ test('what data sets write of one question is the same', () => {
     ['1', JSON.stringify({ question, context, answers: { text: ['London'], answer_start: [15] } })],
     ['1', JSON.stringify([{ question, context, answers: [{ text: ' London', answer_start: 14 }] }])],
     ['1', JSON.stringify({ question, context, answer: 'London', answer_start: 15 })],
+    ['1', JSON.stringify({ question, text: context, answer: 'London', answer_start: '15' })],
   ] as const) {
     const [found, ...others] = read(text);
     assert.deepEqual([found?.place, others.length, found?.misplaced], [place, 0, []], text);

@@ -35,7 +35,8 @@ async function named(
   const names = Array.from(samples, ({ regions }, i) => {
     const { boxes } = unpackRegions(regions as Uint8Array) as Extract<Regions, { kind: 'boxes' }>;
     const text = plainLines(texts[i] as string);
-    return boxes.map(({ label, edges: [start, , end] }) => `${samples.regionNames[label]} ${text.slice(start, end)}`);
+    const learned = boxes.filter(({ isIgnored }) => !isIgnored);
+    return learned.map(({ label, edges: [start, , end] }) => `${samples.regionNames[label]} ${text.slice(start, end)}`);
   });
   return {
     names,
@@ -269,6 +270,10 @@ test('a row without its word or its tag, and a name without a text or a class, a
     ['a.jsonl', '{"text": "a", "entities": [["", 1, "X"]]}', /found the entity \["",1,"X"\]/],
     ['a.jsonl', '{"text": "a", "label": "X"}', /found a text without entities/],
     ['a.jsonl', '{"tokens": ["a"]}', /found 1 tokens without a tag for each/],
+    ['a.jsonl', '{"tokens": ["a", "b"], "tags": ["O", 3]}', /found tags that are numbers/],
+    ['a.jsonl', '{"text": "a", "entities": [[0, 1, ["X", 7]]]}', /found the entity \[0,1,\["X",7\]\]/],
+    ['a.jsonl', '{"text": "a", "entities": [[[0], 1, "X"]]}', /found the entity \[\[0\],1,"X"\]/],
+    ['a.jsonl', 'Ada went', /a\.jsonl:1: found Ada, which is no sample/],
   ] as const)
     await assert.rejects(named(context, list, { file }), { code: 'DataInvalid', message });
 });
@@ -278,6 +283,7 @@ test('a list is known by what it holds, whatever it is called, and tells what wr
     [[{ text: ada, label: labels }], 'doccano'],
     [[{ data: { text: ada }, annotations: [{ result }] }], 'labelstudio'],
     ['Ada B-PER\nLovelace I-PER\nsaw O\nRome B-LOC', 'conll'],
+    ['[ O\nAda B-PER\nLovelace I-PER\nsaw O\nRome B-LOC', 'conll'],
   ] as const) {
     const found = await named(context, list, { file: 'a.txt' });
     assert.deepEqual([found.names, found.form], [[both], form]);
@@ -285,7 +291,7 @@ test('a list is known by what it holds, whatever it is called, and tells what wr
 });
 
 test('words with tags are told by two lines of them, or by a header', () => {
-  for (const text of ['-DOCSTART-\n# id 1\nAda B-PER\n \nsaw O', 'Word,Tag'])
+  for (const text of ['-DOCSTART-\n# id 1\nAda B-PER\n \nsaw O', 'Ada B-PER\nsaw O\nRome B-LOC\ncut of', 'Word,Tag'])
     assert.equal(beginsWithTags(text), true, text);
   for (const text of ['Ada B-PER', 'Ada B-PER\nsaw O\nIt rained.', 'text,tag'])
     assert.equal(beginsWithTags(text), false, text);
@@ -297,4 +303,9 @@ test('a blank stands between two words unless both are of a writing without any'
     tags: ['X', 'X', 'X', 'X', 'o', '0', '_', ''],
   };
   assert.deepEqual((await named(context, [tagged])).names, [['X 北京 IBM 京']]);
+});
+
+test('classes that differ by their case alone are warned of', async (context) => {
+  const { warnings } = await named(context, [{ tokens: ['Ada', 'Bob'], tags: ['B-PER', 'B-per'] }]);
+  assert.match(warnings.join(), /^"PER" and "per": classes that differ only in letter case/);
 });

@@ -8,6 +8,10 @@ test('an object is of a list of names where it has some or none, and no other la
   for (const [object, expected] of [
     [{ tokens: ['Ada'], tags: ['O'] }, true],
     [{ tokens: ['Ada'] }, false],
+    [{ words: ['Ada', 7], labels: ['O', 'O'] }, true],
+    [{ tokens: ['Ada', {}], tags: ['O', 'O'] }, false],
+    [{ text: 'Ada', labels: [[0, 3, 'PER']], annotations: 'none' }, true],
+    [{ text: 'Ada', annotations: [{ result: 'none' }] }, false],
     [{ text: 'Ada', entities: [[0, 3, 'PER']] }, true],
     [{ text: 'Ada', entities: [] }, true],
     [{ entities: [[0, 3, 'PER']] }, false],

@@ -16,6 +16,7 @@ test('a header tells rows from lines of words, and both from other tables', () =
     ['word\tlabel', 'lines'],
     ['word,count', null],
     ['text,id', null],
+    ['id,tag', null],
   ] as const)
     assert.equal(nameTableIn(`${header}\na\n\nb`), expected, header);
 });
@@ -39,4 +40,13 @@ test('tags may have blanks around them, and a text that is a number is a word', 
     { line: 2, words: ['7'], tags: ['O'] },
     { line: 3, words: ['in', 'Rome'], tags: ['O', 'B-LOC'] },
   ]);
+});
+
+test('words, tags and sentences are known by the names that data sets give their columns', () => {
+  for (const header of [
+    ...['words', 'token', 'tokens'].map((word) => `sentence;${word};tag`),
+    ...['tags', 'ner', 'ner_tag', 'ner_tags', 'label', 'labels'].map((tag) => `sentence;word;${tag}`),
+    ...['sentence_idx', 'Sentence No', 'sentence_number', 'sent_id'].map((sentence) => `${sentence};word;tag`),
+  ])
+    assert.deepEqual(read(header, '1;Ada;B-PER'), [{ line: 2, words: ['Ada'], tags: ['B-PER'] }], header);
 });

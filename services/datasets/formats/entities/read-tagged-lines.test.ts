@@ -13,6 +13,11 @@ for (const [what, text, ...sentences] of [
   ['the sign of comments as a word', '# one\n# O \n# two O', '2: #/O,#/O'],
   ['a tab before the tag alone', 'Ada NNP\tB-PER\nsaw VB\tO', '1: Ada/B-PER,saw/O'],
   ['words that count as numbers of words would', '1 O\n2 O', '1: 1/O,2/O'],
+  ['a single word that is a number', '1 CD O', '1: 1/O'],
+  ['numbers, and a part of speech that looks like a tag', '1 Ada O B-PER\n2 saw VB O', '1: Ada/B-PER,saw/O'],
+  ['tabs in some lines alone', 'Ada NNP\tB-PER\nsaw\tO\nRome B-LOC', '1: Ada/B-PER,saw/O,Rome/B-LOC'],
+  ['tabs below a start without any', '-DOCSTART-\nNew York\tB-LOC\nsleeps\tO', '2: New York/B-LOC,sleeps/O'],
+  ['a word like a comment within a sentence', 'No O\n# NUMBER', '1: No/O,#/NUMBER'],
 ] as const) {
   test(`words are read with ${what}`, () => assert.deepEqual([isTagged(text), read(text)], [true, sentences]));
 }
@@ -28,3 +33,5 @@ test('a line without a word, or with several as its tag, is refused by its first
     assert.throws(() => read(`saw\tO\n${line}`), { code: 'DataInvalid', message });
   }
 });
+
+test('a tag without a word begins no such list', () => assert.equal(isTagged('O\nAda B-PER'), false));

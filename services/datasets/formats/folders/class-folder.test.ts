@@ -231,3 +231,26 @@ test('five classes without samples are named with what they have, and only sampl
   for (const name of 'cdefg') await mkdir(path.join(root, name));
   await assert.rejects(listed(root), /found no picture in "b" \(1 \.tga\), "c", "d", "e", "f"; expected/);
 });
+
+test('folders that are taken as sets are named, with those that are not and what each leaves out', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'test/a/1.png': '', 'train/all/a/1.png': '', 'train/all/b/1.png': '' });
+  const warned = async () => (await listPlace(root, field, { of: pictures })).warnings;
+  const taken = 'the folders test, train/all are taken as sets';
+  assert.deepEqual(await warned(), [taken]);
+  await writeFiles(root, { 'old/1.png': '', 'test/a/2.tga': '' });
+  assert.deepEqual(await warned(), [
+    `${taken}, and old passed over`,
+    '1 of 2 files in test are left out, because Thaw does not read them: 1 .tga',
+  ]);
+});
+
+test('only the source of a job has sets beside its classes', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'cat/1.png': '', 'test/cat/2.png': '' });
+  const samples = await listed(root, 'spec.retention.source');
+  assert.deepEqual(
+    samples.map(({ label, set }) => `${label} ${set}`),
+    ['cat undefined', 'test undefined'],
+  );
+});

@@ -4,7 +4,7 @@ import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { nameWarnings } from './class-names.ts';
 import { fileKinds, passedOverWarnings } from './passed-over.ts';
-import { requireNoSets, setsAmong, setsBeside } from './set-folders.ts';
+import { requireNoSets, setNameWarnings, setsAmong, setsBeside } from './set-folders.ts';
 import { setNamed } from './set-words.ts';
 
 test('names that are hardly meant are said, three of each kind', () => {
@@ -39,7 +39,12 @@ test('what lies beside samples is said, but for what belongs there', () => {
   // Among texts a list may be what somebody counts on.
   assert.equal(warned(texts, ['a/page.html', 'a/desktop.ini']).length, 1);
   assert.match(warned(pictures, [], ['x.png'])[0] ?? '', /^1 picture lies in set itself, .*: x\.png$/);
-  assert.match(warned(pictures, [], ['x.png', 'y.png'])[0] ?? '', /^2 pictures lie in set itself/);
+  assert.match(warned(pictures, [], ['x.png', 'y.png'])[0] ?? '', /^2 pictures lie in set itself, .*: x\.png$/);
+  const notes = 'md json jsonl tsv xml yml yaml htm html log py ipynb'.split(' ').map((ending) => `a/notes.${ending}`);
+  assert.deepEqual(
+    [warned(pictures, [...notes, 'a/desktop.ini']), warned(texts, ['a/desktop.ini', 'a/Thumbs.db'])],
+    [[], []],
+  );
 });
 
 test('folders are sets by their names and what they hold, and a class may be called test', () => {
@@ -104,5 +109,12 @@ test('a set lies beside the classes where all its folders are among them', () =>
   const beside = (...ids: readonly string[]) =>
     [...setsBeside(['cat', 'test_images', 'val'], ['val/cat/1', ...ids])].join(' ');
   assert.equal(beside('test_images/cat/1'), 'test_images,test val,validation');
-  for (const id of ['test_images/bird/1', 'test_images/val/1']) assert.equal(beside(id), 'val,validation');
+  for (const id of ['test_images/bird/1', 'test_images/val/1', 'test_images/cat'])
+    assert.equal(beside(id), 'val,validation');
+});
+
+test('a class is warned of where it is called as a set, unless that is a train', () => {
+  const sets = ['testset', 'test-data', 'val image', 'val_imgs', 'TestPictures', 'validation_photos'];
+  const warned = [...sets, 'train', 'test_tube'].filter((name) => setNameWarnings([name]).length > 0);
+  assert.deepEqual(warned, sets);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LabelWriter, SuggestedSample } from '../label-writer.ts';
-import { boxTasks, nameTasks } from './write-tasks.ts';
+import { boxTasks, nameTasks, textClassTasks } from './write-tasks.ts';
 
 function written(writer: LabelWriter, sample: SuggestedSample) {
   const [tasks, config] = writer.write([sample], { model: 'pets', classes: ['cat & dog'] });
@@ -38,4 +38,19 @@ test('a name has its place, its text and its own score', () => {
     { id: '1', from_name: 'label', to_name: 'text', type: 'labels', value, score: 0.5 },
   ]);
   assert.match(config, /^<View><Text name="text" value="\$text"\/><Labels name="label" toName="text"><Label /);
+});
+
+test('the class of a text is a choice among all classes', () => {
+  const { tasks, config } = written(textClassTasks, {
+    name: 'a',
+    doubt: 0,
+    texts: ['Hi'],
+    label: { kind: 'classes', name: 'cat', score: 0.5 },
+  });
+  const result = [
+    { id: '1', from_name: 'label', to_name: 'text', type: 'choices', value: { choices: ['cat'] }, score: 0.5 },
+  ];
+  assert.deepEqual(tasks, [{ data: { text: 'Hi' }, predictions: [{ model_version: 'pets', score: 1, result }] }]);
+  const control = '<Choices name="label" toName="text"><Choice value="cat &amp; dog"/></Choices>';
+  assert.equal(config, `<View><Text name="text" value="$text"/>${control}</View>`);
 });

@@ -133,6 +133,8 @@ test('a listed name may lack its extension, where one file has it', async (conte
     ],
   );
   assert.deepEqual(samples.missing, ['in/b']);
+  const before = await readCsvList(path.join(folder, 'set.csv'), 'data', { of: pictures, mayMiss: true, dataRules: 3 });
+  assert.deepEqual(before.samples.missing, ['in/a', 'in/b', 'in/c.1']);
 });
 
 test('a CSV that is not there is refused', async (context) => {
@@ -340,6 +342,7 @@ test('only the source of a job is searched for groups, and told of the field for
   };
   const groupIn = async (field: string) => (await readBeside(context, files, {}, field)).samples.groupColumn;
   assert.deepEqual([await groupIn('spec.data.source'), await groupIn('DATA')], ['patient', undefined]);
+  assert.equal((await readBeside(context, files, { group: 'path' })).samples.groupColumn, undefined);
   await assert.rejects(readBeside(context, { 'set.csv': Buffer.from('path,label\né.png,cat', 'latin1') }, {}, 'DATA'), {
     message: /set\.csv:2: found letters that are not UTF-8; expected a CSV in UTF-8 \("CSV UTF-8" in Excel\)$/,
   });
@@ -366,7 +369,7 @@ test('rows between two quotation marks are one text by earlier rules', async (co
 test('a line is refused for several labels only where all are numbers, and is quoted without its blanks', async (context) => {
   for (const [line, message] of [
     [' a.mp4 1 3 ', /found "a\.mp4 1 3", a path with 2 labels;/],
-    [' run/a 60 0 ', /found "run\/a 60 0", as lists of folders with frames have it;/],
+    [' run/a 60 0 ', /found "run\/a 60 0", as lists of folders with frames have it; .* a\.mp4 run/],
     ['a.mp4 1 run', /found columns a\.mp4 1 run; expected a column "path"/],
   ] as const)
     await assert.rejects(listed(context, line, undefined, clips), { message });

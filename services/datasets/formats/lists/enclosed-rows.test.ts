@@ -61,3 +61,11 @@ test('between tabs rows need no known classes, but two columns; between commas a
   assert.deepEqual(rowsOf('text\n"Go\naway"', '\t').slice(1), [[2, 'Go\naway']]);
   assert.deepEqual(rowsOf('text,note\nHi,\n"Go,\naway",', ',').slice(2), [[3, 'Go,\naway', '']]);
 });
+
+test('a text stays one where a line of it is no row, or where its classes are known from nowhere else', () => {
+  assert.deepEqual(rowsOf('text\tlabel\n"Go\tx\nfar\naway"\ty', '\t').slice(1), [[2, 'Go\tx\nfar\naway', 'y']]);
+  assert.deepEqual(rowsOf('text,label\nHi,a\n"Go,b\naway",b', ',').slice(2), [[3, 'Go,b\naway', 'b']]);
+  const numbered = Array.from({ length: 1003 }, (_, i) => `${i},Hello`);
+  const last = rowsOf(['number,text', ...numbered, '1001,"Go', '1002,away"'].join('\n'), ',').at(-1);
+  assert.deepEqual(last, [1005, '1001', 'Go\n1002,away']);
+});

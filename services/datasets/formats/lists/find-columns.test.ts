@@ -70,6 +70,50 @@ const taken: readonly (readonly [
     { dataRules: 2 },
     { stretch: undefined },
   ],
+  [
+    'earlier rules know no groups and no warnings',
+    'path|label|group|subset\na|b|c|test',
+    { dataRules: 2 },
+    { likelyGroup: undefined, warnings: [] },
+  ],
+  ['an "ID" beside path and label is no id', 'path|label|ID', {}, { id: undefined }],
+  ['an "ID" beside another name of labels is the id', 'path|class|ID', {}, { id: 2 }],
+  ['a class goes before a score', 'path|score|rating|class', {}, { label: 3 }],
+  [
+    'other sets beside a "split" are not warned of',
+    'path|label|split|subset\na|b|test|test',
+    {},
+    { split: 2, warnings: [] },
+  ],
+  ['texts beside files are not warned of', `path|label|note|remark\na|b|${sentences}`, {}, { warnings: [] }],
+  ['texts beside videos are no pair', 'path|label|question|answer', {}, { path: 0, textPair: undefined }],
+  [
+    'a column with files goes before a pair',
+    'file|question|answer|label\na.txt|b|c|d',
+    ofTexts,
+    { path: 0, textPair: undefined },
+  ],
+  ['a "text" goes before a pair', 'question|answer|text|label', ofTexts, { path: 2, textPair: undefined }],
+  ['a "text" goes before files', 'file|text|label\na.txt|b|c', ofTexts, { path: 1, holdsSamples: true }],
+  ['a named text goes before a "text"', 'text|mine|label', { ...ofTexts, named: { text: 'mine' } }, { path: 1 }],
+  [
+    'a named text goes before the first of a pair',
+    'premise|hypothesis|mine|label',
+    { ...ofTexts, named: { text: 'mine', textPair: 'hypothesis' } },
+    { path: 2, textPair: 1 },
+  ],
+  [
+    'a pair of a list that is no job is not warned of',
+    'premise|hypothesis|label',
+    { ...ofTexts, field: 'DATA' },
+    { textPair: 1, warnings: [] },
+  ],
+  [
+    'named times go before usual ones',
+    'path|label|to|from|begin|stop',
+    { named: { start: 'from', end: 'to' } },
+    { stretch: { start: 3, end: 2, isCertain: true } },
+  ],
 ];
 
 for (const [what, table, wishes, found] of taken) {
@@ -114,6 +158,7 @@ test('a column that is missing or in doubt is refused with the remedy that helps
     [`label|${long}`, ofTexts, `columns label, ${long}; ${remedy('text')}`],
     [`${long}x`, {}, `columns ${long}x ${sample}; ${remedy('path')}`],
     ['A.MP4', {}, `columns A.MP4 ${sample}; ${remedy('path')}`],
+    ['a.mp4|run', {}, `columns a.mp4, run ${sample}; ${remedy('path')}`],
     [twenty.join('|'), {}, `columns ${twenty.join(', ')}; ${remedy('path')}`],
     ['path|lable', {}, 'columns path, lable; expected a column "label"; is "lable" meant?'],
     ['path', { field: 'DATA' }, 'columns path; expected a column "label"'],
@@ -127,4 +172,16 @@ test('a column that is missing or in doubt is refused with the remedy that helps
     ],
   ] as const)
     assert.throws(() => columnsOf(table, wishes), { code: 'DataInvalid', message: `a.csv: found ${message}` });
+});
+
+test('times and sets are known by the names that data sets give them', () => {
+  const times =
+    'start_timestamp|end_timestamp begin_time|stop_time segment_start|segment_end clip_start|clip_end begin|stop_timestamp';
+  for (const pair of times.split(' '))
+    assert.deepEqual(columnsOf(`path|label|${pair}`).stretch, { start: 2, end: 3, isCertain: false }, pair);
+  const warned = (name: string, value: string): string => columnsOf(`path|label|${name}\na|b|${value}`).warnings.join();
+  for (const name of ['start_ms', 'begin_frame', 'end_time_msec', 'stop_milliseconds'])
+    assert.match(warned(name, '1'), /cannot be read as stretches/, name);
+  for (const name of ['set', 'partition', 'usage', 'phase', 'fold'])
+    assert.match(warned(name, 'test'), /names sets/, name);
 });

@@ -73,3 +73,8 @@ test('a list or an object is told by three of its parts', () => {
   ] as const)
     assert.equal(structureText(value), expected);
 });
+
+test('an object of several lines may hold a list, and one that is cut off is told by its first line', () => {
+  assert.deepEqual([...objectsOf('{\n"a": [1]\n}', 'a')], [{ object: { a: [1] }, line: 1 }]);
+  assert.throws(() => [...objectsOf('[\n{"a":\n1', 'a')], { message: /^a:2: the file ends within an object/ });
+});

@@ -30,6 +30,8 @@ test('a file is found in another case, unless two may be meant', async (context)
   assert.deepEqual([find('Set/A.png'), find('set/a.PNG')], [at('Set/A.png'), at('Set/A.png')]);
   assert.deepEqual([find('Set/B.png'), find('Set/b.png'), find('Set/b.PNG')], [at('Set/B.png'), at('Set/b.png'), null]);
   assert.deepEqual([find('Set/c.png'), find('other/a.png')], [null, null]);
+  await writeFiles(folder, { 'Set/d.JPG': '' });
+  assert.equal(new FilesOnDisk(new Set(['.jpg'])).find(at('Set/D')), at('Set/d.JPG'));
 });
 
 test('errors of spreadsheets are no values, and words for a gap may be meant', () => {
@@ -40,6 +42,10 @@ test('errors of spreadsheets are no values, and words for a gap may be meant', (
   for (const text of ['nan', 'None', 'NULL', 'N/A'])
     assert.deepEqual([whyNoValue(text), isPossibleGap(text)], [null, true]);
   for (const text of ['#1', '##', 'cat', 'none', 'Err:5', '']) assert.equal(isPossibleGap(text), false, text);
+  for (const text of '#NA #YOK #HIÁNYZIK #PUUTTUU #PUUDUB #NENÍ_K_DISPOZICI'.split(' '))
+    assert.ok(whyNoValue(text), text);
+  for (const text of 'NAN -nan Null (null) nil undefined n/a N.A. n.a.'.split(' '))
+    assert.ok(isPossibleGap(text), text);
 });
 
 test('missing samples are left out up to the part that the job allows', () => {
@@ -138,6 +144,7 @@ test('a number is read in each notation that allows it', () => {
   ] as const) {
     assert.deepEqual(writtenNumber(text), { english, european, unit }, text);
   }
+  for (const unit of ['kr', 'kr.', 'Kč', 'Ft', 'Fr.', 'US$']) assert.equal(writtenNumber(`5 ${unit}`)?.unit, unit);
   for (const text of ['', ' ', 'many', '1,2,3', '1 2', '12 kg']) assert.equal(writtenNumber(text), null, text);
 });
 

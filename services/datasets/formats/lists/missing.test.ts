@@ -1,12 +1,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { allowing, isNothing, lackText, misplacedWarnings, missingText, requireNoGaps, wholeRows } from './missing.ts';
+import {
+  allowing,
+  isNothing,
+  lackText,
+  misplacedWarnings,
+  missingText,
+  missingWarnings,
+  requireNoGaps,
+  wholeRows,
+} from './missing.ts';
 
 const columns = { path: 0, label: 1, holdsSamples: false, warnings: [] };
 const gap = (line: number) => ({ id: `r${line}`, column: 'label', line });
 
 test('an empty row is nothing, except as a text of a list without labels', () => {
-  const row = { values: ['\u00A0', ''], line: 2 };
+  const row = { values: ['\u00A0', ' '], line: 2 };
   const kinds = [{}, { label: undefined }, { holdsSamples: true }, { label: undefined, holdsSamples: true }];
   assert.deepEqual(
     kinds.map((kind) => isNothing(row, { ...columns, ...kind })),
@@ -54,4 +63,10 @@ test('what is misplaced is counted among all of its kind, whether its sample sta
     const message = new RegExp(`^spec.data.source: ${found}; expected at most 1 % .*maxBadSamples=${limit}\``);
     assert.throws(() => misplacedWarnings(samples, { labels, missingMax: 0.01 }), { message });
   }
+});
+
+test('one sample that is left out is told as one, and three are all named', () => {
+  const warned = (...missing: string[]) => missingWarnings({ length: 7, missing, lacking: [] }).join();
+  assert.match(warned('a'), /1 is not there \(a\); it is left out$/);
+  assert.match(warned('a', 'b', 'c'), /3 are not there \(a, b, c\); they are left out$/);
 });

@@ -63,6 +63,7 @@ test('a well-formed CSV has the rows that csv-parse finds in it', () => {
 
 for (const [what, text, ...rows] of [
   ['inches', 'ham,5" pipe', ['ham', '5" pipe']],
+  ['inches between blanks', 'ham , 5" pipe ', ['ham', '5" pipe']],
   ['a quotation within a text', 'I said "hello, you",ham', ['I said "hello', 'you"', 'ham']],
   ['a quotation that begins a text', '"Well, no" was all,ham', ['"Well, no" was all', 'ham']],
   ['a quotation that is a text', '"Well, no" , ham', ['Well, no', 'ham']],

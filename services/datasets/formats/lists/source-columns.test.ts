@@ -4,7 +4,9 @@ import { test } from 'node:test';
 import { clips } from '@thaw/common/modalities/clips/clips.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { Listed } from '../../sample-list.ts';
+import type { ListColumns } from './column-names.ts';
 import { type CsvReading, readCsvList } from './csv-list.ts';
+import { withSources } from './source-columns.ts';
 
 const actions = ['run', 'jump', 'stand', 'turn'];
 
@@ -38,6 +40,9 @@ const found: readonly (readonly [what: string, ...list: Parameters<typeof listWi
   ['videos, of which some are not known', { Vorlage: (i) => (i % 9 ? `${mixed(i, 7)}.MP4` : '') }],
   ['athletes with one number each, which is no class', { athlete: (i) => `A${i % 4}` }, { labels: 'numbers' }],
   ['days', { date: (i) => `2026-03-${10 + Math.floor(i / 20)}` }],
+  ['numbered ones, of which many have one clip', { Halbzeit: (i) => (i < 80 ? i >> 1 : i) }],
+  ['five places for each class', { Ort: (i) => `O${i % 20}` }],
+  ['three athletes for each class', { athlete: (i) => `A${i % 12}` }],
 ];
 for (const [what, columns, how] of found) {
   test(`clips of one source are a group: ${what}`, async () => {
@@ -63,6 +68,9 @@ const others: typeof found = [
   ['two athletes and none', { athlete: (i) => ['A', 'B', ''][Math.floor(i / 54)] ?? '' }],
   ['an athlete for each class', { athlete: (i) => `A${i % 4}` }],
   ['another label', { rating: film }],
+  ['an athlete for each class, where classes are asked for', { athlete: (i) => `A${i % 4}` }, { labels: 'classes' }],
+  ['a kind of the class with a mistake', { detail: (i) => `kind ${i === 60 ? 1 : i % 12}` }],
+  ['a measure of which many values come once', { frames: (i) => (i < 80 ? i % 40 : i) }],
 ];
 for (const [what, columns, how] of others) {
   test(`no group is ${what}`, async () => {
@@ -103,4 +111,53 @@ test('places in no order are groups, unless the list has sets or a better column
   }
   const times = await listWith({ begin: (i) => i >> 3, end_frame: (i) => i >> 3 });
   assert.equal(times.samples.groupColumn, undefined);
+});
+
+test('of two columns the surer one is taken, then the finer one, unless enough known things hold it whole', async () => {
+  const every = (count: number) => (i: number) => `T${Math.floor(i / count)}`;
+  const player = (i: number): string => `P${mixed(i, 23)}`;
+  for (const [columns, expected] of [
+    [{ Teil: every(14), Durchgang: film }, 'Durchgang'],
+    [{ player, Teil: every(14) }, 'Teil'],
+    [{ Teil: every(32), player }, 'player'],
+    [{ session: film, athlete: every(42) }, 'session'],
+    [{ session: film, athlete: every(16) }, 'session'],
+  ] as const)
+    assert.equal((await listWith(columns)).samples.groupColumn, expected, Object.keys(columns).join());
+});
+
+/** Whether a column is taken for groups whose value changes with every fourth of 24 rows. `ofFile`: rows of one file. */
+function isGroup(name: string, changes: Partial<ListColumns>, ofFile = 1): boolean {
+  const rows = Array.from({ length: 24 }, (_, i) => ({
+    values: [`${Math.floor(i / ofFile)}.mp4`, `S${i >> 2}`],
+    line: i + 2,
+  }));
+  const columns = { path: 0, label: undefined, holdsSamples: false, warnings: [], ...changes };
+  return withSources(columns, { header: ['path', name], rows }, { of: clips, hasClasses: false }).likelyGroup === 1;
+}
+
+test('texts that stand in a list are grouped by known things alone', () => {
+  const things =
+    'patient subject person participant speaker session recording match game athlete player movie film'.split(' ');
+  const known = [
+    ...things,
+    ...things.map((thing) => `${thing}_id`),
+    'video_id',
+    'youtube_id',
+    'YTID',
+    'source_video',
+    'original_video',
+  ];
+  assert.deepEqual(
+    [...known, 'Durchgang'].filter((name) => isGroup(name, { holdsSamples: true })),
+    known,
+  );
+});
+
+test('the stretches of one file count as one sample of their source', () => {
+  const stretch = { start: 2, end: 3, isCertain: true };
+  assert.deepEqual(
+    [2, 4].map((ofFile) => isGroup('session', { stretch }, ofFile)),
+    [true, false],
+  );
 });
