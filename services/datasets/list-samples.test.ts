@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { classesIn } from '@thaw/common/data/regions.ts';
+import { clips } from '@thaw/common/modalities/clips/clips.ts';
 import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
@@ -12,11 +13,18 @@ type Lists = readonly [train: string, validation: string, test: string];
 
 const picture = await photograph({ width: 4, height: 4 });
 
-/** Lists the samples of three lists that are one set each, beside three pictures. */
+/** Lists the samples of three lists that are one set each, beside three pictures and three videos. */
 async function listed(context: TestContext, ending: string, [train, validation, test]: Lists, spec: Partial<DataSpec>) {
   const folder = await temporaryFolder(context);
   await writeFiles(folder, { [`a.${ending}`]: train, [`b.${ending}`]: validation, [`c.${ending}`]: test });
-  await writeFiles(folder, { '1.jpg': picture, '2.jpg': picture, '3.jpg': picture });
+  await writeFiles(folder, {
+    '1.jpg': picture,
+    '2.jpg': picture,
+    '3.jpg': picture,
+    '1.mp4': '',
+    '2.mp4': '',
+    '3.mp4': '',
+  });
   const split = {
     kind: 'explicit',
     train: `file:a.${ending}`,
@@ -93,22 +101,6 @@ test('the format that a job names does not matter for labels that stand in no co
   assert.equal(format, 'imageFolder');
 });
 
-test('sets keep the lines, the form and the column of groups of their lists', async (context) => {
-  const row = (i: number) => JSON.stringify({ path: `${i}.jpg`, label: `class ${i}`, group: 'farm' });
-  const { samples, areParts } = await listed(context, 'jsonl', [row(1), row(2), row(3)], { of: pictures });
-  assert.deepEqual(
-    [path.basename(samples.placeOf('class 2')), samples.labelForm, samples.groupColumn, areParts],
-    ['b.jsonl:1', 'doccano', 'group', undefined],
-  );
-});
-
-test('three large texts are parts, and the moments of three lists are counted together', async (context) => {
-  assert.equal((await listed(context, 'txt', ['One.', 'Two.', 'Three.'], { labels: 'none' })).areParts, true);
-  const list = (i: number) => `path,start,end,label,video_duration${`\n${i}.jpg,1,2,run,9`.repeat(i)}`;
-  const { samples } = await listed(context, 'csv', [list(1), list(2), list(3)], { of: pictures, labels: 'moments' });
-  assert.equal(samples.momentCount, 6);
-});
-
 test('conversations of three lists that have a group in common are known to be alike', async (context) => {
   const asked = (prompt: string) => JSON.stringify({ prompt, completion: 'Yes', group: 'one' });
   const both = `${asked('Is it?')}\n${asked('Was it?')}`;
@@ -116,4 +108,25 @@ test('conversations of three lists that have a group in common are known to be a
     labels: 'replies',
   });
   assert.match(samples.alike ?? '', /^of conversations that have a group/);
+});
+
+test('sets keep the lines, the form and the groups of their lists', async (context) => {
+  const list = (label: string) => `text,label,group\nHi,ham,1\nHo,${label},1`;
+  const { samples, areParts } = await listed(context, 'csv', [list('ham'), list('spam'), list('ham')], {});
+  assert.deepEqual(
+    [path.basename(samples.placeOf('spam')), samples.labelForm, samples.groupColumn, samples.alike, areParts],
+    ['b.csv:3', 'csv', 'group', 'of the column "group"', undefined],
+  );
+});
+
+test('the moments of all sets are counted together', async (context) => {
+  const list = (video: number) => `path,start,end,label,video_duration\n${video}.mp4,1,2,run,9\n${video}.mp4,3,4,run,9`;
+  const of = { ...clips, secondsOf: async () => null };
+  const { samples } = await listed(context, 'csv', [list(1), list(2), list(3)], { of, labels: 'moments' });
+  assert.deepEqual([samples.length, samples.momentCount], [3, 6]);
+});
+
+test('sets that are one text each are parts', async (context) => {
+  const text = 'A line of some words.\n\n'.repeat(20);
+  assert.equal((await listed(context, 'txt', [text, text, text], { labels: 'none' })).areParts, true);
 });
