@@ -47,6 +47,12 @@ test('a state is written again for every change but of reports and of events tha
   );
 });
 
+test('a state that gains a field has to be stored', () => {
+  const { state } = training(1);
+  const { phase: _, ...without } = state;
+  assert.equal(sameStored(without as typeof state, state), false);
+});
+
 test('reports are not stored, and everything else is', () => {
   const { state } = training(1);
   const { pending: _, ...stored } = state;

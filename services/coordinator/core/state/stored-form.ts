@@ -53,6 +53,6 @@ function planOf(stored: JobPlan): JobPlan {
  * eventSequence too.
  */
 export function sameStored(a: JobState, b: JobState): boolean {
-  const keys = Object.keys(a) as (keyof JobState)[];
+  const keys = Object.keys({ ...a, ...b }) as (keyof JobState)[];
   return keys.every((key) => key === 'pending' || key === 'outbox' || a[key] === b[key]);
 }
