@@ -214,5 +214,9 @@ it('says less of an epoch as the terminal narrows', () => {
     ],
   );
   assert.equal(textAt(20, 1, false), '2 90.0 %');
-  assert.equal(textAt(100, 0), '0:00 epoch 2 best train val 0.2000 90.0 % old task 87.5 % (-2.5 points)', 'figures of another epoch are left out');
+  assert.equal(
+    textAt(100, 0),
+    '0:00 epoch 2 best train val 0.2000 90.0 % old task 87.5 % (-2.5 points)',
+    'figures of another epoch are left out',
+  );
 });

@@ -42,6 +42,31 @@ test('classes of a bucket are listed over several pages, with the size of each s
   assert.match(warnings.join(), /^1 of 7 files in data are left out, .*: 1 \.tga$/);
 });
 
+test('folders of sets in a bucket are the sets, and what lies in no class of theirs is left out', async (context) => {
+  const inSets = ['test/cat/1.png', 'train/cat/2.png', 'train/dog/deep/3.png', 'val/dog/4.png'];
+  const names = ['notes/a.tga', 'spare/cat/5.png', 'train/6.png', 'train/7.png', 'train/cat/8.tga', ...inSets];
+  const objects = Object.fromEntries(names.map((name, i) => [name, 'x'.repeat(i)]));
+  const { lines, looked, warnings } = await listed(context, objects);
+  assert.deepEqual(lines, [
+    'test/cat/1.png cat test',
+    'train/cat/2.png cat train',
+    'train/dog/deep/3.png dog train',
+    'val/dog/4.png dog validation',
+  ]);
+  assert.deepEqual([[...looked.bytes], new Set(looked.looks).size], [[5, 6, 7, 8], 4]);
+  assert.deepEqual(warnings, [
+    'the folders test, train, val are taken as sets, and notes, spare passed over',
+    '1 of 5 files in data are left out, because Thaw does not read them: 1 .tga',
+    '2 pictures lie in train itself, in no folder of a class, and are left out, such as train/6.png',
+  ]);
+});
+
+test('sets of a bucket need one for training', async (context) => {
+  await assert.rejects(listed(context, { 'val/cat/1.png': '', 'test/cat/2.png': '' }), {
+    message: /which are sets and no classes; expected one of them as source, .* such as "s3:\/\/data\/test"/,
+  });
+});
+
 const tar = tarFile({ 'a.jpg': 'picture', 'a.cls': '1' });
 
 test('tars of a bucket lie in folders of sets, or one is named', async (context) => {
@@ -139,11 +164,11 @@ const refusals: readonly (readonly [what: string, Record<string, string>, Partia
     ],
     ['a bucket without folders', { '1.png': '' }, {}, 'DataInvalid', /found no folder with files; expected/],
     [
-      'folders that are sets',
+      'sets without classes',
       { 'train/1.png': '', 'test/1.png': '' },
       {},
       'DataInvalid',
-      /found the folders test, train, which are sets/,
+      /found no folder of a class in test, train; expected one folder per class/,
     ],
     [
       'a packed tar',

@@ -70,7 +70,10 @@ async function listNames(lists: AsyncIterable<TextList>, place: ListedPlace, wis
       samples.add(list, { line: one.line, text: plainLines(one.text) }, placed);
     }
   }
-  const unlabelled = `${plural(skipped, 'text')} that nobody has labelled, or that were skipped, are left out`;
+  const unlabelled =
+    skipped === 1
+      ? '1 text that nobody has labelled, or that was skipped, is left out'
+      : `${plural(skipped, 'text')} that nobody has labelled, or that were skipped, are left out`;
   const listed = samples.done();
   listed.labelForm = all[0]?.form;
   const ofClasses = nameWarnings({ placeOf: () => place.location }, listed.regionNames);

@@ -10,7 +10,7 @@ import { type Listed, SampleList } from '../../sample-list.ts';
 import { type FolderListing, isFileOf, listingBelow } from '../listed-place.ts';
 import type { SampleFormat } from '../sample-format.ts';
 import { fileKinds, passedOverWarnings } from './passed-over.ts';
-import { requireNoSets, setNameWarnings, setsAmong, setsBeside } from './set-folders.ts';
+import { requireNoSets, setNameWarnings, setsAmong, setsBeside, takenAsSets } from './set-folders.ts';
 import { folderWriter } from './write-folders.ts';
 
 export const classFolder: SampleFormat = {
@@ -108,10 +108,7 @@ function readSets(
   { folders, root, field, of, isAsBefore }: SetFolders,
 ): Listed {
   const samples = new SampleList(root);
-  const taken = [...sets.values()];
-  const left = folders.filter((folder) => !taken.some((one) => one.split('/')[0] === folder));
-  const passedOver = left.length > 0 ? `, and ${left.join(', ')} passed over` : '';
-  const warnings = [`the folders ${taken.join(', ')} are taken as sets${passedOver}`];
+  const warnings = [takenAsSets(sets, folders)];
   for (const [set, folder] of sets) {
     const place = { root: path.join(root, folder), field: `${field} (${folder})`, of, isAsBefore };
     const found = readClasses(listingBelow(listing, folder), place);

@@ -39,7 +39,10 @@ test('what lies beside samples is said, but for what belongs there', () => {
   // Among texts a list may be what somebody counts on.
   assert.equal(warned(texts, ['a/page.html', 'a/desktop.ini']).length, 1);
   assert.match(warned(pictures, [], ['x.png'])[0] ?? '', /^1 picture lies in set itself, .*: x\.png$/);
-  assert.match(warned(pictures, [], ['x.png', 'y.png'])[0] ?? '', /^2 pictures lie in set itself, .*: x\.png$/);
+  assert.match(
+    warned(pictures, [], ['x.png', 'y.png'])[0] ?? '',
+    /^2 pictures lie in set itself, .* are left out, such as x\.png$/,
+  );
   const notes = 'md json jsonl tsv xml yml yaml htm html log py ipynb'.split(' ').map((ending) => `a/notes.${ending}`);
   assert.deepEqual(
     [warned(pictures, [...notes, 'a/desktop.ini']), warned(texts, ['a/desktop.ini', 'a/Thumbs.db'])],

@@ -38,7 +38,8 @@ export function passedOverWarnings({ root, of, read, others, beside }: PassedOve
   }
   if (beside.length > 0) {
     const which = beside.length === 1 ? `1 ${of.noun} lies` : `${beside.length} ${of.noun}s lie`;
-    warnings.push(`${which} in ${name} itself, in no folder of a class, and is left out: ${beside[0]}`);
+    const left = beside.length === 1 ? 'is left out:' : 'are left out, such as';
+    warnings.push(`${which} in ${name} itself, in no folder of a class, and ${left} ${beside[0]}`);
   }
   return warnings;
 }

@@ -20,7 +20,10 @@ interface Place {
 export function requireNoSets(folders: readonly string[], ids: Column<string>, place: Place): void {
   const sets = setsAmong(folders, ids);
   if (!sets) return;
-  const paths = new Map([...sets].map(([set, folder]) => [set, `file:${path.join(place.root, folder)}`]));
+  const { root } = place;
+  const sourceOf = (folder: string) =>
+    root.startsWith('s3:') ? `${root}/${folder}` : `file:${path.join(root, folder)}`;
+  const paths = new Map([...sets].map(([set, folder]) => [set, sourceOf(folder)]));
   const found = `found the folders ${folders.join(', ')}, which are sets and no classes`;
   throw new ThawError('DataInvalid', `${place.field}: ${place.root}: ${found}; expected ${remedy(paths, place)}`);
 }
@@ -39,6 +42,13 @@ export function setsAmong(folders: readonly string[], ids: Column<string>): Read
   const areWords = folders.every((folder) => setNamed(folder)) || named.every((folder) => setNamed(folder));
   if (!areAlike && !areWords) return null;
   return new Map([...sets.keys()].map((set, i) => [set, inner[i]?.folder ?? '']));
+}
+
+/** Says which folders are the sets. `folders`: all that lie in the source. */
+export function takenAsSets(sets: ReadonlyMap<SplitName, string>, folders: readonly string[]): string {
+  const taken = [...sets.values()];
+  const left = folders.filter((folder) => !taken.some((one) => one.split('/')[0] === folder));
+  return `the folders ${taken.join(', ')} are taken as sets${left.length > 0 ? `, and ${left.join(', ')} passed over` : ''}`;
 }
 
 /**
