@@ -14,22 +14,30 @@ const train = { ids: ['a'], paths: ['a'], labels: [0], byteLengths: [1], content
 interface Opening extends Partial<Omit<StoreOptions, 'context'>> {
   readonly cache?: object;
   readonly sharedFolder?: string;
+  readonly seed?: number;
+}
+
+/** Opens a store in a cache folder that is not there yet, for a job that varies its samples. */
+async function opened(test: TestContext, { cache, sharedFolder, seed = 1, ...options }: Opening) {
+  const warnings: string[] = [];
+  const log = { info() {}, warn: (_: object, text: string) => warnings.push(text) } as unknown as StoreOptions['log'];
+  const job = { trainers: { cache }, data: { augment: [{ kind: 'flip' }] }, train: { seed } };
+  const context = { job, manifest: { sets: { train } }, sharedFolder } as unknown as StoreOptions['context'];
+  const usual = { memoryBytes: 1e6, diskBytes: 1e6, cacheDirectory: path.join(await temporaryFolder(test), 'cache') };
+  const store = openFeatureStore({ ...usual, ...options, context, log, counts: noFeatureCounts() });
+  store.retain([level]);
+  test.after(() => store.retain([]));
+  return { store, warnings };
 }
 
 /** Writes one row to a new store, and says which places have taken it. */
-async function placesOf(test: TestContext, { cache, sharedFolder, ...options }: Opening) {
-  const warnings: string[] = [];
-  const log = { info() {}, warn: (_: object, text: string) => warnings.push(text) } as unknown as StoreOptions['log'];
-  const job = { trainers: { cache }, data: { augment: [] }, train: { seed: 1 } };
-  const context = { job, manifest: { sets: { train } }, sharedFolder } as unknown as StoreOptions['context'];
-  const usual = { memoryBytes: 1e6, diskBytes: 1e6, cacheDirectory: await temporaryFolder(test) };
-  const store = openFeatureStore({ ...usual, ...options, context, log, counts: noFeatureCounts() });
-  store.retain([level]);
+async function placesOf(test: TestContext, opening: Opening) {
+  const { store, warnings } = await opened(test, opening);
   store.allot([{ level, refs: [ref] }]);
   store.write(level, [[ref, new Uint8Array(level.rowBytes)]]);
+  store.disk?.timed?.(level, 1);
   await store.shared?.publish();
   const has = { memory: store.inMemory(level, ref), disk: store.disk?.has(level, ref), shared: store.shared?.has(level, ref) }; // biome-ignore format: one object
-  store.retain([]);
   return { places: Object.entries(has).flatMap(([place, isThere]) => (isThere ? [place] : [])), warnings };
 }
 
@@ -47,7 +55,10 @@ for (const [what, opening, places] of budgets) {
 }
 
 test('rows that are shared on the disk of the cache are not written to it twice', async (context) => {
-  const found = await placesOf(context, { sharedFolder: await temporaryFolder(context) });
+  const [sharedFolder, cacheDirectory] = [await temporaryFolder(context), await temporaryFolder(context)];
+  const unasked = (): never => assert.fail('a folder is no bucket');
+  const bucket = { list: unasked, read: unasked, write: unasked };
+  const found = await placesOf(context, { sharedFolder, cacheDirectory, bucket });
   assert.deepEqual(found, { places: ['memory', 'shared'], warnings: [] });
 });
 
@@ -62,6 +73,33 @@ test('a shared folder that this machine lacks is said, and the job goes on', asy
   const sharedFolder = path.join(await temporaryFolder(context), 'gone');
   const warning = `features are not shared: ${sharedFolder} is not on this machine; the job goes on without`;
   assert.deepEqual(await placesOf(context, { sharedFolder }), { places: ['memory', 'disk'], warnings: [warning] });
+});
+
+test('a process without a way to the bucket shares nothing', async (context) => {
+  const { places, warnings } = await placesOf(context, { sharedFolder: 's3://bucket/features' });
+  assert.deepEqual([places, warnings.length], [['memory', 'disk'], 1]);
+});
+
+test('varied samples on disk are found by a job with the same seed, and believed by the same writer', async (context) => {
+  const cacheDirectory = await temporaryFolder(context);
+  await placesOf(context, { cacheDirectory, seed: 7, writer: 'this' });
+  for (const [seed, writer, expected] of [
+    [7, 'this', { has: true, hasUnproven: false }],
+    [7, 'other', { has: false, hasUnproven: true }],
+    [8, 'this', { has: false, hasUnproven: false }],
+  ] as const) {
+    const { disk } = (await opened(context, { cacheDirectory, seed, writer })).store;
+    assert.deepEqual({ has: disk?.has(level, ref), hasUnproven: disk?.hasUnproven(level, ref) }, expected);
+  }
+});
+
+test('trainers with one cache folder see the claims of each other, unless they use no disk', async (context) => {
+  const cacheDirectory = await temporaryFolder(context);
+  const open = async (diskBytes: number) => (await opened(context, { cacheDirectory, diskBytes })).store;
+  (await open(1e6)).claims?.claim(level, [ref], 600);
+  assert.equal((await open(1e6)).claims?.ofOthers(level)(ref), true);
+  const { folders, claims } = await open(0);
+  assert.deepEqual([folders, claims], [[], null]);
 });
 
 test('the cache takes a quarter of what is free, 10 GiB at most, and nothing where it has no folder', async (context) => {

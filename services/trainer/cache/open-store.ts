@@ -45,7 +45,8 @@ export function openFeatureStore(options: StoreOptions): FeatureStore {
   const opening = { keyOf, counts, log, now: () => new Date() };
   const shared = openShared(options, opening);
   const budgetBytes = Math.max(0, diskBudget(options) - otherBytes);
-  const isOneDisk = shared !== null && deviceOf(context.sharedFolder) === deviceOf(cacheDirectory);
+  const sharedDevice = shared && deviceOf(context.sharedFolder);
+  const isOneDisk = sharedDevice !== null && sharedDevice === deviceOf(cacheDirectory);
   // Two copies on one disk would serve nobody, so none is written; what the cache has is read all the same.
   const disk =
     budgetBytes > 0 ? diskRows({ ...opening, root, writer, budgetBytes: isOneDisk ? 0 : budgetBytes }) : null;
