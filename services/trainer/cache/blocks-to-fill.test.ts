@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
+import { blocksToFill } from './blocks-to-fill.ts';
 import { diskRows } from './disk/disk-rows.ts';
 import { rowClaims } from './disk/row-claims.ts';
 import { noFeatureCounts, samplesComputed } from './feature-counts.ts';
@@ -13,6 +14,7 @@ import { featureSource } from './feature-source.ts';
 import { featureStore } from './feature-store.ts';
 import type { Level, SampleRef } from './level.ts';
 import { memoryRows } from './memory-rows.ts';
+import { aMachine, early, indicesIn } from './testing/two-boundaries.ts';
 
 const blockSize = 4;
 const level: Level = { key: 'a'.repeat(64), name: 'byte', rowBytes: 4 };
@@ -115,3 +117,22 @@ test('a fill that is superseded gives up its claim', async (context) => {
   await assert.rejects(source.fill(first(16)), /superseded/);
   assert.deepEqual(await claimsIn(root), []);
 });
+
+// A claim holds for 30 s at first, and then four times as long as the last block took, but for 5 s at least.
+for (const [what, demanded, expected] of [
+  ['is claimed with the next one', first(10), ['0,1,2,3,4,5,6,7 for 30 s', '4,5,6,7,8,9 for 8 s', '8,9 for 5 s']],
+  ['that has no room on disk is not claimed', [], []],
+] as const) {
+  test(`a block ${what}`, async (context) => {
+    const { aTrainer: aTimedTrainer, clock } = await aMachine(context);
+    const { atEarly, store, claims } = aTimedTrainer();
+    const claimed: string[] = [];
+    claims.claim = (_, refs, seconds) => refs.length > 0 && claimed.push(`${indicesIn(refs)} for ${seconds} s`);
+    store.allot([{ level: early, refs: demanded }]);
+    const milliseconds = [2000, 1000];
+    for await (const _ of blocksToFill({ level: early, refs: first(10), spare: [] }, atEarly.options)) {
+      clock.milliseconds += milliseconds.shift() ?? 0;
+    }
+    assert.deepEqual(claimed, expected);
+  });
+}

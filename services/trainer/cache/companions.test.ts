@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
 import type { StageProgram } from '../engine/engine.ts';
-import { companionsOf } from './companions.ts';
+import { blocksOf, companionsOf } from './companions.ts';
 import type { SampleRef } from './level.ts';
 import { programSource } from './program-source.ts';
 import type { StoreFit } from './store-fit.ts';
@@ -85,4 +85,11 @@ test('a fill has room for the companions of its samples, and says only of a full
   };
   assert.deepEqual(await heldWith(3 * blockSize), []);
   assert.deepEqual(await heldWith(2 * blockSize), [2]);
+});
+
+test('the last block of a shard may be short, and companions are in the view of their sample', () => {
+  assert.deepEqual(blocksOf(Uint32Array.of(5, 3, 9), 2), [Uint32Array.of(5, 3), Uint32Array.of(9)]);
+  const { of } = companionsOf({ manifest, shards: [Uint32Array.of(1, 2, 3, 4, 9, 7)] }, blockSize);
+  const inView = (index: number): SampleRef => ({ set: 'train', index, view: 2 });
+  assert.deepEqual(of(inView(7)), [9, 7].map(inView));
 });

@@ -14,9 +14,14 @@ function aSource(budgetBytes: number) {
   const loaded: string[] = [];
   const told: string[] = [];
   const said: StoreFit[] = [];
+  const output = new Float32Array(blockSize);
   const program = {
     partition: { boundary: ['byte'], boundaryFloats: 1 },
-    features: (input: Uint8Array) => Float32Array.from(input),
+    // An engine may write each block over the one before.
+    features(input: Uint8Array) {
+      output.set(input);
+      return output;
+    },
   } as unknown as StageProgram;
   const counts = noFeatureCounts();
   const source = programSource({
@@ -43,7 +48,7 @@ test('what fits the store is computed once', async () => {
   const { source, counts, refs } = aSource(1000);
   await source.fill(refs(0, 1, 2, 3, 4, 5));
   await source.prepare(refs(5, 3, 0));
-  assert.equal(samplesComputed(counts), 5);
+  assert.deepEqual([samplesComputed(counts), counts.memoryHits], [5, 3]);
   const { features, present } = source.rows(refs(5, 3, 0), 4);
   assert.deepEqual([...features], [15, 0, 10, 0]);
   assert.deepEqual(present, [true, false, true]);
@@ -58,6 +63,12 @@ test('the last block of a fill takes samples that are asked for later, and no ot
   await source.prepare(refs(20, 22));
   assert.deepEqual(loaded.slice(3), ['22']);
   assert.deepEqual([...source.rows(refs(20, 22), 2).features], [30, 32]);
+});
+
+test('samples that are asked for later take only the room that is left', async () => {
+  const { source, refs, loaded } = aSource(12);
+  await source.fill(refs(0, 1), refs(20, 21, 22));
+  assert.deepEqual(loaded, ['0,1,20']);
 });
 
 test('what does not fit is computed again and reads the same', async () => {
@@ -106,6 +117,7 @@ test('a pass says with each block what comes after it, and with its last one wha
   await source.prepare(refs(1, 2, 4, 5, 6, 7, 8, 9, 10, 11), refs(12, 13, 14, 15, 16));
   assert.deepEqual(loaded, ['0', '1,2,4,5', '6,7,8,9', '10,11', '12,13,14,15']);
   assert.deepEqual(told, ['', '6,7,8,9,10,11', '10,11', '', '16']);
+  assert.deepEqual([...source.rows(refs(1, 6, 10), 3).features], [11, 16, 20]);
 });
 
 test('rows that were measured in one directive save time in every later one, save their first use', async () => {

@@ -12,7 +12,8 @@ it('trusts the vectors of another process once one of them was computed with the
   await keptVectors(folder, level).keep(new Map([[one, Float32Array.of(1, 2)]]).set(other, Float32Array.of(3, 4)));
 
   const alike = keptVectors(folder, level);
-  await alike.keep(new Map([[third, Float32Array.of(5, 6)]]));
+  // Its own vectors prove nothing, however often they are the same.
+  for (let time = 0; time < 2; time++) await alike.keep(new Map([[third, Float32Array.of(5, 6)]]));
   assert.deepEqual([alike.has(other), alike.has(third), alike.has(null)], [false, true, false]);
   await alike.keep(new Map([[one, Float32Array.of(1, 2)]]));
   assert.deepEqual([alike.has(other), await alike.read(other)], [true, Float32Array.of(3, 4)]);

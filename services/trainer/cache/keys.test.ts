@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { canonicalJson, digestOf } from '@thaw/common/data/digest.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
+import { numericsVersion } from '@thaw/common/job/result-facts.ts';
 import { blockAhead } from './block-ahead.ts';
 import { addComputed, noFeatureCounts, samplesComputed, takeCounts } from './feature-counts.ts';
 import type { InputBlock } from './input-level.ts';
@@ -27,13 +30,14 @@ test('without augmentation a sample has one key, wherever it lies and whatever i
   assert.equal(plainSampleKey('a'), keyOf(ref(0)));
 });
 
-test('with augmentation a training sample has a key for each view, name and seed, others keep theirs', () => {
+test('with augmentation a training sample has a key for each view, name, seed and augmentation, others keep theirs', () => {
   const augment = [{ kind: 'flip' }] as never;
   const keyOf = sampleKeys({ manifest, data: { augment }, seed: 1 });
   const plain = sampleKeys({ manifest, data: { augment: [] }, seed: 1 });
   const keys = [ref(0), ref(0, { view: 1 }), ref(2), ref(0, { set: 'validation' })].map(keyOf);
   const otherSeed = sampleKeys({ manifest, data: { augment }, seed: 2 })(ref(0));
-  assert.equal(new Set([...keys, otherSeed]).size, 5);
+  const otherWay = sampleKeys({ manifest, data: { augment: [{ kind: 'brightness' }] as never }, seed: 1 })(ref(0));
+  assert.equal(new Set([...keys, otherSeed, otherWay]).size, 6);
   assert.equal(keys[3], plain(ref(0, { set: 'validation' })));
 });
 
@@ -65,14 +69,33 @@ test('features are found again only where all that decides their bits is the sam
     prefixKey(facts, partition, () => 'trained'),
     prefixKey({ ...facts, engineClass: { ...facts.engineClass, threads: 2 } }, partition, digests('y')),
     prefixKey(facts, { ...partition, boundary: ['input', 'a'] }, digests('y')),
-    ...[{ kind: 'Conv2D' }, { config: { activation: 'relu' } }, { inputs: ['input'] }].map((change) => {
-      const graph = { layers: [{ ...layer('a'), ...change }] } as unknown as typeof facts.graph;
-      return prefixKey({ ...facts, graph }, partition, digests('y'));
-    }),
+    ...[{ kind: 'Conv2D' }, { config: { activation: 'relu' } }, { inputs: ['input'] }, { outputShape: [2] }].map(
+      (change) => {
+        const graph = { layers: [{ ...layer('a'), ...change }] } as unknown as typeof facts.graph;
+        return prefixKey({ ...facts, graph }, partition, digests('y'));
+      },
+    ),
   ];
-  assert.equal(new Set([key, ...others]).size, 11);
+  assert.equal(new Set([key, ...others]).size, 12);
   assert.notEqual(inputKey('r', { cpuFeatures: '' }), inputKey('s', { cpuFeatures: '' }));
   assert.notEqual(inputKey('r', { cpuFeatures: 'avx2' } as never), inputKey('r', { cpuFeatures: 'avx512' } as never));
+});
+
+test('keys of levels are digests that include the version of the numerics', () => {
+  const keyOf = (facts: object): string => digestOf(canonicalJson({ numericsVersion, ...facts })).slice(-64);
+  assert.equal(inputKey('r', { cpuFeatures: 'avx2' }), keyOf({ reader: 'r', cpuFeatures: 'avx2' }));
+  const facts = { preprocessing: { width: 3 }, engineClass: { engine: 'wasm' }, blockSize: 32, rules: '1' };
+  const found = prefixKey(
+    { ...facts, graph: { layers: [] } } as never,
+    { prefix: [], boundary: ['a'] } as never,
+    String,
+  );
+  assert.equal(found, keyOf({ ...facts, layers: [], boundary: ['a'] }));
+});
+
+test('a sample that the manifest only names has no key', () => {
+  const named = { sets: { train: set([undefined]) } } as unknown as typeof manifest;
+  assert.equal(sampleKeys({ manifest: named, data: { augment: [] }, seed: 1 })(ref(0)), null);
 });
 
 test('the digest of a weight is that of the value which it had when somebody first asked', () => {
@@ -81,10 +104,10 @@ test('the digest of a weight is that of the value which it had when somebody fir
     ['a', { shape: [2], data }],
     ['b', { shape: [2], data: Float32Array.of(1, 2) }],
   ]);
-  const digestOf = weightDigests(values);
-  const before = digestOf('a');
+  const ofWeight = weightDigests(values);
+  const before = ofWeight('a');
   data[0] = 5;
-  assert.deepEqual([digestOf('a'), digestOf('b'), digestOf('c')], [before, before, '']);
+  assert.deepEqual(['a', 'b', 'c'].map(ofWeight), [before, before, '']);
   assert.notEqual(weightDigests(new Map([['a', { shape: [2], data: Float32Array.of(1, 3) }]]))('a'), before);
 });
 
@@ -110,6 +133,16 @@ test('a block that was read ahead is taken once, and another one is read at once
   assert.equal((await ahead.take([ref(3)])).input[0], 4);
   assert.equal((await ahead.take([ref(2)])).input[0], 5);
   assert.deepEqual(read, ['1', '1', '2', '3', '2']);
+});
+
+test('a block that fails ahead of its use fails who takes it, and nobody who takes another view', async () => {
+  const block = { input: Uint8Array.of(1), present: [true] };
+  const ahead = blockAhead(async ([first]) => (first?.view === 0 ? assert.fail('unreadable') : block));
+  ahead.start([ref(1)]);
+  await turn();
+  await assert.rejects(ahead.take([ref(1)]), /unreadable/);
+  ahead.start([ref(1)]);
+  assert.equal(await ahead.take([ref(1, { view: 1 })]), block);
 });
 
 test('counts begin again from zero once they were taken', () => {

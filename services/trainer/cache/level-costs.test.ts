@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { asItIs, choiceText, proveLevel } from './disk/proof.ts';
-import { noFeatureCounts, takeCounts } from './feature-counts.ts';
+import { noFeatureCounts, takeCounts, takeSavings } from './feature-counts.ts';
 import type { DiskRows, FeatureStore } from './feature-store.ts';
 import type { Level } from './level.ts';
 import { type CostsByLevel, costsOf, type LevelCosts, savingsOf } from './level-costs.ts';
@@ -33,6 +33,18 @@ test('a level does not pay for the reading of another', () => {
   Object.assign(costsOf(costs, level), { fromInput: second, served: 2 });
   Object.assign(costsOf(costs, { key: 'b' }), { served: 1, readSeconds: 100 });
   assert.deepEqual(savingsOf(costs), { samples: 3, seconds: 2 });
+});
+
+test('savings are told once, and an estimate that falls takes nothing back', () => {
+  const counts = noFeatureCounts();
+  const after = (changes: Partial<LevelCosts>): number[] => {
+    Object.assign(costsOf(counts.costs, level), changes);
+    const { samples, seconds } = takeSavings(counts);
+    return [samples, seconds];
+  };
+  assert.deepEqual(after({ fromInput: second, served: 10, readSeconds: 1 }), [10, 9]);
+  assert.deepEqual(after({ filled: 4 }), [0, 0]);
+  assert.deepEqual(after({ served: 20, readSeconds: 2 }), [6, 5]);
 });
 
 test('the proof of a level that lies on disk measures what computing its rows takes, and says what is chosen', async () => {

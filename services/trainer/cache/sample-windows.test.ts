@@ -99,3 +99,13 @@ test('a sample is absent where none of its own windows can be read', () => {
   const { present } = featuresOfWindows({ rows } as FeatureSource, windows).rows([0, 2, 1].map(sample), 3);
   assert.deepEqual(present, [true, false, true]);
 });
+
+test('windows are of the set and the view of their sample, and each set has its own files', () => {
+  const validation = { ...train, paths: ['b.mp4', 'c.mp4', 'c.mp4'] };
+  const { of } = windowsIn({ sets: { train, validation, test: none } }, { seconds: 2, count: 1, settings: {} });
+  const samples: SampleRef[] = [
+    { ...sample(1), view: 3 },
+    { ...sample(1), set: 'validation' },
+  ];
+  assert.deepEqual(samples.flatMap(of).map(refKey), ['train/0/3/2', 'validation/1/0/2']);
+});

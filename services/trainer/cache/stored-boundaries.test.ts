@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { featureSource } from './feature-source.ts';
 import type { StoreFit } from './store-fit.ts';
-import { aMachine, early, inFours, refs } from './testing/two-boundaries.ts';
+import { aMachine, early, inFours, late, refs } from './testing/two-boundaries.ts';
 
 test('a row is computed from the deepest boundary that is held, and a pass keeps what it comes by', async (context) => {
   const { atEarly, atLate, loaded, counts } = (await aMachine(context)).aTrainer({ bad: 1 });
@@ -67,4 +70,107 @@ test('samples that do not fit are said to be pixels, and are decoded into their 
   assert.deepEqual(await atPixels.epoch(3, 1, 2, 0), [13, 11, 12, 10]);
   assert.deepEqual(loaded, ['0,1', '3,2']);
   assert.deepEqual(said, [{ what: 'pixels', held: 2, wanted: 3, heldBytes: 2, wantedBytes: 3, disk: 'none' }]);
+});
+
+const ten = [...Array(10).keys()];
+const superseded = async (): Promise<void> => assert.fail('superseded');
+
+for (const stage of ['atEarly', 'atPixels'] as const) {
+  test(`a fill ${stage} names with each block the samples after it`, async (context) => {
+    const trainer = (await aMachine(context)).aTrainer();
+    await trainer[stage].fill(...ten);
+    assert.deepEqual(trainer.announced, ['4,5,6,7,8,9', '8,9', '']);
+  });
+
+  test(`a fill ${stage} that is superseded ends after its block, and has published that`, async (context) => {
+    const sharedRoot = await temporaryFolder(context);
+    const trainer = (await aMachine(context)).aTrainer({ sharedRoot, checkpoint: superseded });
+    await assert.rejects(trainer[stage].fill(...ten), /superseded/);
+    assert.deepEqual([trainer.board.get('done'), trainer.board.get('total')], [4, 10]);
+    assert.ok(Number(trainer.store.shared?.bytesWritten) > 0);
+  });
+}
+
+test('a fill waits after each block until the shared place keeps pace', async (context) => {
+  const { atEarly, store, board } = (await aMachine(context)).aTrainer({ sharedRoot: await temporaryFolder(context) });
+  const doneAt: number[] = [];
+  context.mock.method(store.shared ?? assert.fail(), 'keepPace', async () => {
+    await turn();
+    await turn();
+    doneAt.push(board.get('done'));
+  });
+  await atEarly.fill(...ten);
+  assert.deepEqual(doneAt, [4, 8, 10]);
+});
+
+test('shared rows are copied to memory by a fill, which shows that as its progress', async (context) => {
+  const { aTrainer } = await aMachine(context);
+  const apart = { diskBytes: 0, sharedRoot: await temporaryFolder(context) };
+  await aTrainer(apart).atEarly.fill(...ten);
+  const { atEarly, board, store, loaded } = aTrainer(apart);
+  await atEarly.fill(...ten);
+  assert.deepEqual([loaded, store.memoryBytes], [['0,1,2,3'], 10 * early.rowBytes]);
+  assert.deepEqual([board.get('done'), board.get('total'), board.get('ticks')], [10, 10, 1]);
+});
+
+for (const [where, circumstances, expected] of [
+  ['memory and disk', { memoryBytes: 8 }, { memoryHits: 2, diskHits: 3, misses: 0 }],
+  ['memory alone', { memoryBytes: 8, diskBytes: 0 }, { memoryHits: 2, diskHits: 0, misses: 3 }],
+  [
+    'no room, and companions',
+    { memoryBytes: 0, diskBytes: 0, companions: inFours },
+    { memoryHits: 0, diskHits: 0, misses: 5 },
+  ],
+] as const) {
+  test(`with ${where} each row that is asked for counts once, by where it was`, async (context) => {
+    const { atEarly, counts } = (await aMachine(context)).aTrainer(circumstances);
+    assert.deepEqual(await atEarly.epoch(0, 1, 2, 3, 4), [20, 22, 24, 26, 28]);
+    const { memoryHits, diskHits, misses } = counts;
+    assert.deepEqual({ memoryHits, diskHits, misses }, expected);
+  });
+}
+
+test('a row that a step computes is kept where there is room, and is no miss then', async (context) => {
+  const { atEarly, store, loaded, counts } = (await aMachine(context)).aTrainer();
+  store.allot([{ level: early, refs: refs(0, 1) }]);
+  for (let step = 0; step < 2; step++) await atEarly.source.prepare(refs(0, 1));
+  assert.deepEqual([loaded, counts.memoryHits, counts.misses], [['0,1'], 2, 0]);
+});
+
+test('companions that are held already do not count as filled again', async (context) => {
+  const { atEarly, counts } = (await aMachine(context)).aTrainer();
+  await atEarly.fill(0, 1);
+  await featureSource({ ...atEarly.options, companions: inFours }).fill(refs(2));
+  assert.equal(counts.costs.get(early.key)?.filled, 4);
+});
+
+test('reading and computing are timed apart, and a row from a boundary costs the way to that too', async (context) => {
+  const { aTrainer, clock } = await aMachine(context);
+  const { atEarly, atLate, disk, counts } = aTrainer({ memoryBytes: 0, writer: 'this' });
+  const { read } = disk;
+  disk.read = (level, wanted) => {
+    clock.milliseconds += 1000;
+    return read(level, wanted);
+  };
+  await atEarly.fill(0, 1, 2, 3);
+  await atEarly.source.prepare(refs(0, 1, 2));
+  await atLate.fill(0, 1);
+  const never = { seconds: 0, rows: 0 };
+  assert.deepEqual(Object.fromEntries(counts.costs), {
+    [early.key]: { fromInput: { seconds: 8, rows: 4 }, fromHeld: never, readSeconds: 1, served: 3, filled: 4 },
+    [late.key]: { fromInput: never, fromHeld: { seconds: 1, rows: 2 }, readSeconds: 0, served: 0, filled: 2 },
+  });
+  const next = aTrainer({ writer: 'this' });
+  assert.deepEqual(next.counts.costs.get(late.key)?.fromInput, { seconds: 8 / 4 + 1 / 2, rows: 1 });
+});
+
+test('a store that is full says whether its disk is used or was left', async (context) => {
+  const { aTrainer } = await aMachine(context);
+  const said: string[] = [];
+  for (const isLeft of [false, true]) {
+    const { atEarly, disk } = aTrainer({ memoryBytes: 4, diskBytes: 1, onFull: (fit) => said.push(fit.disk) });
+    if (isLeft) disk.leave(early);
+    await atEarly.fill(0, 1);
+  }
+  assert.deepEqual(said, ['used', 'left']);
 });

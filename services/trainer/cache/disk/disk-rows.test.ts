@@ -4,6 +4,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { filesOpenIn } from '../../testing/files-open-in.ts';
 import { noFeatureCounts } from '../feature-counts.ts';
 import type { Entry, Level, SampleRef } from '../level.ts';
 import { diskRows } from './disk-rows.ts';
@@ -13,6 +14,8 @@ import { markUsed, storedLevels } from './pack-folder.ts';
 const rowBytes = 64;
 const aLevel = (digit: string): Level => ({ key: digit.repeat(64), name: `level ${digit}`, rowBytes });
 const level = aLevel('a');
+/** The index of a sample that has no key. */
+const onlyNamed = 99;
 const refs = (...indices: number[]): SampleRef[] => indices.map((index) => ({ set: 'train', index, view: 0 }));
 const rowOf = ({ index }: SampleRef): Uint8Array => new Uint8Array(rowBytes).fill(index + 1);
 const entries = (...indices: number[]): Entry[] => refs(...indices).map((ref) => [ref, rowOf(ref)]);
@@ -22,7 +25,8 @@ function opened(root: string, { budgetBytes = 1e6, content = 'content', writer =
   const warnings: string[] = [];
   const log = { warn: (_: object, text: string) => warnings.push(text), info: () => {} } as unknown as Logger;
   const counts = noFeatureCounts();
-  const keyOf = ({ index }: SampleRef): string => Buffer.from(`${content} ${index}`.padEnd(16)).toString('hex');
+  const keyOf = ({ index }: SampleRef): string | null =>
+    index === onlyNamed ? null : Buffer.from(`${content} ${index}`.padEnd(16)).toString('hex');
   const rows = diskRows({ root, budgetBytes, keyOf, writer, counts, log, now: () => new Date(5000) });
   rows.retain([level]);
   return { rows, counts, warnings };
@@ -282,4 +286,59 @@ test('the note of a writer stays within the budget', async (context) => {
   rows.append(level, entries(0));
   rows.timed?.(level, 2);
   assert.ok(rows.has(level, refs(0)[0] as SampleRef) && (await bytesUnder(root)) <= budgetBytes);
+});
+
+test('a sample without a key gets no room, and is not written', async (context) => {
+  const { rows, warnings } = opened(await temporaryFolder(context));
+  rows.allot([{ level, refs: refs(onlyNamed) }]);
+  assert.equal(rows.roomFor(level), 0);
+  rows.allot([{ level, refs: refs(onlyNamed, 0, 1) }]);
+  rows.append(level, entries(onlyNamed, 0));
+  assert.deepEqual([rows.bytesWritten, warnings], [packBlockBytes(1, rowBytes), []]);
+});
+
+test('without a budget the folder is read, and nothing in it is removed or written', async (context) => {
+  const { root } = await filled(context, 0);
+  markUsed(root, aLevel('b'), new Date(1000));
+  const before = storedLevels(root);
+  const { rows, warnings } = opened(root, { budgetBytes: 0 });
+  rows.allot([{ level, refs: refs(0, 1) }]);
+  rows.append(level, entries(1));
+  assert.deepEqual([(await rows.read(level, refs(0)))[0]?.[0], storedLevels(root), warnings], [1, before, []]);
+});
+
+test('the budget goes to levels in their order, and a level that is not named again loses its share', async (context) => {
+  const other = aLevel('b');
+  const budgetBytes = packHeaderBytes + 5 * packBlockBytes(1, rowBytes);
+  const { rows } = opened(await temporaryFolder(context), { budgetBytes });
+  const roomAfter = (...levels: Level[]): number[] => {
+    rows.allot(levels.map((one) => ({ level: one, refs: refs(0, 1, 2) })));
+    return [rows.roomFor(level), rows.roomFor(other)];
+  };
+  assert.deepEqual(roomAfter(level, other), [3, 2]);
+  assert.deepEqual(roomAfter(other, level), [2, 3]);
+  assert.deepEqual(roomAfter(level), [3, 0]);
+});
+
+test('a level that is dropped has its files closed, and counts as used when it is taken up again', async (context) => {
+  const { root, rows } = await filled(context, 0);
+  rows.retain([]);
+  assert.deepEqual(await filesOpenIn(root), []);
+  markUsed(root, level, new Date(1000));
+  rows.retain([level]);
+  assert.deepEqual([(await rows.read(level, refs(0)))[0]?.[0], storedLevels(root)[0]?.usedAt], [1, 5000]);
+});
+
+test('a writer vouches for its own rows alone, where a slow disk reads them faster than they took', async (context) => {
+  const { root } = await filled(context, 0);
+  const { rows, warnings } = opened(root, { writer: 'this' });
+  const believedAfter = (readings: number): boolean[] => {
+    rows.timed?.(level, (readings * rowBytes) / 100e6);
+    const next = opened(root, { writer: 'this' }).rows;
+    return refs(0, 1).map((ref) => next.has(level, ref));
+  };
+  assert.deepEqual(believedAfter(2), [false, false]);
+  rows.allot([{ level, refs: refs(1) }]);
+  rows.append(level, entries(1));
+  assert.deepEqual([believedAfter(0.99), believedAfter(1), warnings], [[false, false], [false, true], []]);
 });

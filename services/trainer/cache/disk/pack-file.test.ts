@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import { indexPack, packBlock, packHeader } from './pack-file.ts';
+import { indexPack, packBlock, packHeader, packRowsIn } from './pack-file.ts';
 
 const kind = { levelKey: 'ab'.repeat(32), rowBytes: 2 };
 const sample = 'cd'.repeat(16);
@@ -18,14 +18,13 @@ const entry = Buffer.concat([Buffer.from(sample, 'hex'), checksum]);
 const indexOf = (magic: string, count: number): Buffer =>
   withChecksum(Buffer.from(magic), word(count), Buffer.alloc(count * entry.length, entry));
 
-function indexed(magic: string, count: number) {
-  const pack = Buffer.concat([header, indexOf(magic, count), Buffer.alloc(count * row.length, row)]);
-  return indexPack(
-    (position, length) => pack.subarray(position, position + length),
-    { from: 0, to: pack.length },
-    kind,
-  );
+function indexedFrom(from: number, ...parts: Buffer[]) {
+  const pack = Buffer.concat(parts);
+  return indexPack((position, length) => pack.subarray(position, position + length), { from, to: pack.length }, kind);
 }
+
+const indexed = (magic: string, count: number) =>
+  indexedFrom(0, header, indexOf(magic, count), Buffer.alloc(count * row.length, row));
 
 test('packs are written and read in the format that caches of earlier runs have', () => {
   assert.deepEqual([packHeader(kind), packBlock(header.length, [{ sample, row }]).index], [header, indexOf('BLCK', 1)]);
@@ -38,5 +37,33 @@ test('a block has its magic and 1 to 4096 rows, whatever its checksum says', () 
   assert.deepEqual(
     [indexed('BLOK', 1), indexed('BLCK', 0), indexed('BLCK', 4096), indexed('BLCK', 4097)].map(({ damage }) => damage),
     [refused, refused, null, refused],
+  );
+});
+
+const block = Buffer.concat([indexOf('BLCK', 1), row]);
+const nothing = { places: new Map(), damage: null, unfinished: false };
+const cutOff = { ...nothing, end: 122, damage: 'the block at byte 122 is not whole' };
+
+for (const [what, from, parts, expected] of [
+  ['is just being made', 0, [], { ...nothing, end: 0 }],
+  ['has not grown', 122, [header, block], { ...nothing, end: 122 }],
+  [
+    'has grown',
+    122,
+    [header, block, block],
+    { ...nothing, places: new Map([[sample, { offset: 178, checksum }]]), end: 180 },
+  ],
+  ['has room for its next block', 122, [header, block, Buffer.alloc(58)], { ...cutOff, unfinished: true }],
+  ['lacks its last byte', 122, [header, block, block.subarray(0, -1)], cutOff],
+] as const) {
+  test(`a pack that ${what} says where reading goes on`, () => {
+    assert.deepEqual(indexedFrom(from, ...parts), expected);
+  });
+}
+
+test('a block has 24 bytes of its own, and 32 beside each row', () => {
+  assert.deepEqual(
+    [0, 57, 58, 91, 92].map((bytes) => packRowsIn(bytes, 2)),
+    [0, 0, 1, 1, 2],
   );
 });

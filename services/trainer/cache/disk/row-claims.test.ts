@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
+import { readdir, readFile, rm } from 'node:fs/promises';
+import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { aMachine, early, late, refs } from '../testing/two-boundaries.ts';
 import { levelDirectory } from './pack-folder.ts';
 
@@ -43,4 +45,19 @@ test('a level that somebody prunes costs one claim', async (context) => {
   claims.claim(early, refs(1), 30);
   claims.claim(early, refs(2), 30);
   assert.deepEqual(claimed(), [2]);
+});
+
+test('claims and packs are named by their process, and looking for claims removes no other file', async (context) => {
+  const { aTrainer, root } = await aMachine(context);
+  const { atEarly, claims } = aTrainer();
+  const folder = levelDirectory(root, early);
+  await atEarly.fill(0);
+  claims.claim(early, refs(1), 30);
+  // No process has so high a number.
+  await writeFiles(folder, { '2147483647-ended.pack': '' });
+  claims.ofOthers(early);
+  const names = (await readdir(folder)).map((name) => name.replace(new RegExp(`^${process.pid}-[0-9a-f]{16}`), 'own'));
+  assert.deepEqual(names.sort(), ['2147483647-ended.pack', 'level.json', 'own.claim', 'own.pack']);
+  const about = JSON.parse(await readFile(path.join(folder, 'level.json'), 'utf8'));
+  assert.deepEqual(about, { version: 1, name: 'early', rowBytes: 4 });
 });

@@ -26,3 +26,13 @@ test('each row is found where it was said first, until it or its file is gone', 
   places.deleteFile('b');
   assert.equal(places.has('sample 3'), false);
 });
+
+test('rows keep their places while many files are added', () => {
+  const places = rowPlaces();
+  const numbers = [...Array(9).keys()];
+  for (const number of numbers) places.add(`file ${number}`, somePlaces(0, number));
+  for (const number of numbers) {
+    const sample = `sample ${number}`;
+    assert.deepEqual(places.get(sample), { file: `file ${number}`, ...somePlaces(0, number).get(sample) });
+  }
+});

@@ -125,3 +125,58 @@ test('a trainer that has left a level on disk does not wait for rows that others
   aTrainer().claims.claim(early, refs(0), 30);
   assert.deepEqual(await chosen(atEarly.options, [0, 1]), { blocks: ['0,1'], total: 2 });
 });
+
+test('rows with other bits that are stored during a fill are computed after all, block by block', async (context) => {
+  const { aTrainer } = await aMachine(context);
+  const { atEarly } = aTrainer();
+  const all = [0, 1, 2, 3, 4, 5];
+  await aTrainer({ drift: () => 0.125 }).atEarly.fill(...all);
+  assert.deepEqual(await chosen(atEarly.options, all), { blocks: ['0,1,2,3', '4,5'], total: 6 });
+});
+
+test('the store gives out no row that is not proved', async (context) => {
+  const { aTrainer } = await aMachine(context);
+  await aTrainer().atEarly.fill(0);
+  assert.deepEqual(await aTrainer().store.read(early, refs(0)), [undefined]);
+});
+
+test('what others have stored since the last fill is found, on the way too, and each choice is told', async (context) => {
+  const { aTrainer } = await aMachine(context);
+  const told: string[] = [];
+  const { atLate, loaded } = aTrainer({ onChoice: ({ level }) => told.push(level) });
+  await atLate.fill(9);
+  await aTrainer().atLate.fill(0, 1, 2, 3, 4);
+  await atLate.fill(9, 0, 1, 2, 3, 4);
+  assert.deepEqual({ told, loaded }, { told: ['late', 'early'], loaded: ['9', '0,1,2,3'] });
+});
+
+test('a boundary on the way is not proved by a block of which it lacks rows', async (context) => {
+  const { aTrainer } = await aMachine(context);
+  const other = aTrainer();
+  await other.atEarly.fill(0, 1);
+  other.disk.leave(early);
+  await other.atLate.fill(0, 1, 2, 3);
+  const { atLate, counts } = aTrainer();
+  await atLate.fill(0, 1, 2, 3);
+  assert.deepEqual(counts.choices, [{ level: 'late', ...read }]);
+});
+
+test('other bits are found in any place of a block, also behind a bad sample', async (context) => {
+  const { aTrainer } = await aMachine(context);
+  await aTrainer({ drift: (place) => (place === 3 ? 0.125 : 0) }).atEarly.fill(0, 1, 2, 3);
+  assert.deepEqual(await aTrainer({ bad: 0 }).atEarly.epoch(0, 1, 2, 3), [null, 22, 24, 26]);
+});
+
+test('nothing is proved while no row of another process is wanted', async (context) => {
+  const { aTrainer } = await aMachine(context);
+  await aTrainer().atEarly.fill(0, 1);
+  const { atEarly, loaded } = aTrainer({ readBefore: refs(0) });
+  await atEarly.fill(5);
+  assert.deepEqual(loaded, ['5']);
+});
+
+test('a proof tells the next process of its program what a row takes', async (context) => {
+  const { aTrainer } = await aMachine(context);
+  for (const writer of ['other', 'this']) await aTrainer({ writer }).atEarly.fill(0, 1);
+  assert.deepEqual(aTrainer({ writer: 'this' }).counts.costs.get(early.key)?.fromInput, { seconds: 4, rows: 1 });
+});

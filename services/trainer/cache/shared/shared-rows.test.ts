@@ -96,6 +96,43 @@ test('rows are published when they are many, or have waited for a minute', async
   assert.equal((await filesIn(root)).length, 2);
 });
 
+/** A place that takes a turn of the event loop for each file, and the number of rows in those that it has got. */
+function aSlowPlace() {
+  const written: number[] = [];
+  const write: SharedFiles['write'] = async (_, { places }) => void written.push(await turn(places.size));
+  return { written, ...opened('nowhere', { instead: { write } }) };
+}
+
+test('the minute counts from the first row of a file, which holds all that came since', async () => {
+  const { rows, clock, written } = aSlowPlace();
+  for (const [index, milliseconds] of [0, 30_000, 29_999, 1, 1, 59_999].entries()) {
+    clock.milliseconds += milliseconds;
+    rows.append(level, entries(index));
+  }
+  await rows.publish();
+  assert.deepEqual(written, [4, 2]);
+});
+
+test('a row that waits is a copy, and is shared once', async () => {
+  const { rows, written } = aSlowPlace();
+  const [ref] = refs(0) as [SampleRef];
+  const row = rowOf(ref);
+  rows.append(level, [[ref, row]]);
+  row.fill(0);
+  assert.deepEqual(await rows.read(level, [ref]), [rowOf(ref)]);
+  await rows.publish();
+  rows.append(level, entries(0));
+  await rows.publish();
+  assert.deepEqual(written, [1]);
+});
+
+test('a level that is dropped is forgotten, and its rows are published', async (context) => {
+  const { root, rows } = await shared(context, 0);
+  rows.append(level, entries(1));
+  rows.retain([]);
+  assert.deepEqual([rows.has(level, refs(0)[0] as SampleRef), (await filesIn(root)).length], [false, 2]);
+});
+
 const harms: [string, (file: string) => Promise<void>][] = [
   ['torn', (file) => truncate(file, 300)],
   [
@@ -110,7 +147,7 @@ for (const [what, harm] of harms) {
     const { root, file } = await shared(context, 0, 1, 2);
     await harm(file);
     const { rows, unproven, warnings, counts } = opened(root);
-    await rows.lookAgain(level);
+    for (let look = 0; look < 2; look++) await rows.lookAgain(level);
     assert.deepEqual([unproven(0, 1, 2), counts.corrupt], [[false, false, false], 1]);
     assert.match(warnings.join(), /^shared features are of no use: .*computed again$/);
   });
@@ -118,11 +155,12 @@ for (const [what, harm] of harms) {
 
 test('a file that somebody removes meanwhile costs its rows and nothing else', async (context) => {
   const { root, file } = await shared(context, 0, 1);
-  const { rows, unproven } = opened(root);
+  const { rows, unproven, warnings } = opened(root);
   await rows.lookAgain(level);
   await rm(file);
   assert.deepEqual(await rows.read(level, refs(0)), [undefined]);
   assert.deepEqual(unproven(0, 1), [false, false]);
+  assert.ok(warnings.join().includes(`${root}: ${path.basename(file)}: ENOENT`), warnings.join());
   rows.append(level, entries(0, 1));
   await rows.publish();
   assert.equal((await filesIn(root)).length, 1);
@@ -141,6 +179,8 @@ test('a folder that cannot be written in is said once, and what it has is read',
   }
   assert.deepEqual([warnings.length, rows.roomFor(other), unproven(0)], [1, 0, [true]]);
   assert.match(warnings[0] ?? '', /^no more features are shared: .*the job goes on without$/);
+  rows.append(other, entries(3));
+  assert.deepEqual(await rows.read(other, refs(3)), [undefined], 'no row waits for it any more');
 });
 
 test('a row with another bit is lost alone', async (context) => {

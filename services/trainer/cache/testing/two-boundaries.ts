@@ -16,6 +16,8 @@ import { featureStore } from '../feature-store.ts';
 import { cachedInput, inputLevelName, type LoadBlock } from '../input-level.ts';
 import type { Level, SampleRef } from '../level.ts';
 import { memoryRows } from '../memory-rows.ts';
+import { sharedFolder } from '../shared/shared-folder.ts';
+import { sharedRows } from '../shared/shared-rows.ts';
 
 const blockSize = 4;
 export const early: Level = { key: 'a'.repeat(64), name: 'early', rowBytes: 4 };
@@ -24,16 +26,21 @@ const pixels: Level = { key: 'c'.repeat(64), name: inputLevelName, rowBytes: 1 }
 
 export const refs = (...indices: number[]): SampleRef[] => indices.map((index) => ({ set: 'train', index, view: 0 }));
 
+export const indicesIn = (some: readonly SampleRef[]): string => some.map(({ index }) => index).join();
+
 /** Samples 0 to 3 are computed together, 4 to 7, and so on. */
 export const inFours: Companions = {
   key: 'in fours',
   of: ({ index }) => refs(...[0, 1, 2, 3].map((place) => index - (index % blockSize) + place)),
 };
 
-interface Circumstances extends Pick<FeatureSourceOptions, 'companions' | 'onFull'> {
+interface Circumstances
+  extends Partial<Pick<FeatureSourceOptions, 'companions' | 'onFull' | 'onChoice' | 'readBefore' | 'checkpoint'>> {
   readonly memoryBytes?: number;
   readonly diskBytes?: number;
   readonly writer?: string;
+  /** A folder that is shared with other machines. */
+  readonly sharedRoot?: string;
   /** Index of a sample that cannot be read. */
   readonly bad?: number;
   /** What this engine adds on the way to each boundary, by a sample's place in its block. */
@@ -63,20 +70,24 @@ export async function aMachine(context: TestContext) {
 }
 
 function aTrainer({ context, root, clock }: Machine, circumstances: Circumstances) {
-  const { memoryBytes = 1e6, diskBytes = 1e6, writer, bad, drift = () => 0, ...others } = circumstances;
+  const { memoryBytes = 1e6, diskBytes = 1e6, writer, sharedRoot, bad, drift = () => 0, ...others } = circumstances;
   const counts = noFeatureCounts();
   const keyOf = ({ index }: SampleRef): string => String(index).padStart(32, '0');
   const opening = { root, keyOf, counts, log: { warn() {}, info() {} }, now: () => new Date(clock.milliseconds) };
   const disk = diskRows({ ...opening, writer, budgetBytes: diskBytes });
   const claims = rowClaims(opening);
-  const store = featureStore(memoryRows(memoryBytes), diskBytes > 0 ? disk : null, null, claims);
+  const shared = sharedRoot ? sharedRows({ ...opening, files: sharedFolder(sharedRoot, opening.now) }) : null;
+  const store = featureStore(memoryRows(memoryBytes), diskBytes > 0 ? disk : null, shared, claims);
   store.retain([early, late, pixels]);
   context.after(() => store.retain([]));
   /** The indices of each block that was read from its samples. */
   const loaded: string[] = [];
-  const loadBlock: LoadBlock = async (wanted) => {
+  /** The indices that were said to follow each of these blocks. */
+  const announced: string[] = [];
+  const loadBlock: LoadBlock = async (wanted, following = []) => {
     const indices = wanted.map(({ index }) => index);
     loaded.push(indices.join());
+    announced.push(indicesIn(following));
     clock.milliseconds += 8000;
     const input = new Uint8Array(blockSize);
     input.set(indices.map((index) => (index === bad ? 0 : index + 10)));
@@ -87,9 +98,9 @@ function aTrainer({ context, root, clock }: Machine, circumstances: Circumstance
   const board = progressBoard(newBoardBuffer());
   const usual = { ...others, store, counts, board, blockSize, loadBlock, boundaryFloats: 1, inputLevel: null };
   const stage = (level: Level | null, ways: readonly Way[], changes: Partial<FeatureSourceOptions> = {}) =>
-    aStage({ ...usual, level, ways, checkpoint: async () => {}, ...changes });
+    aStage({ checkpoint: async () => {}, ...usual, level, ways, ...changes });
   return {
-    ...{ store, disk, claims, counts, board, loaded },
+    ...{ store, disk, claims, counts, board, loaded, announced },
     atEarly: stage(early, [{ from: null, passes: [], run: (input) => [toEarly(input)] }]),
     atLate: stage(late, [
       { from: early, passes: [], run: (rows) => [toLate(new Float32Array(rows.buffer))] },
