@@ -38,6 +38,22 @@ test('a member that is alone gets the integers that any number of members would 
   await collective.close();
 });
 
+test('counts, weights, losses and statistics are added up apart, and the plan is handed through', async () => {
+  const collective = collectiveAlone();
+  const generation = generationAlone(2, 'alone');
+  await collective.open({ generation, stage: 0, self: 0, layout, tensorSet: 'ab'.repeat(32), shards: 2 });
+  const shards = [
+    { shard: 0, gradient: null, count: 2, weight: 0.5, loss: 8, statistics: BigInt64Array.of(1n, -2n) },
+    { shard: 1, gradient: null, count: 3, weight: 0.25, loss: 16, statistics: BigInt64Array.of(10n, 20n) },
+  ];
+  const found = await collective.exchange({ step: 1, acknowledgedPlan: 7, shards });
+  assert.deepEqual(
+    [found.count, found.weight, found.loss, ...found.statistics, found.acknowledgedPlan],
+    [5, 0.75, 24, 11n, 18n, 7],
+  );
+  await collective.close();
+});
+
 test('gradients count wherever they lie, and stay there', async () => {
   const collective = collectiveAlone();
   const generation = generationAlone(4, 'alone');

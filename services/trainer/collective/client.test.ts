@@ -4,6 +4,7 @@ import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { generationAlone, serveAlone } from './alone.ts';
 import { collectiveClient } from './client.ts';
+import type { OpenOptions } from './collective.ts';
 import type { Outcome } from './core/exchange.ts';
 import type { FromHost, ToHost } from './messages.ts';
 
@@ -64,13 +65,14 @@ function played(context: TestContext) {
   context.after(() => port1.close());
   const collective = collectiveClient(port1);
   const tell = (message: FromHost): void => port2.postMessage(message);
-  const open = async (number: number): Promise<void> => {
-    const opened = collective.open(opening);
+  const open = async (number: number, changes: Partial<OpenOptions> = {}): Promise<void> => {
+    const opened = collective.open({ ...opening, ...changes });
     tell({ kind: 'opened', opening: number, machine: 0n });
     await opened;
   };
   const exchange = (step: number) => collective.exchange({ step, acknowledgedPlan: 0, shards: [] });
-  return { collective, port2, tell, open, exchange };
+  const heard = () => receiveMessageOnPort(port2)?.message;
+  return { collective, port1, port2, tell, open, exchange, heard };
 }
 
 test('a step ends with its own outcome, and gradients are written only between steps', async (context) => {
@@ -124,4 +126,81 @@ test('an opening that is not answered yet is closed at the other end too', async
   tell({ kind: 'closed' });
   await Promise.all([givenUp, closing]);
   assert.deepEqual(heard, ['open', 'close']);
+});
+
+for (const [what, changes, expected] of [
+  ['gradients have 32 bits by default', {}, { bits: 32, sender: null, vectors: 3 }],
+  ['gradients have the bits that are asked for', { bits: 16 }, { bits: 16, sender: null, vectors: 3 }],
+  [
+    'the words of a broadcast have 32 bits, and one vector',
+    { bits: 16, sender: 0 },
+    { bits: 32, sender: 0, vectors: 1 },
+  ],
+] as const) {
+  test(what, async (context) => {
+    const { open, heard } = played(context);
+    await open(1, { shards: 3, ...changes });
+    const { bits, sender, memory } = heard().opening;
+    assert.deepEqual({ bits, sender, vectors: memory.shards }, expected);
+  });
+}
+
+test('a step names the shards that have gradients, and the vectors that these lie in', async (context) => {
+  const { collective, open, heard } = played(context);
+  await open(1, { shards: 8 });
+  heard();
+  const sums = { count: 1, weight: 1, loss: 1 };
+  const shards = [
+    { shard: 4, gradient: Float32Array.of(1, 2, 3), ...sums },
+    { shard: 5, gradient: null, ...sums },
+    { shard: 6, gradient: collective.gradientAt(0), ...sums },
+  ];
+  void collective.exchange({ step: 9, acknowledgedPlan: 0, shards });
+  const { announcement: _, ...begun } = heard();
+  assert.deepEqual(begun, { kind: 'begin', opening: 1, step: 9, gradients: [1, 0], shards: [4, 6] });
+});
+
+test('memory that was reserved is taken by the next opening, and keeps its gradients for later ones', async (context) => {
+  const { collective, open } = played(context);
+  const size = { length: layout.length, shards: 3 };
+  collective.reserve(size, 1);
+  await open(1);
+  collective.gradientAt(2).set([1, 2, 3]);
+  collective.reserve(size, 3);
+  await open(2, { shards: 3 });
+  assert.deepEqual([...collective.gradientAt(2)], [1, 2, 3]);
+});
+
+test('the process is kept alive while an answer is awaited, and no longer', async (context) => {
+  const { collective, port1, tell, exchange } = played(context);
+  const port = port1 as typeof port1 & { hasRef(): boolean };
+  const keepsAlive = async (work: Promise<unknown>, answer: FromHost): Promise<boolean[]> => {
+    const meanwhile = port.hasRef();
+    tell(answer);
+    await work;
+    return [meanwhile, port.hasRef()];
+  };
+  const done = { kind: 'done', opening: 1, outcome: { step: 1 } } as FromHost;
+  assert.deepEqual(await keepsAlive(collective.open(opening), { kind: 'opened', opening: 1, machine: 0n }), [
+    true,
+    false,
+  ]);
+  assert.deepEqual(await keepsAlive(exchange(1), done), [true, false]);
+  assert.deepEqual(await keepsAlive(collective.close(), { kind: 'closed' }), [true, false]);
+  assert.throws(() => exchange(2), /exchange before open/);
+});
+
+test('gradients of another length, two steps at once, and words without a sender or room are defects', async (context) => {
+  const { collective, open, exchange } = played(context);
+  await open(1);
+  const shards = [{ shard: 0, gradient: new Float32Array(2), count: 1, weight: 1, loss: 1 }];
+  assert.throws(
+    () => collective.exchange({ step: 5, acknowledgedPlan: 0, shards }),
+    /step 5 brings gradients of 2; expected 3/,
+  );
+  await assert.rejects(collective.broadcast(1, new Int32Array(3)), /broadcast without a sender/);
+  await open(2, { sender: 0 });
+  await assert.rejects(collective.broadcast(1, new Int32Array(4)), /4 words; at most 3 fit/);
+  void collective.broadcast(1, new Int32Array(3));
+  assert.throws(() => exchange(2), /exchange of step 2 while another is under way/);
 });

@@ -186,3 +186,24 @@ test('a step of an earlier opening does not begin', (context) => {
   all[0].begin(1, { opening: 0 });
   assert.deepEqual(wire, []);
 });
+
+test('chunks that are lent count with their own bytes, on both sides', (context) => {
+  const { all, step } = aGeneration(context, 2, { near: machineMemory() });
+  step(1);
+  const frames = step(2).filter(({ from }) => from === 1).length;
+  const [{ told, announcement }] = all;
+  const [, done] = told;
+  const bytes = frames * headerBytes + encodeAnnouncement(announcement).length + 4 * layout.length;
+  assert.ok(done?.kind === 'done');
+  assert.deepEqual(done.bytes, { sent: bytes, received: bytes });
+});
+
+test('a step that has nothing to add up spends all its time on announcements', (context) => {
+  const { all, step, deliver } = aGeneration(context, 2);
+  step(1);
+  for (const { begin, announcement } of all) begin(2, { announcement: { ...announcement, maxima: Uint32Array.of(0) } });
+  deliver();
+  const [, done] = all[0].told;
+  assert.ok(done?.kind === 'done');
+  assert.deepEqual(done.seconds, { announce: 0.25, reduce: 0 });
+});

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Announcement, encodeAnnouncement } from '@thaw/common/wire/frames/announcement.ts';
+import { type Announcement, encodeAnnouncement, toFixedPoint } from '@thaw/common/wire/frames/announcement.ts';
 import { type Frame, phases } from '@thaw/common/wire/frames/frame.ts';
 import { encodeNack, type Missing } from '@thaw/common/wire/frames/nack.ts';
 import { type Borrowed, createExchange, type Effect } from './exchange.ts';
@@ -109,7 +109,7 @@ function amongOthers(own: Partial<Announcement>, ...others: readonly Partial<Ann
   const effects = others.flatMap((other, i) =>
     exchange.receive({ ...lent, isLent: false, source: i + 1, ...announcing(other) }),
   );
-  return { exchange, lent, vectors, gives: refusals(effects).includes('scaled') };
+  return { exchange, lent, vectors, effects, gives: refusals(effects).includes('scaled') };
 }
 
 const zeros = { maxima: Uint32Array.of(0) };
@@ -174,4 +174,50 @@ test('of the announcements that come before the first step the newest is kept un
     exchange.receive({ ...lent, isLent: false, step, ...announcing({ count: BigInt(step) }) });
   exchange.begin(5, announcement, buffers());
   assert.equal(exchange.heardFrom(1)?.count, 5n);
+});
+
+test('a step ends with the sums of all announcements, and with the lowest plan among them', () => {
+  const figures = (acknowledgedPlan: number, count: bigint, weight: number, loss: number, ...statistics: bigint[]) => ({
+    ...{ ...zeros, acknowledgedPlan, count, weight: toFixedPoint(weight), loss: toFixedPoint(loss) },
+    statistics: BigInt64Array.from(statistics),
+  });
+  // The first member has no shard, and so no statistics.
+  const { effects } = amongOthers(
+    figures(5, 0n, 0, 0),
+    figures(3, 2n, 0.5, 8, 1n, -2n),
+    figures(4, 7n, 0.25, 16, 10n, 20n),
+  );
+  const sums = { count: 9, weight: 0.75, loss: 24, statistics: BigInt64Array.of(11n, 18n) };
+  const outcome = { step: 1, exponents: Int32Array.of(0), nonFinite: [], acknowledgedPlan: 3, ...sums };
+  assert.deepEqual(effects.at(-1), { kind: 'done', outcome });
+});
+
+test('the first announcement is repeated once to each member that is heard, and no later one is', () => {
+  const { exchange, lent, effects } = amongOthers(zeros, zeros, zeros);
+  const receivers = (some: readonly Effect[]) => some.flatMap((effect) => (effect.kind === 'send' ? [effect.to] : []));
+  const hear = (step: number) => exchange.receive({ ...lent, isLent: false, step, ...announcing(zeros) });
+  assert.deepEqual([receivers(effects), hear(1)], [[1, 2], []]);
+  assert.deepEqual([receivers(exchange.begin(2, announcement, buffers())), hear(2)], [['everyone'], []]);
+});
+
+test('what is missing is asked for only after a quiet time, which each part begins anew', () => {
+  const { exchange, lent } = amongOthers({}, {});
+  exchange.made(1, 12);
+  const request = (chunk: number) => {
+    const { phase, payload } = asking({ phase: phases.part, slice: 0, chunk });
+    const frame = { phase, step: 1, slice: 0, offset: 0, count: payload.length, payload };
+    return [{ kind: 'send', to: 1, frame, isAnswer: false }];
+  };
+  assert.deepEqual([0, 24, 25].map(exchange.tick), [[], [], request(0)]);
+  exchange.receive({ ...lent, count: 1 }, () => numbered);
+  assert.deepEqual([525, 774, 775].map(exchange.tick), [[], [], request(1)]);
+});
+
+test('parts beyond the window are made only by a member that alone has some', () => {
+  const isDue = (other: Partial<Announcement>): boolean => {
+    const { exchange } = amongOthers({}, other);
+    exchange.made(1, 1);
+    return exchange.isNextDue();
+  };
+  assert.deepEqual([isDue({}), isDue(zeros)], [false, true]);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
-import { dequantise, quantiseRange, roundingKey } from './gradient-sum.ts';
+import { dequantise, maximaOf, quantiseRange, roundingKey } from './gradient-sum.ts';
 
 test('sums become floats by the exponent of their own tensor', () => {
   const layout = tensorLayout([
@@ -26,4 +26,34 @@ test('with keys a quarter of a unit is rounded up in a quarter of the places, wh
   const byChance = [roundingKey(1, 0), roundingKey(2, 0), roundingKey(1, 1)].map((key) => rounded([key]));
   assert.equal(new Set(byChance).size, 3);
   for (const digits of byChance) assert.ok(Math.abs(digits.replaceAll('0', '').length - length / 4) < 35, digits);
+});
+
+const threePairs = tensorLayout(['a', 'b', 'c'].map((name) => ({ name, shape: [2] })));
+const twoShards = [Float32Array.of(8, 1, 2, -3, 1, 0), Float32Array.of(0, 2, 1, 1, -2, 1)];
+
+test('each tensor has the largest magnitude of its own elements in any one shard', () => {
+  assert.deepEqual([...new Float32Array(maximaOf(threePairs, twoShards).buffer)], [8, 3, 2]);
+});
+
+test('any range is quantised by the exponents of its tensors, and nothing beside it is written', () => {
+  const exponents = Int32Array.of(0, 1, 2);
+  for (const [gradients, whole] of [
+    [twoShards, [8, 3, 6, -4, -4, 4]],
+    [[], [0, 0, 0, 0, 0, 0]],
+  ] as const) {
+    for (let start = 0; start < 6; start++) {
+      for (let end = start + 1; end <= 6; end++) {
+        const target = new Int32Array(6).fill(77);
+        quantiseRange({ layout: threePairs, exponents, gradients, keys: null, target }, start, end);
+        assert.deepEqual(
+          [...target],
+          whole.map((sum, i) => (i >= start && i < end ? sum : 77)),
+        );
+      }
+    }
+  }
+});
+
+test('rounding keys stay those that stopped runs were trained with', () => {
+  assert.equal(roundingKey(7, 2), Number(BigInt.asIntN(32, (7n * 0x9e3779b1n) ^ (3n * 0x85ebca77n))));
 });

@@ -25,6 +25,14 @@ test('progress puts the next request off, for longer where progress usually take
   assert.deepEqual([slow.tick(due - 1, false), slow.tick(due, false)], [null, 0]);
 });
 
+test('requests are numbered, and progress begins their count and their pauses anew', () => {
+  const pacer = nackPacer();
+  const quietAt = (...times: number[]) => times.map((now) => pacer.tick(now, false));
+  assert.deepEqual(quietAt(0, 25, 525), [null, 0, 1]);
+  pacer.tick(600, true);
+  assert.deepEqual(quietAt(849, 850), [null, 0]);
+});
+
 test('the usual gap moves a tenth of the way to each new one', () => {
   const pacer = nackPacer();
   // The usual gap is 100 ms and then 190 ms, of which four are waited.
@@ -124,4 +132,12 @@ test('a member sends chunk by chunk over all slices, its own slice last', () => 
     [0, 1, 2, 4],
     [1, 1, 6, 8],
   ]);
+});
+
+test('a slice that is shorter than the others is left out once its chunks are sent', () => {
+  const order = sendOrder(geometryOf(10, 3, { ...geometryDefaults, sliceBytesMin: 8, frameBytes: 8 }), 0);
+  assert.deepEqual(
+    order.map(({ start, end }) => `${start}-${end}`),
+    ['2-4', '6-8', '0-2', '4-6', '8-10'],
+  );
 });

@@ -72,6 +72,8 @@ test('a part is sent once it is made, and when the one before it was taken', () 
   assert.deepEqual([...record.sums.subarray(4, 6), record.held], [7, 8, 1]);
   assert.deepEqual([isInWindow(record, 1, 1), isInWindow(record, 2, 1)], [true, false]);
   assert.deepEqual([takeNextPart(record, 1), takeNextPart(record, 1)], [1, null]);
+  keepSum(record, { slice: 1, chunk: 1, start: 6, end: 8 }, Int32Array.of(7, 8));
+  assert.equal(takeNextPart(record, 1), null, 'the slice has no further chunk');
 });
 
 test('parts are added once each, in any order, and the last one completes the sum', () => {
@@ -89,4 +91,15 @@ test('parts are added once each, in any order, and the last one completes the su
     assert.deepEqual(complete, [false, false, false, false, true, false]);
     assert.deepEqual([...record.sums.subarray(0, 2)], [31, 301]);
   }
+});
+
+test('the only giver of two members holds its part as the sum, but sends on only when the other has taken it', () => {
+  const geometry = geometryOf(2, 2, { ...geometryDefaults, frameBytes: 4, windowChunks: 1 });
+  const record = newRecord(1, 0, geometry, { parts: Int32Array.of(5, 6), sums: new Int32Array(2) });
+  record.givers = [0];
+  const place = { slice: 0, chunk: 0, start: 0, end: 1 };
+  assert.equal(addPart(record, 0, place, record.parts.subarray(0, 1)), true);
+  assert.deepEqual([record.sums[0], isInWindow(record, 0, 1)], [5, false]);
+  keepSum(record, place, Int32Array.of(5));
+  assert.deepEqual([record.held, isInWindow(record, 0, 1)], [1, true]);
 });
