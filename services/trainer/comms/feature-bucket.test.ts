@@ -58,6 +58,18 @@ for (const [what, listener] of [
   });
 }
 
+test('each file of each level has an address of its own', async (context) => {
+  const { bucket } = await aBucket(context, ({ url }, response) => response.writeHead(206).end(url));
+  for (const [level, name] of [
+    ['a', 'x'],
+    ['b', 'x'],
+    ['a', 'y'],
+  ] as const) {
+    const [part = []] = await bucket.read(level, name, [{ from: 0, to: 4 }]);
+    assert.equal(`${Buffer.from(part)}`, `/${level}/${name}`);
+  }
+});
+
 test('files are listed by the coordinator, and written at an address for that', async (context) => {
   const requests: string[] = [];
   const { bucket, signed } = await aBucket(context, async (request, response) => {
@@ -74,8 +86,11 @@ test('files are listed by the coordinator, and written at an address for that', 
 
 test('sixteen ranges are read at once, and the others after them', async (context) => {
   const held: ServerResponse[] = [];
-  let [answered, most] = [0, 0];
+  // Each request has a time limit, which tells that it has begun before it arrives.
+  const limits = context.mock.method(AbortSignal, 'timeout');
+  let [answered, most, begun] = [0, 0, 0];
   const { read } = await aBucket(context, (_, response) => {
+    begun ||= limits.mock.callCount();
     most = Math.max(most, held.push(response));
     if (held.length < 16 && answered + held.length < 20) return;
     setImmediate(() => {
@@ -84,7 +99,7 @@ test('sixteen ranges are read at once, and the others after them', async (contex
     answered = 16;
   });
   const ranges = Array.from({ length: 20 }, (_, i) => [i % 10, (i % 10) + 1] as const);
-  assert.deepEqual([(await read('a', ...ranges)).join(''), most], [content + content, 16]);
+  assert.deepEqual([(await read('a', ...ranges)).join(''), most, begun], [content + content, 16, 16]);
 });
 
 test('a read is tried three times, each at a new address, and then says what the server did', async (context) => {

@@ -18,8 +18,10 @@ async function samplesAt(context: TestContext, places: readonly Partial<SampleAd
     else if (range && url === '/file') response.writeHead(206).end('abcdef'.slice(from, last + 1));
     else response.end('abcdef');
   });
+  const asked: string[] = [];
   const samples: SamplesHandlers = {
     Fetch(call) {
+      asked.push(`${call.request.wantsBytes ? 'bytes' : 'addresses'} ${call.request.rows}`);
       for (const row of call.request.rows) {
         const address = { look, ...places[row], url: `http://${host}${places[row]?.url ?? '/file'}` };
         const data = Buffer.from(`coordinator ${row}`);
@@ -34,7 +36,7 @@ async function samplesAt(context: TestContext, places: readonly Partial<SampleAd
   const fetch = sampleFetcher(client, { unreachable: (name) => unreachable.push(name) });
   const read = async (...rows: number[]): Promise<string[]> =>
     (await fetch({ dataDigest: 'data', set: 'train', rows })).map((one) => `${Buffer.from(one as Uint8Array)}`);
-  return { read, unreachable, host };
+  return { read, unreachable, host, asked };
 }
 
 test('a sample is read at its address, unless the server gives something else than was asked for', async (context) => {
@@ -56,7 +58,7 @@ test('a sample is read at its address, unless the server gives something else th
 });
 
 test('a server that breaks off is said once, and asked again after a minute', async (context) => {
-  const { read, unreachable, host } = await samplesAt(context, [{ url: '/cut' }, { url: '/cut' }, {}]);
+  const { read, unreachable, host, asked } = await samplesAt(context, [{ url: '/cut' }, { url: '/cut' }, {}]);
   let now = Math.ceil(performance.now());
   context.mock.method(performance, 'now', () => now);
   assert.deepEqual([await read(0, 1), unreachable], [['coordinator 0', 'coordinator 1'], [host]]);
@@ -64,6 +66,7 @@ test('a server that breaks off is said once, and asked again after a minute', as
   assert.deepEqual(await read(2), ['coordinator 2']);
   now += 1;
   assert.deepEqual(await read(2), ['abcdef']);
+  assert.deepEqual(asked, ['addresses 0,1', 'bytes 0,1', 'bytes 2', 'addresses 2']);
 });
 
 test('sixteen samples are read at once, and no further one from a server that has broken off', async (context) => {

@@ -35,7 +35,7 @@ function aStream(context: TestContext, isReachable: boolean) {
   const pass = (milliseconds: number): void => {
     for (const until = world.now + milliseconds; world.now < until; context.mock.timers.tick(100)) world.now += 100;
   };
-  return { world, stream, pass };
+  return { world, stream, session, pass };
 }
 
 test('a coordinator that is away is tried at pauses that double up to a second, until patience ends', (context) => {
@@ -46,7 +46,7 @@ test('a coordinator that is away is tried at pauses that double up to a second, 
 });
 
 test('a stream that breaks is said once and opened again soon, with all the patience', (context) => {
-  const { world, pass } = aStream(context, false);
+  const { world, session, pass } = aStream(context, false);
   pass(1000);
   world.isReachable = true;
   pass(9000);
@@ -54,6 +54,7 @@ test('a stream that breaks is said once and opened again soon, with all the pati
   broken.emit('metadata');
   broken.emit('data', { welcome: { term: 1, runToken: 'a' } });
   broken.emit('error', { code: status.UNAVAILABLE, message: 'cut' });
+  assert.equal(session.connected(), false);
   pass(100);
   broken.emit('end');
   broken.emit('error', { code: status.PERMISSION_DENIED, details: 'late' });

@@ -9,10 +9,11 @@ function aSession() {
   const directives: number[] = [];
   const plans: number[] = [];
   const fatal: string[] = [];
+  const welcomes: number[] = [];
   const session = createSession(
     { incarnation: '00000000000000aa', name: 'trainer-0', pid: 1 },
     {
-      welcome: () => {},
+      welcome: ({ term }) => welcomes.push(term),
       directive: (directive) => directives.push(directive.revision),
       plan: ({ number }) => plans.push(number),
       fatal: (error) => fatal.push(`${error.code}: ${error.message}`),
@@ -23,7 +24,7 @@ function aSession() {
     session.received({ body: 'directive', directive: { term, revision } } as CoordinatorMessage__Output);
   const plan = (term: number, number: number) =>
     session.received({ body: 'plan', plan: { term, number } } as CoordinatorMessage__Output);
-  return { session, sent, directives, plans, fatal, open, directive, plan };
+  return { session, sent, directives, plans, fatal, welcomes, open, directive, plan };
 }
 
 test('a plan is handed on once, and never one of an older term or number', () => {
@@ -67,7 +68,10 @@ test('a directive is handed on once however often it is sent', () => {
   directive(1, 4);
   directive(1, 4);
   assert.deepEqual(directives, [4]);
-  assert.equal(sent.filter((message) => message.ack).length, 2);
+  assert.deepEqual(
+    sent.flatMap(({ ack }) => ack ?? []),
+    Array(2).fill({ term: 1, revision: 4 }),
+  );
 });
 
 test('a directive that was done already is answered with the report held', () => {
@@ -81,6 +85,15 @@ test('a directive that was done already is answered with the report held', () =>
   const last = sent.at(-1);
   assert.equal(last?.report?.revision, 4);
   assert.equal(last?.report?.term, 2);
+});
+
+test('a report does not answer another directive than its own', () => {
+  const { session, open, directive, sent } = aSession();
+  open();
+  directive(1, 4);
+  session.send({ report: { term: 1, revision: 4, finished: {} } });
+  for (let time = 0; time < 2; time++) directive(1, 5);
+  assert.deepEqual(sent.flatMap(Object.keys), ['hello', 'ack', 'report', 'ack', 'ack']);
 });
 
 test('a directive of a lower term is ignored', () => {
@@ -124,13 +137,14 @@ const welcome = (term: number, runToken: string) =>
   ({ body: 'welcome', welcome: { term, runToken } }) as CoordinatorMessage__Output;
 
 test('a coordinator that was started again is welcome for the same run, and fatal for another', () => {
-  const { session, open, sent, fatal } = aSession();
+  const { session, open, sent, fatal, welcomes } = aSession();
   assert.equal(session.isWelcome(), false);
   for (const term of [3, 2]) session.received(welcome(term, 'aa'));
   open();
   assert.deepEqual([session.isWelcome(), sent[0]?.hello?.highestTerm, fatal], [true, 3, []]);
   session.received(welcome(4, 'bb'));
   assert.match(fatal.join(), /^TermSuperseded: found run token bb in the welcome; this trainer's frames carry aa:/);
+  assert.deepEqual(welcomes, [3], 'only the first welcome is handed on');
 });
 
 test('a trainer takes part while it is ready and connected, and says again that it is ready and leaving', () => {

@@ -15,6 +15,7 @@ import type { SamplesHandlers } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import type { SessionHandlers } from '@thaw/proto/gen/thaw/v1/Session.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { scriptedBroker } from '../nats/testing/scripted-broker.ts';
 import { coordinatorWith } from '../testing/loopback-servers.ts';
 import { commsThread } from './comms-link.ts';
 import { Superseded } from './inbox.ts';
@@ -137,6 +138,18 @@ async function refusalIsFatal({ link, say }: Welcomed): Promise<void> {
   assert.throws(() => link.check(7), { code: 'EngineClassMismatch' });
 }
 
+async function collectivesStart({ link }: Welcomed, context: TestContext): Promise<void> {
+  const broker = await scriptedBroker(context);
+  const ports = link.startCollectives(2, { ...(await link.welcome()), natsUrl: `nats://${broker.address}` });
+  await (await broker.next()).greet();
+  const told = await Promise.all(ports.map((port) => once(port, 'message')));
+  for (const port of ports) port.close();
+  assert.deepEqual(
+    told.map(([{ code }]) => code),
+    ['SetupMissing', 'SetupMissing'],
+  );
+}
+
 // Starting a thread takes longer than all that is asked of it here, so that one serves for all.
 test('the comms thread', async (context) => {
   const comms = await welcomed(context);
@@ -146,6 +159,7 @@ test('the comms thread', async (context) => {
   await context.test('sends what the board says as heartbeats', () => heartbeatsTell(comms));
   await context.test('waits to be let go only once the trainer is ready', () => leavingIsHeard(comms));
   await context.test('makes a refusal the fatal error', () => refusalIsFatal(comms));
+  await context.test('tells each collective of a broker that takes too little', (own) => collectivesStart(comms, own));
   comms.link.send({ goodbye: { appliedStep: 10 } });
   await comms.link.close();
   assert.equal((await comms.hear(({ goodbye }) => goodbye)).appliedStep, 10, 'what was sent last still arrives');

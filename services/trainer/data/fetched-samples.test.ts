@@ -167,3 +167,37 @@ test('an expected sample that is read before its turn is not fetched again', asy
   await read({ set: 'train', index: 4 });
   assert.deepEqual(asked, ['t 0,1,2', 't 4', 't 3,5']);
 });
+
+test('what was expected before and not asked for yet is not fetched any more', async () => {
+  const { reader, asked, go } = aCoordinator({ callsMax: 1 });
+  reader.expect(train(0, 1, 2, 3, 4, 5));
+  reader.expect(train(9));
+  await go();
+  assert.deepEqual(asked, ['t 0,1,2', 't 9']);
+});
+
+test('the sample that was read longest ago makes room, and no other one', async () => {
+  const { reader, asked, read } = aCoordinator({ windowBytes: 30 });
+  for (const place of train(0, 1, 2, 0)) await read(place);
+  reader.expect(train(3));
+  for (const place of train(3, 0, 2, 1)) await read(place);
+  assert.deepEqual(asked, ['t 0', 't 1', 't 2', 't 3', 't 1']);
+});
+
+test('one sample lies ready, however little may come ahead', () => {
+  const { reader, asked } = aCoordinator({ aheadBytes: 5 });
+  reader.expect(train(0, 1));
+  assert.deepEqual(asked, ['t 0']);
+});
+
+test('neither reading a sample again nor a call that fails changes how much comes ahead', async () => {
+  const answer = (set: SetName, row: number): string => (row === 1 ? assert.fail('gone') : textOf(set, row));
+  const { reader, asked, go, read, time } = aCoordinator({ aheadBytes: 20 }, answer);
+  for (const place of train(0, 0, 0)) await read(place);
+  time.now += 5000;
+  for (const rows of [[1], [2, 3, 4, 5]]) {
+    reader.expect(train(...rows));
+    await go();
+  }
+  assert.deepEqual(asked, ['t 0', 't 1', 't 2,3']);
+});

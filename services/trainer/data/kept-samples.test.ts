@@ -3,6 +3,7 @@ import { readdir, readFile, stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { filesOpenIn } from '../testing/files-open-in.ts';
 import { type KeptSamplesOptions, keptSamples, keptSamplesFolder, type NamedSample } from './kept-samples.ts';
 
 const sampleBytes = 1000;
@@ -39,7 +40,8 @@ test('what one process wrote it reads, and so does the next one', async (context
   await first.write([sampleOf('c')]);
   assert.equal((await first.read('b'))?.length, 0);
   for (const kept of [first, await opened(cache, 'abcd')]) assert.equal(await heldBy(kept, 'acd'), 'ac');
-  assert.deepEqual(first.warnings, []);
+  await first.write([]);
+  assert.deepEqual([first.warnings, (await filesOf(cache)).length, await filesOpenIn(cache)], [[], 2, []]);
 });
 
 test('no more is kept than there is room for, whoever wrote it', async (context) => {
@@ -65,6 +67,20 @@ test('what other jobs left makes room, the longest unused first, and no more of 
   const next = await opened(cache, 'cxy', { budgetBytes: 4500 });
   await next.write([sampleOf('x'), sampleOf('y')]);
   assert.equal(await heldBy(await opened(cache, 'abcxy'), 'abcxy'), 'acxy');
+});
+
+test('a file counts as used when a job finds a sample in it, and never makes room for that job', async (context) => {
+  const cache = await temporaryFolder(context);
+  const before = await opened(cache, 'abcd');
+  for (const content of 'abcd') await before.write([sampleOf(content)]);
+  const files = (await filesOf(cache)).sort();
+  const contentIn = async (file = ''): Promise<string> => (await readFile(file, 'latin1')).slice(-1);
+  for (const [i, usedAt] of [3, 1, 4, 2].entries()) await utimes(files[i] as string, usedAt, usedAt);
+  await opened(cache, await contentIn(files[1]));
+  await opened(cache, 'x', { budgetBytes: 3500 });
+  assert.deepEqual((await filesOf(cache)).sort(), [files[1], files[2]]);
+  await opened(cache, await contentIn(files[2]), { budgetBytes: 0 });
+  assert.deepEqual(await filesOf(cache), [files[2]]);
 });
 
 test('files that are damaged, or gone, hold nothing', async (context) => {

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { contentDigits, type DataManifest, type SampleColumns, type SetName } from '@thaw/common/data/manifest.ts';
 import { contentOf } from '@thaw/common/data/sample-file.ts';
+import type { FetchedSample } from '@thaw/common/wire/client/sample-client.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { JobContext } from '../train/stage/job-context.ts';
 import { keptSamplesFolder } from './kept-samples.ts';
@@ -24,11 +25,16 @@ function columnsOf(set: string, isRead: boolean): SampleColumns {
   };
 }
 
+interface Circumstances {
+  readonly here?: readonly SetName[];
+  readonly disk?: number;
+  readonly isRead?: boolean;
+  /** What the coordinator sends in place of samples, by their texts. */
+  readonly instead?: Readonly<Record<string, FetchedSample>>;
+}
+
 /** A host without the data, but for the sets that are named. */
-async function aHost(
-  context: TestContext,
-  { here = [], disk, isRead = true }: { here?: readonly SetName[]; disk?: number; isRead?: boolean } = {},
-) {
+async function aHost(context: TestContext, { here = [], disk, isRead = true, instead = {} }: Circumstances = {}) {
   const folder = await temporaryFolder(context);
   for (const set of here) for (const name of names) await writeFiles(folder, { [`${set}/${name}`]: textOf(set, name) });
   const [train, validation, ofTest] = (['train', 'validation', 'test'] as const).map((set) => columnsOf(set, isRead));
@@ -45,9 +51,11 @@ async function aHost(
       cacheDirectory,
       log: { info: (fields: unknown) => void said.push(fields), warn: assert.fail } as never,
       link: {
-        async fetchSamples({ set, rows }) {
+        async fetchSamples({ dataDigest, set, rows }) {
+          assert.equal(dataDigest, manifest.digest);
           asked.push(`${set} ${rows.join()}`);
-          return rows.map((row) => new Uint8Array(Buffer.from(textOf(set, names[row] as string))));
+          const texts = rows.map((row) => textOf(set, names[row] as string));
+          return texts.map((text) => instead[text] ?? new TextEncoder().encode(text));
         },
       },
     });
@@ -57,7 +65,7 @@ async function aHost(
     samples.expect(places);
     return Promise.all(places.map(async (place) => Buffer.from(await samples.read(place)).toString()));
   };
-  return { folder, cacheDirectory, asked, said, open, readAll };
+  return { folder, cacheDirectory, sets, asked, said, open, readAll };
 }
 
 const all = ['train', 'test'].flatMap((set) => names.map((name) => textOf(set, name)));
@@ -65,7 +73,8 @@ const all = ['train', 'test'].flatMap((set) => names.map((name) => textOf(set, n
 test('a trainer with the data asks nobody and leaves the disk to features', async (context) => {
   const { asked, said, open, readAll } = await aHost(context, { here: ['train', 'validation', 'test'] });
   assert.deepEqual(await readAll(), all);
-  assert.deepEqual([asked, said, (await open()).keptBytes], [[], [], 0]);
+  const { areHere, keptBytes } = await open();
+  assert.deepEqual([asked, said, areHere, keptBytes], [[], [], true, 0]);
 });
 
 test('sets that are not here come from the coordinator, once to a host', async (context) => {
@@ -99,6 +108,12 @@ test('a sample that nobody read before has to stay as it was first read', async 
   const { samples } = await open();
   const place = { set: 'test', index: 1 } as const;
   for (let epoch = 0; epoch < 2; epoch++) assert.equal(Buffer.from(await samples.read(place)).toString(), 'test 1');
+  // Other rows and other sets have contents of their own.
+  for (const other of [
+    { ...place, index: 2 },
+    { ...place, set: 'train' },
+  ] as const)
+    await samples.read(other);
   await writeFile(path.join(folder, 'test', '1'), 'TEST 1');
   await assert.rejects(samples.read(place), { code: 'DataInvalid', message: /the data changed during the run/ });
 });
@@ -115,4 +130,32 @@ test('only a sample that is here has a file, and kept samples take a quarter of 
   const { samples, areHere, keptBytes } = await open();
   const files = [await samples.fileOf({ set: 'train', index: 1 }), await samples.fileOf({ set: 'test', index: 1 })];
   assert.deepEqual([files, areHere, keptBytes], [[null, path.join(folder, 'test', '1')], false, 100]);
+});
+
+test('samples take of the disk their bytes and 100 more each, and are not kept beyond their share', async (context) => {
+  const { keptBytes } = await (await aHost(context, { here: ['test'] })).open();
+  assert.equal(keptBytes, 3 * ('train 0'.length + 100) + 3 * ('validation 0'.length + 100));
+  const { asked, readAll } = await aHost(context, { here: ['test'], disk: 400 });
+  for (let trainer = 0; trainer < 2; trainer++) await readAll();
+  assert.deepEqual(asked, ['train 0,1,2', 'train 0,1,2']);
+});
+
+test('a sample that is gone or changed at the coordinator fails alone, and is named by its place there', async (context) => {
+  const gone = { code: 'SourceNotFound', message: 'gone' } as const;
+  const instead = { 'train 0': gone, 'train 1': new TextEncoder().encode('changed') };
+  const { samples } = await (await aHost(context, { instead })).open();
+  const places = names.map((_, index) => ({ set: 'train', index }) as const);
+  samples.expect(places);
+  const [first, second, third] = places.map((place) => samples.read(place).then((bytes) => `${Buffer.from(bytes)}`));
+  await Promise.all([
+    assert.rejects(first as Promise<string>, gone),
+    assert.rejects(second as Promise<string>, { code: 'DataInvalid', message: /^\/data\/train\/1: found bytes/ }),
+  ]);
+  assert.equal(await third, 'train 2');
+});
+
+test('a set that is empty, or whose files were only named, is not asked of the coordinator', async (context) => {
+  const { open, sets } = await aHost(context, { here: ['train'] });
+  Object.assign(sets, { validation: { ...sets.validation, ids: [] }, test: { ...sets.test, contents: undefined } });
+  assert.equal((await open()).areHere, true);
 });

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { viewStream } from '@thaw/common/data/epoch-order.ts';
+import type { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
 import type { DataManifest, SampleColumns } from '@thaw/common/data/manifest.ts';
 import { openPictureReader } from '@thaw/common/modalities/pictures/open-reader.ts';
 import type { PictureSettings } from '@thaw/common/modalities/pictures/settings.ts';
@@ -190,4 +192,28 @@ test('a window is read at its own stretch, and a whole sample at that of its row
   const whole = { set: 'train', index: 1, view: 0 } as const;
   const { input } = await loadBlock([whole, { ...whole, window: { number: 2, stretch: { start: 4, end: 6 } } }]);
   assert.deepEqual([...input], [3, 4]);
+});
+
+test('a reader that opens files gets one of any size, its seconds, the framing, and the stream of the view', async () => {
+  const train = { ids: ['id'], paths: ['a.mp4'], labels: [0], byteLengths: [2 ** 31], contents: ['content'] };
+  const given: unknown[] = [];
+  const lengths: Pick<KeptLengths, 'of'> = {
+    of: (content, ask) => (content === 'content' ? ask() : assert.fail(content)),
+  };
+  const { loadBlock } = createRowSource({
+    manifest: { classes: ['a'], sets: { train, validation: none, test: none }, digest: 'd' },
+    samples: { expect() {}, read: () => assert.fail('its bytes are not read'), fileOf: async () => '/data/a.mp4' },
+    reader: {
+      ...{ key: '', rowBytes: 1, opensFiles: true, secondsOf: async () => 90 },
+      async read(sample, stream) {
+        given.push(sample, stream?.uniform());
+        return Uint8Array.of(1);
+      },
+    },
+    ...{ lengths: lengths as KeptLengths, root: '/data', seed: 5, blockSize: 1, onBad() {} },
+  });
+  const framing = { crop: 2 };
+  await loadBlock([{ set: 'train', index: 0, view: 3, framing }]);
+  const sample = { bytes: '/data/a.mp4', stretch: undefined, fileSeconds: 90, framing };
+  assert.deepEqual(given, [sample, viewStream(5, 3, 'id').uniform()]);
 });

@@ -52,3 +52,16 @@ test('notices that a file which nobody has read before the run changes during it
   await writeFiles(root, { 'a.mp4': 'other' });
   await assert.rejects(samples.fileOf(place), /DataInvalid.*changed during the run/);
 });
+
+test('compares each sample of a file with its own content, whether its place or its bytes are asked for', async (context) => {
+  const root = await temporaryFolder(context);
+  await writeFiles(root, { 'a.tar': 'helloother' });
+  const contents = ['hello', 'world'].map((text) => contentOf(Buffer.from(text)));
+  const pieces = { paths: ['a.tar', 'a.tar'], offsets: [0, 5], byteLengths: [5, 5] };
+  const train = { ids: ['a', 'b'], labels: [0, 0], contents, ...pieces };
+  const samples = localSamples({ manifest: { sets: { train, validation: none, test: none } }, root });
+  for (const get of [samples.fileOf, samples.read]) {
+    await get(place);
+    await assert.rejects(get({ ...place, index: 1 }), /DataInvalid.*a\.tar: found bytes with sha256/);
+  }
+});

@@ -1,8 +1,15 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
+import type { ToInput } from '@thaw/common/modalities/modality.ts';
+import type { Weights } from '@thaw/common/model/graph.ts';
+import { partitionFor } from '@thaw/common/model/stages/partition.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { assertNear } from '@thaw/common/testing/assert-near.ts';
+import { layerChain } from '@thaw/common/testing/layer-chain.ts';
+import sharp from 'sharp';
 import { createEngine } from './create-engine.ts';
-import type { Engine } from './engine.ts';
+import type { Engine, EngineModel } from './engine.ts';
 
 let engine: Engine;
 
@@ -41,5 +48,75 @@ test('the wasm engine is a class of its own, which names its backend and the kin
 test('the engine class names what else decides the bits: Node, and the image decoder', () => {
   const { version } = engine.engineClass;
   assert.match(version, /^tfjs-backend-cpu \d\S*, node \d\S*, sharp \d\S*, libvips \d\S*$/);
-  assert.ok(version.includes(`node ${process.versions.node},`));
+  assert.ok(
+    version.endsWith(`node ${process.versions.node}, sharp ${sharp.versions.sharp}, libvips ${sharp.versions.vips}`),
+  );
+});
+
+/** Normalises one number, and adds a bias. */
+const networkWith = (activation: string) =>
+  layerChain(
+    [1],
+    ['norm', 'BatchNormalization', { axis: -1, epsilon: 1, center: true, scale: true }],
+    ['output', 'Dense', { units: 1, activation }],
+  );
+const graph = networkWith('linear');
+const scalars = (values: Readonly<Record<string, number>>): Weights =>
+  new Map(
+    Object.entries(values).map(([name, value]) => {
+      return [`backbone/${name}`, { shape: name.endsWith('kernel') ? [1, 1] : [1], data: Float32Array.of(value) }];
+    }),
+  );
+/** With these the network doubles its input, and subtracts 7. */
+const weights = scalars({
+  ...{ 'norm/gamma': 4, 'norm/beta': 0, 'norm/moving_mean': 0, 'norm/moving_variance': 3 },
+  ...{ 'output/kernel': 1, 'output/bias': -7 },
+});
+const toInput: ToInput = (ops, rows) => ops.tensor(Float32Array.from(rows), [1, 1]);
+const trainable = ['backbone/output/bias'];
+
+/** The features of the number 3 by a stage's program and by a pass, and the answer to it. */
+function computed(model: EngineModel): number[] {
+  const sizes = { seed: 1, blockSize: 1, microBatch: 1 };
+  const stage = model.stageProgram({ trainable, ...sizes, task: 'imageClassification', loss: plainCrossEntropy });
+  const pass = model.prefixProgram({ from: null, targets: [partitionFor(model.graph, trainable)], blockSize: 1 });
+  const features = stage.features(Uint8Array.of(3));
+  const found = [features, ...pass.run(Uint8Array.of(3)), stage.answers(features)].flatMap((values) => [...values]);
+  for (const program of [stage, pass]) program.dispose();
+  return found;
+}
+
+test('programs that are opened again compute with the weights at hand, and a model leaves no tensor behind', () => {
+  const before = engine.memory();
+  const model = engine.loadModel(graph, weights, toInput);
+  assertNear(computed(model), [6, 6, -1]);
+  assert.ok(engine.memory().bytes >= before.bytes + 4 * weights.size);
+  model.writeWeights(scalars({ 'output/bias': 1 }));
+  assertNear(computed(model), [6, 6, 7]);
+  model.writeWeights(scalars({ 'norm/gamma': 6 }));
+  assertNear(computed(model), [9, 9, 10]);
+  model.dispose();
+  assert.deepEqual(engine.memory(), before);
+});
+
+test('other networks on the same weights have programs of their own, and their own input where they name one', () => {
+  const model = engine.loadModel(graph, weights, toInput);
+  const halved: ToInput = (ops, rows) =>
+    ops.tensor(
+      Float32Array.from(rows, (byte) => byte / 2),
+      [1, 1],
+    );
+  assertNear(computed(model), [6, 6, -1]);
+  assertNear(computed(model.onGraph(networkWith('relu'))), [6, 6, 0]);
+  assertNear(computed(model.onGraph(networkWith('linear'), halved)), [3, 3, -4]);
+  model.dispose();
+});
+
+test('weights are copied on their way into the engine and out of it', () => {
+  const model = engine.loadModel(graph, weights, toInput);
+  const written = scalars({ 'output/bias': 5 });
+  model.writeWeights(written);
+  for (const { data } of [...written.values(), ...model.readWeights(trainable).values()]) data.fill(0);
+  assert.deepEqual(model.readWeights(trainable), scalars({ 'output/bias': 5 }));
+  model.dispose();
 });

@@ -90,11 +90,11 @@ test("what a text loses depends on the text alone, and nothing is lost in a stag
   const plain = withTargets(graphOf(gpt2), 'languageModeling');
   const rows = (...firsts: number[]): Uint8Array =>
     new Uint8Array(Int32Array.from({ length: microBatch * places }, (_, i) => (firsts[Math.floor(i / places)] as number) + (i % places)).buffer); // biome-ignore format: one row after the other
-  const gradientOf = (graph: Graph, { own, epoch = 0 }: { readonly own: 0 | 1; readonly epoch?: number }) => {
+  const gradientOf = (graph: Graph, { own, epoch = 0, seed = 1 }: { own: 0 | 1; epoch?: number; seed?: number }) => {
     const model = engine.loadModel(graph, drawnWeights(graph), texts.toInput({ tokens: places }));
     const program = model.stageProgram({
       trainable: ['backbone/block_1_mlp1/kernel', 'backbone/block_1_mlp2/kernel'],
-      ...{ seed: 1, blockSize: microBatch, microBatch, task: 'languageModeling', loss: plainCrossEntropy },
+      ...{ seed, blockSize: microBatch, microBatch, task: 'languageModeling', loss: plainCrossEntropy },
     });
     const features = program.features(own === 0 ? rows(1, 9) : rows(13, 1));
     const sampleIds = own === 0 ? ['own', 'b'] : ['c', 'own'];
@@ -112,6 +112,7 @@ test("what a text loses depends on the text alone, and nothing is lost in a stag
   const first = gradientOf(dropping, { own: 0 });
   assert.deepEqual(gradientOf(dropping, { own: 1 }), first);
   assert.notDeepEqual(gradientOf(dropping, { own: 0, epoch: 1 }).gradient, first.gradient);
+  assert.notDeepEqual(gradientOf(dropping, { own: 0, seed: 2 }).gradient, first.gradient);
   const without = gradientOf(plain, { own: 0 });
   assert.notDeepEqual(without.gradient, first.gradient);
   assert.deepEqual(without.features, first.features);

@@ -63,3 +63,11 @@ test('nothing outlives the shelf but what is in use', () => {
   used.dispose();
   assert.deepEqual(freed, [1, 2]);
 });
+
+test('a program that was taken out again is in use like a new one', () => {
+  const { shelf, freed, open } = aShelf();
+  open('stage', ['frozen']).dispose();
+  const again = open('stage', ['frozen']);
+  shelf.changed(['frozen']);
+  assert.deepEqual([again.number, open('stage', ['frozen']).number, freed], [1, 2, []]);
+});

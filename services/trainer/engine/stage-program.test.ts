@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { before, test } from 'node:test';
+import { before, type TestContext, test } from 'node:test';
 import type { Loss } from '@thaw/common/job/resolved-job.ts';
 import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
 import { type Graph, graphVersion, type Layer } from '@thaw/common/model/graph.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
 import type { Mask } from '@thaw/common/objectives/label.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import { drawnPixels, drawnWeights, smallPreprocessing, smallSide } from '../testing/small-network.ts';
@@ -186,4 +187,60 @@ test('a network that joins two windows takes two rows for a sample, and learns a
   assertNear(program.answers(features), [0.25, 0.75, 0.25, 0.75]);
   program.dispose();
   model.dispose();
+});
+
+/** A program for a network whose logits are its features. */
+function passingOn(context: TestContext, graph: Graph, task: TaskName, samples: number) {
+  const kernel = graph.layers.at(-1)?.weights.find(({ role }) => role === 'kernel')?.shape ?? [];
+  const weights = new Map([
+    ['backbone/output/bias', { shape: [2], data: new Float32Array(2) }],
+    ['backbone/output/kernel', { shape: kernel, data: Float32Array.of(1, 0, 0, 1) }],
+  ]);
+  const model = engine.loadModel(graph, weights, pictureInput(smallPreprocessing));
+  const sizes = { seed: 1, blockSize: samples, microBatch: samples };
+  const program = model.stageProgram({ trainable: ['backbone/output/bias'], ...sizes, task, loss: plainCrossEntropy });
+  context.after(() => {
+    program.dispose();
+    model.dispose();
+  });
+  return program;
+}
+
+test('losses are weighted in training and single in evaluation, and a row of weight 0 is never right', (context) => {
+  const graph = layerChain([2], ['output', 'Dense', { units: 2, activation: 'softmax' }]);
+  const program = passingOn(context, graph, 'imageClassification', 4);
+  const answers = Float32Array.of(0.25, 0.75, 0.8, 0.2, 0.6, 0.4, 0.9, 0.1);
+  const [features, labels] = [answers.map(Math.log), [1, 1, 0, 0]];
+  const losses = [0.75, 0.2, 0.6, 0.9].map((right) => -Math.log(right));
+  const weights = Float32Array.of(2, 1, 0.5, 0);
+  const { loss, figures, gradient } = program.gradients({
+    features,
+    labels,
+    weights,
+    sampleIds: [...'abcd'],
+    epoch: 0,
+  });
+  const ofFirstClass = 2 * 0.25 + 0.8 + 0.5 * (0.6 - 1);
+  assertNear([loss, ...gradient], [-Math.log(0.75 ** 2 * 0.2 * 0.6 ** 0.5), ofFirstClass, -ofFirstClass]);
+  assert.deepEqual(figures, { correct: 2 });
+  const evaluated = program.evaluate(features, labels);
+  assertNear(
+    [...evaluated.answers, ...evaluated.losses, ...program.lossesOf(answers, labels)],
+    [...answers, ...losses, ...losses],
+  );
+});
+
+test('a network that answers at rows and columns of places learns the class of each', (context) => {
+  const graph = layerChain([2, 3, 2], ['output', 'Conv2D', { filters: 2, kernel_size: [1, 1], activation: 'softmax' }]);
+  const program = passingOn(context, graph, 'semanticSegmentation', 1);
+  const features = Float32Array.from({ length: 12 }, (_, i) => (i % 2) * Math.log(3));
+  const mask: Mask = { kind: 'mask', width: 3, height: 2, classes: Uint8Array.of(1, 1, 1, 1, 0, 0) };
+  const { loss } = program.gradients({
+    features,
+    labels: [mask],
+    weights: Float32Array.of(1),
+    sampleIds: ['a'],
+    epoch: 0,
+  });
+  assertNear([loss], [(4 * Math.log(4 / 3) + 2 * Math.log(4)) / 6]);
 });

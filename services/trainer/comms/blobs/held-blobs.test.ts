@@ -27,7 +27,7 @@ async function aTrainer(context: TestContext, blobs: number) {
     observer: { received() {}, served() {}, dropped() {}, unreachable() {} },
   });
   context.after(() => exchange.close());
-  return { exchange, said, digests: texts.map((text) => digestOf(text)) };
+  return { exchange, cache, said, digests: texts.map((text) => digestOf(text)) };
 }
 
 test('the coordinator is told of the newest 32 blobs', async (context) => {
@@ -45,4 +45,27 @@ test('a file of the cache is served only once this trainer has verified it', asy
   const [chunk] = await client.fetch({ digest: verified }).toArray();
   assert.equal(`${chunk.data}`, 'blob 0');
   await assert.rejects(client.fetch({ digest: other }).toArray(), { code: status.NOT_FOUND });
+});
+
+test('the coordinator is told again every ten seconds, once there is a blob and until the end', async (context) => {
+  context.mock.timers.enable({ apis: ['setInterval'] });
+  const { exchange, said, digests } = await aTrainer(context, 1);
+  const saidAfter = (milliseconds: number): number => {
+    context.mock.timers.tick(milliseconds);
+    return said.length;
+  };
+  assert.equal(saidAfter(10_000), 0);
+  await exchange.fetch(digests[0] as string);
+  assert.deepEqual([9999, 1].map(saidAfter), [1, 2]);
+  await exchange.close();
+  assert.equal(saidAfter(10_000), 2);
+});
+
+test('a file that another trainer of the host has brought is verified too', async (context) => {
+  const { exchange, cache, said } = await aTrainer(context, 0);
+  const digest = digestOf('blob');
+  cache.has = () => writeFile(cache.fileOf(digest), 'other').then(() => true);
+  const message = `${cache.fileOf(digest)} does not hold what was written to it`;
+  await assert.rejects(exchange.fetch(digest), { code: 'BlobCorrupt', message });
+  assert.deepEqual(said, []);
 });

@@ -22,3 +22,8 @@ test('a blob that is offered has its digest, however much of it was fetched, and
   await taken(late, 2_000_000);
   assert.equal(late.digest(), expected);
 });
+
+test('bytes that are a part of a larger buffer are offered alone', async () => {
+  const offered = offeredBlob(new TextEncoder().encode('..state..').subarray(2, 7));
+  assert.deepEqual([offered.chunks.totalBytes, `${await taken(offered, 1)}`], [5, 'tate']);
+});

@@ -48,6 +48,12 @@ test('a blob is served from any byte on, and one that is not held is not found',
   await assert.rejects(fetch('removed'), { code: status.NOT_FOUND, details: /removed is not held here any more$/ });
 });
 
+test('a chunk says where it lies, and how long the whole blob is', async (context) => {
+  const { client } = await aServer(context);
+  const [{ offset, totalBytes }] = await client.fetch({ digest: 'held', offset: 2 }).toArray();
+  assert.deepEqual({ offset, totalBytes }, { offset: 2, totalBytes: 6 });
+});
+
 test('a trainer serves a few others at once, and the coordinator whatever else it does', async (context) => {
   const { client, fetch, grow } = await aServer(context);
   const calls = Array.from({ length: servedCallsMax }, () => client.fetch({ digest: 'half' }));
