@@ -80,8 +80,10 @@ export function connectPeerBlobs(address: string, access: ClientAccess): BlobsCl
   return new (thawProto().Blobs)(address, channelCredentials(access, 'trainer'), optionsFor(access));
 }
 
+/** Each of these clients has a connection of its own: a shared one would tell it of another client's last failure. */
 export function connectJobs(address: string, access = openAccess): JobsClient {
-  return new (thawProto().Jobs)(address, channelCredentials(access), optionsFor(access));
+  const options = { ...optionsFor(access), 'grpc.use_local_subchannel_pool': 1 };
+  return new (thawProto().Jobs)(address, channelCredentials(access), options);
 }
 
 function channelCredentials({ certificates }: ClientAccess, role: Role = 'coordinator'): ChannelCredentials {
