@@ -72,6 +72,10 @@ describe('the page of moments', { skip: browser ? false : 'no chromium on PATH',
       assert.match(await page.evaluate<string>(`document.querySelector('[aria-current]').textContent`), /^47:13\.0/);
       await press(page, 'n');
       await playsAt(page, 3000);
+      // The first lane is empty above the middle of another lane's moment, so the click means its time.
+      await clickAt('67 / 3600');
+      assert.match(await page.evaluate<string>(`document.querySelector('[aria-current]').textContent`), /^50:00\.0/);
+      await playsAt(page, 64);
       assert.deepEqual(page.complaints, []);
     });
   });

@@ -3,12 +3,12 @@ import { it } from 'node:test';
 import { trackRefusals } from './refusals.ts';
 
 it('tells why a trainer was refused, whether that was before the question or after it', async () => {
-  const line = (kind: string, trainer: string) =>
-    JSON.stringify({ sequence: 1, kind, trainer, code: 'EngineClassMismatch', message: `${kind} ${trainer}` });
+  const line = (kind: string, trainer: string, sequence = 1) =>
+    JSON.stringify({ sequence, kind, trainer, code: 'EngineClassMismatch', message: `${kind} ${trainer}` });
   const refusals = trackRefusals();
   const later = refusals.of('b');
   refusals.note([line('trainerRefused', 'a'), line('trainerLost', 'b')]);
   assert.deepEqual(await refusals.of('a'), { code: 'EngineClassMismatch', message: 'trainerRefused a' });
-  refusals.note([line('trainerRefused', 'b')]);
+  refusals.note([line('trainerJoined', 'c'), line('trainerRefused', 'b', 2)]);
   assert.equal((await later).message, 'trainerRefused b');
 });

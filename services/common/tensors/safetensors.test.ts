@@ -125,6 +125,11 @@ for (const [what, file, message] of refused) {
   });
 }
 
+test('an empty tensor may be listed behind one that begins at the same byte', () => {
+  const { tensors } = readSafetensors(fileWith({ a: f32(0, 8), empty: f32(0, 0) }), 'file');
+  assert.deepEqual(Object.fromEntries([...tensors].map(([name, { shape }]) => [name, shape])), { a: [2], empty: [0] });
+});
+
 test('entries over each other are refused before any of them is copied', () => {
   const names = Array.from({ length: 256 }, (_, i) => `a${i}`);
   const file = fileWith(Object.fromEntries(names.map((name) => [name, f32(0, 2 ** 20)])), 2 ** 20);

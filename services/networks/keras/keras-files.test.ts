@@ -139,6 +139,14 @@ it('a list that is longer than an attribute may be comes back from several', asy
   }
 });
 
+it('names beyond ASCII come back whole from a list', async (context) => {
+  const [file, names] = [inFolder('names.h5'), ['größe', '入力層']];
+  await writeHdf5File(file, (root) => root.list('layer_names', names));
+  const bytes = openBytes(file, file);
+  context.after(bytes.close);
+  assert.deepEqual(await withHdf5(bytes, file, (root) => root.attribute('layer_names')), names);
+});
+
 it('says what the file system said when the file cannot be written', async () => {
   const file = inFolder('closed.h5');
   await writeFile(file, '');
