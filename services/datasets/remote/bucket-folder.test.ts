@@ -56,12 +56,15 @@ test('folders of sets in a bucket are the sets, and what lies in no class of the
   assert.deepEqual([[...looked.bytes], new Set(looked.looks).size], [[5, 6, 7, 8], 4]);
   assert.deepEqual(warnings, [
     'the folders test, train, val are taken as sets, and notes, spare passed over',
-    '1 of 5 files in data are left out, because Thaw does not read them: 1 .tga',
+    '1 of 3 files in train are left out, because Thaw does not read them: 1 .tga',
     '2 pictures lie in train itself, in no folder of a class, and are left out, such as train/6.png',
   ]);
 });
 
-test('sets of a bucket need one for training', async (context) => {
+test('sets of a bucket need one for training, and samples in each class', async (context) => {
+  await assert.rejects(listed(context, { 'train/cat/1.png': '', 'train/dog/2.tga': '', 'test/cat/3.png': '' }), {
+    message: /s3:\/\/data\/train: found no picture in "dog" \(1 \.tga\); expected one folder per class/,
+  });
   await assert.rejects(listed(context, { 'val/cat/1.png': '', 'test/cat/2.png': '' }), {
     message: /which are sets and no classes; expected one of them as source, .* such as "s3:\/\/data\/test"/,
   });
@@ -168,7 +171,7 @@ const refusals: readonly (readonly [what: string, Record<string, string>, Partia
       { 'train/1.png': '', 'test/1.png': '' },
       {},
       'DataInvalid',
-      /found no folder of a class in test, train; expected one folder per class/,
+      /s3:\/\/data\/test: found no folder with files; expected one folder per class/,
     ],
     [
       'a packed tar',

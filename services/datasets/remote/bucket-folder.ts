@@ -4,24 +4,15 @@
 import path from 'node:path';
 import { type Column, TextList } from '@thaw/common/data/columns.ts';
 import { etagLook } from '@thaw/common/data/etag-look.ts';
-import type { SplitName } from '@thaw/common/data/manifest.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { type ListedObject, listObjects } from '@thaw/fetching/list-objects.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
-import { fileKinds, passedOverWarnings } from '../formats/folders/passed-over.ts';
+import { fileKinds, noClasses, passedOverWarnings } from '../formats/folders/passed-over.ts';
 import { requireNoSets, setsAmong, setWithin, takenAsSets } from '../formats/folders/set-folders.ts';
 import { isFileOf, isOfSystem } from '../formats/listed-place.ts';
 import { SampleList } from '../sample-list.ts';
-
-export interface RemoteSamples {
-  readonly samples: SampleList;
-  readonly warnings: readonly string[];
-  /** Size of each sample's file; NaN if the server did not say it. */
-  readonly bytes: Column<number>;
-  /** Digest of each sample's ETag, 32 hexadecimal digits, which tells whether the file has changed. */
-  readonly looks: Column<string>;
-}
+import { inSets } from './bucket-sets.ts';
+import type { RemoteSamples } from './remote-listing.ts';
 
 /** Most classes whose files are listed at the same time. */
 const classesMax = 8;
@@ -29,10 +20,6 @@ const classesMax = 8;
 /** Lists the samples of a folder of classes, or of one that has such a folder for each set. Throws SourceNotFound or DataInvalid. */
 export async function readBucketFolder(root: BucketRoot, field: string, of: SampleFiles): Promise<RemoteSamples> {
   const isSample = (file: string): boolean => isFileOf(of, file);
-  const noSamples = (found: string): ThawError => {
-    const expected = `expected one folder per class with ${[...of.extensions].join(' ')} files`;
-    return new ThawError('DataInvalid', `${field}: ${root.shown}: found ${found}; ${expected}`);
-  };
   const top = await allIn(root, '', { field, isFlat: true });
   const classes = top.folders.map((folder) => folder.slice(0, -1)).filter((name) => !isOfSystem(name));
   const samples = new SampleList(root.shown);
@@ -53,45 +40,17 @@ export async function readBucketFolder(root: BucketRoot, field: string, of: Samp
   }
   const sets = setsAmong(classes, samples.ids);
   if (sets?.has('train')) {
-    const { loose, ...divided } = inSets({ samples, bytes, looks }, sets, root.shown);
-    const within = others.filter((file) => [...sets.values()].some((folder) => file.startsWith(`${folder}/`)));
-    const read = divided.samples.length;
-    if (read === 0) throw noSamples(`no folder of a class in ${[...sets.values()].join(', ')}`);
-    const unread = passedOverWarnings({ root: root.shown, of, read, others: within, beside: [] });
-    const unclassed = [...sets.values()].flatMap((folder) => {
-      const beside = loose.filter((id) => id.startsWith(`${folder}/`));
-      return passedOverWarnings({ root: folder, of, read, others: [], beside });
-    });
-    return { ...divided, warnings: [takenAsSets(sets, classes), ...unread, ...unclassed] };
+    const divided = inSets({ samples, bytes, looks }, { root: root.shown, field, of, sets, others });
+    return { ...divided, warnings: [takenAsSets(sets, classes), ...divided.warnings] };
   }
   requireNoSets(classes, samples.ids, { root: root.shown, field });
   if (samples.length === 0 || empty.length > 0) {
-    throw noSamples(empty.length > 0 ? `no ${of.noun} in ${empty.slice(0, 5).join(', ')}` : 'no folder with files');
+    const found = empty.length > 0 ? `no ${of.noun} in ${empty.slice(0, 5).join(', ')}` : 'no folder with files';
+    throw noClasses(found, { root: root.shown, field, of });
   }
   const beside = top.objects.map((object) => object.path).filter((name) => isSample(name) && !isOfSystem(name));
   const warnings = passedOverWarnings({ root: root.shown, of, read: samples.length, others, beside });
   return { samples, warnings, bytes, looks };
-}
-
-/** Gives the samples in folders of sets their sets and classes, and leaves out all others. `loose`: those without a class. */
-function inSets(all: Omit<RemoteSamples, 'warnings'>, sets: ReadonlyMap<SplitName, string>, root: string) {
-  const samples = new SampleList(root);
-  const [bytes, looks, loose]: [number[], TextList, string[]] = [[], new TextList(), []];
-  const folders = [...sets];
-  let place = -1;
-  for (const sample of all.samples) {
-    place += 1;
-    const [set, folder] = folders.find(([, one]) => sample.id.startsWith(`${one}/`)) ?? [];
-    if (set === undefined || folder === undefined) continue;
-    const [label = '', ...below] = sample.id.slice(folder.length + 1).split('/');
-    if (below.length === 0) loose.push(sample.id);
-    else {
-      samples.push({ ...sample, label, set });
-      bytes.push(all.bytes.at(place) as number);
-      looks.push(all.looks.at(place) as string);
-    }
-  }
-  return { samples, bytes, looks, loose };
 }
 
 /** Objects in the folders of some files, which are given by their paths below the root, each by its path. */

@@ -4,12 +4,11 @@
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { type Listed, SampleList } from '../../sample-list.ts';
 import { type FolderListing, isFileOf, listingBelow } from '../listed-place.ts';
 import type { SampleFormat } from '../sample-format.ts';
-import { fileKinds, passedOverWarnings } from './passed-over.ts';
+import { fileKinds, noClasses, passedOverWarnings } from './passed-over.ts';
 import { requireNoSets, setNameWarnings, setsAmong, setsBeside, takenAsSets } from './set-folders.ts';
 import { folderWriter } from './write-folders.ts';
 
@@ -71,10 +70,7 @@ function readClasses(listing: FolderListing, { root, field, of, isAsBefore }: Cl
   }
   const found =
     empty.length > 0 ? `no ${of.noun} in ${empty.slice(0, 5).join(', ')}` : `${beside.length} entries and no folder`;
-  throw new ThawError(
-    'DataInvalid',
-    `${field}: ${root}: found ${found}; expected one folder per class with ${[...of.extensions].join(' ')} files`,
-  );
+  throw noClasses(found, { root, field, of });
 }
 
 interface SetsBeside {

@@ -2,6 +2,7 @@
 // of the data.
 
 import path from 'node:path';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 
@@ -56,4 +57,13 @@ export function fileKinds(files: Iterable<string>): string {
   const shown = [...kinds.values()].sort((a, b) => b.count - a.count).map(({ shown, count }) => `${count} ${shown}`);
   const more = shown.length - kindsShownMax;
   return more > 0 ? `${shown.slice(0, kindsShownMax).join(', ')} and ${more} other kinds` : shown.join(', ');
+}
+
+/** The error for a folder of classes that has no samples, or a class without any. */
+export function noClasses(
+  found: string,
+  { root, field, of }: Pick<PassedOver, 'root' | 'of'> & { readonly field: string },
+): ThawError {
+  const expected = `expected one folder per class with ${[...of.extensions].join(' ')} files`;
+  return new ThawError('DataInvalid', `${field}: ${root}: found ${found}; ${expected}`);
 }
