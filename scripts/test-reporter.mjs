@@ -7,9 +7,11 @@ import path from 'node:path';
 import { compose } from 'node:stream';
 import { spec } from 'node:test/reporters';
 import { fileURLToPath } from 'node:url';
+import { stripVTControlCharacters } from 'node:util';
 
-/** A line and a column of a compiled test, by its URL or its path. */
-const compiledPlace = /(file:\/\/)?[^\s('"]*\.cache\/tests\/[^\s:]+\.mjs:(\d+):(\d+)/g;
+/** A line and a column of a compiled test, by its URL or its path. In a terminal there are colours within it. */
+const compiledPlace = /[^\s('"]*\.cache\/tests\/[^\s:]+\.mjs:(\d+):(\d+)/g;
+const colour = new RegExp(`${String.fromCharCode(27)}\\[\\d+m`, 'g');
 /** @type {Map<string, SourceMap>} */
 const maps = new Map();
 
@@ -22,13 +24,14 @@ export default async function* report(events) {
 /** Names the source of each compiled place in a text. One that has no map stays as it is. @param {string} text */
 export function withSources(text) {
   if (!text.includes('.cache/tests/')) return text;
-  return text.replaceAll(compiledPlace, (place, url, line, column) => {
-    const name = place.slice(0, -`:${line}:${column}`.length);
-    const file = url ? fileURLToPath(name) : path.resolve(name);
+  return text.replaceAll(compiledPlace, (place, line, column) => {
+    const name = stripVTControlCharacters(place).slice(0, -`:${line}:${column}`.length);
+    const file = name.startsWith('file:') ? fileURLToPath(name) : path.resolve(name);
     const found = mapOf(file)?.findEntry(line - 1, column - 1) ?? {};
     if (!('originalSource' in found)) return place;
     const source = path.join(path.dirname(file), found.originalSource);
-    return `${source}:${found.originalLine + 1}:${found.originalColumn + 1}`;
+    const colours = place.match(colour)?.join('') ?? '';
+    return `${colours}${source}:${found.originalLine + 1}:${found.originalColumn + 1}`;
   });
 }
 

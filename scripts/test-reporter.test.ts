@@ -15,6 +15,8 @@ test('a place in a compiled test is named by its source, and one without a map s
     withSources(`test at ${path.relative('.', file)}:1:1\n  at f (${pathToFileURL(file)}:2:1)`),
     `test at ${folder}/a.test.ts:1:1\n  at f (${folder}/a.test.ts:4:3)`,
   );
+  const dimmed = `${pathToFileURL(folder)}/\u001b[39m.cache/tests/1/a.mjs:2:1`;
+  assert.equal(withSources(`at f \u001b[90m(${dimmed})`), `at f \u001b[90m(\u001b[39m${folder}/a.test.ts:4:3)`);
   const unmapped = `at ${folder}/.cache/tests/1/b.mjs:2:1`;
   assert.equal(withSources(unmapped), unmapped);
 });
