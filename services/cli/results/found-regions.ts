@@ -91,19 +91,18 @@ const fitting: Readonly<Record<keyof RegionOptions, readonly Objective['labels']
   score: ['boxes', 'points', 'outlines', 'moments'],
 };
 
-function requireFitting(options: RegionOptions, task: TaskName): void {
-  for (const option of ['draw', 'masks', 'score'] as const) {
-    const problem = options[option] === undefined ? null : whyUnfitting(option, task);
-    if (problem !== null) throw new ThawError('ModelInvalid', `--${option}: ${problem}`);
-  }
+/** Whether an option is for a model of this task. */
+export function fits(option: keyof RegionOptions, task: TaskName): boolean {
+  return fitting[option].includes(objectiveOf(task).labels);
 }
 
-/** Why an option is not for a model of this task; null where it is. */
-export function whyUnfitting(option: keyof RegionOptions, task: TaskName): string | null {
-  const fits = (name: TaskName): boolean => fitting[option].includes(objectiveOf(name).labels);
-  if (fits(task)) return null;
-  const tasks = new Intl.ListFormat('en', { type: 'disjunction' }).format(taskNames.filter(fits));
-  return `found a model of ${task}; expected one of ${tasks}`;
+function requireFitting(options: RegionOptions, task: TaskName): void {
+  for (const option of ['draw', 'masks', 'score'] as const) {
+    if (options[option] === undefined || fits(option, task)) continue;
+    const tasks = taskNames.filter((name) => fits(option, name));
+    const expected = `expected one of ${new Intl.ListFormat('en', { type: 'disjunction' }).format(tasks)}`;
+    throw new ThawError('ModelInvalid', `--${option}: found a model of ${task}; ${expected}`);
+  }
 }
 
 /** Makes a file name for each picture; the second picture of the same name gets a number. */

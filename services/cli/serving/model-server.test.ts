@@ -91,10 +91,7 @@ test('takes the lowest score of objects from the address, and refuses one that m
     ['200 usual', '200 0', '200 0.25'],
   );
   assert.equal(await asked('?score=25'), '400 ?score: found "25"; expected a number from 0 to 1');
-  assert.match(
-    await asked('?score=0.5', server),
-    /^400 \?score: found a model of imageClassification; expected one of obj/,
-  );
+  assert.match(await asked('?score=25', server), /^200 /, 'a classifier has no use for it');
 });
 
 test('takes texts and questions as JSON', async (t) => {

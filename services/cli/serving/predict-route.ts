@@ -3,7 +3,7 @@
 import type { IncomingMessage } from 'node:http';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { scoreNumber } from '../commands/options.ts';
-import { whyUnfitting } from '../results/found-regions.ts';
+import { fits } from '../results/found-regions.ts';
 import type { AnswerQueue } from './answer-queue.ts';
 import { createBodies, sendJson, tooBusy } from './http-answers.ts';
 import type { Route } from './model-server.ts';
@@ -41,12 +41,10 @@ export function predictRoute({ queue, bodyBytesMax, ...asked }: PredictOptions):
   };
 }
 
-/** The number of `?score=`, which means what `--score` does; null without one. Throws DataInvalid. */
+/** The number of `?score=`, which means what `--score` does; null without one, and for a model that finds nothing to leave out. Throws DataInvalid. */
 function scoreOf({ url = '' }: IncomingMessage, { task }: AskedModel): number | null {
   const text = new URL(url, 'http://model').searchParams.get('score');
-  if (text === null) return null;
-  const problem = whyUnfitting('score', task);
-  if (problem !== null) throw new ThawError('DataInvalid', `?score: ${problem}`);
+  if (text === null || !fits('score', task)) return null;
   try {
     return scoreNumber(text);
   } catch (cause) {
