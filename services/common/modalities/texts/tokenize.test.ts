@@ -92,9 +92,7 @@ test("in somebody's words a control sign stays text, and any other added token i
 
 test('a tokenizer that is opened again is made anew only where its files, its end or its rules differ', async (context) => {
   const files = await writtenTokenizer(context, wordTokenizer('a', 'b', '?'));
-  // Memory may be collected between two calls, but not between all of them.
-  const opened = await Promise.all(Array.from({ length: 8 }, () => openTokenizer({ ...files })));
-  assert.ok(new Set(opened).size < opened.length);
+  assert.equal(await openTokenizer(files), await openTokenizer({ ...files }));
   assert.notEqual((await openOwnTokenizer(files)).encode, (await openTokenizer(files)).encode);
   assert.notEqual(await openTokenizer(files), await openTokenizer(files, 3));
   assert.notEqual(await openTokenizer(files), await openTokenizer({ ...files, endId: 0 }));
