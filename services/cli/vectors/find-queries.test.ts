@@ -78,12 +78,13 @@ for (const [samples, name, hint] of [
   ['text', 'NOTES.TXT', ''],
   ['picture', 'gone.png', ''],
   ['picture', 'photos/gone', ''],
+  ['picture', 'photos/dgo.png', '; did you mean photos/dog.png?'],
   ['picture', 'photos/old/cta.png', '; did you mean photos/old/cat.png?'],
   ['clip', 'jumping', '; its clips are found by a clip, not by words'],
 ] as const) {
   it(`says that ${name} is no query for a set of ${samples}s`, async (context) => {
     const { cwd, world, find } = await aSet(context, [{ id: 'a' }]);
-    await writeFiles(cwd, { 'photos/old/cat.png': '' });
+    await writeFiles(cwd, { 'photos/dog.png': '', 'photos/old/cat.png': '' });
     assert.deepEqual(await find([name], { samples }), []);
     assert.equal(world.complaints(), `${name} is neither a file nor an id of a.npy${hint}\n1 of 1 could not be read\n`);
   });

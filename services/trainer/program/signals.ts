@@ -4,7 +4,7 @@ import type { CommsLink } from '../comms/comms-link.ts';
 import type { Environment } from './environment.ts';
 import { exitStatus } from './exit-status.ts';
 
-/** Seconds of that time which a trainer keeps for its goodbye, or half if that is less. For the rest it waits to be let go. */
+/** Seconds before SIGKILL that a trainer keeps for its goodbye, or half its grace if that is less. Until then it waits to be let go. */
 const goodbyeSeconds = 5;
 
 /** How long a trainer waits for the end of its pod after it was let go. */

@@ -35,8 +35,8 @@ async function named(
   const names = Array.from(samples, ({ regions }, i) => {
     const { boxes } = unpackRegions(regions as Uint8Array) as Extract<Regions, { kind: 'boxes' }>;
     const text = plainLines(texts[i] as string);
-    const learned = boxes.filter(({ isIgnored }) => !isIgnored);
-    return learned.map(({ label, edges: [start, , end] }) => `${samples.regionNames[label]} ${text.slice(start, end)}`);
+    assert.ok(!boxes.some(({ isIgnored }) => isIgnored));
+    return boxes.map(({ label, edges: [start, , end] }) => `${samples.regionNames[label]} ${text.slice(start, end)}`);
   });
   return {
     names,

@@ -15,7 +15,7 @@ const columns = { path: 0, label: 1, holdsSamples: false, warnings: [] };
 const gap = (line: number) => ({ id: `r${line}`, column: 'label', line });
 
 test('an empty row is nothing, except as a text of a list without labels', () => {
-  const row = { values: ['\u00A0', ' '], line: 2 };
+  const row = { values: ['\u00A0', ' ', ''], line: 2 };
   const kinds = [{}, { label: undefined }, { holdsSamples: true }, { label: undefined, holdsSamples: true }];
   assert.deepEqual(
     kinds.map((kind) => isNothing(row, { ...columns, ...kind })),
