@@ -31,7 +31,8 @@ before(async () => {
   prepared = await preparedTinyJob(folder, { retention: { source: 'file:old' } });
   served = await servedJob(prepared, path.join(folder, 'blobs'));
 });
-after(() => rm(folder, { recursive: true, force: true }));
+// The last state may still be on its way into the folder of blobs.
+after(() => rm(folder, { recursive: true, force: true, maxRetries: 10 }));
 
 /** A trainer with the cache of all these tests, so that the network is proved once. */
 function aTrainer(context: TestContext, options: Parameters<typeof directedTrainer>[2] = {}, job = served) {
