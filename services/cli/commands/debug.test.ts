@@ -9,7 +9,6 @@ import yauzl from 'yauzl';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { serveMetrics } from '../debug/testing/metrics-server.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
-import { scriptedModels } from '../testing/scripted-processes.ts';
 import { serveRun } from '../testing/served-run.ts';
 import { debugCommand } from './debug.ts';
 
@@ -17,9 +16,7 @@ const secret = 'k3pt-t0-yourself';
 
 async function aWorld(context: TestContext): Promise<CapturedWorld> {
   const folder = await temporaryFolder(context);
-  // What the doctor finds with real engines and tools is the matter of doctor.test.ts.
-  scriptedModels(context);
-  return { ...capturedWorld({ cwd: folder, cacheDirectory: folder }), env: { PATH: folder } };
+  return capturedWorld({ cwd: folder, cacheDirectory: folder });
 }
 
 async function bundle(world: CapturedWorld): Promise<Map<string, string>> {
