@@ -98,10 +98,14 @@ async function answerTogether(asked: readonly Asked[], work: Work): Promise<void
   }
 }
 
-async function answersOf(sent: readonly SentSample[], work: Work): Promise<ServedAnswer[]> {
+/** Samples in their order, by names that tell them apart while they are answered together. */
+type NamedSamples = ReadonlyMap<string, SentSample>;
+
+async function answersOf(unnamed: readonly SentSample[], work: Work): Promise<ServedAnswer[]> {
+  const sent: NamedSamples = new Map(unnamed.map((sample, place) => [String(place), sample]));
   const { result } = work;
   if (isReadOnce(result)) {
-    const samples = sent.map(({ bytes }, i) => ({ name: String(i), file: '', rows: [bytes] }));
+    const samples = Array.from(sent, ([name, { bytes }]) => ({ name, file: '', rows: [bytes] }));
     return inOrder(sent, { samples, regions: null, unreadable: [] }, work);
   }
   return inFolderOfTheirOwn(sent, async (files, place) => {
@@ -112,12 +116,12 @@ async function answersOf(sent: readonly SentSample[], work: Work): Promise<Serve
 }
 
 /** Gives each sample the lowest score of its own request: several requests are answered together. */
-function withScores(regions: FoundRegions, sent: readonly SentSample[]): FoundRegions {
+function withScores(regions: FoundRegions, sent: NamedSamples): FoundRegions {
   return {
     ...regions,
     seen: async (file, outputs) => ({
       ...(await regions.seen(file, outputs)),
-      scoreMin: sent[Number(file.name)]?.score,
+      scoreMin: sent.get(file.name)?.score,
     }),
   };
 }
@@ -133,7 +137,7 @@ interface Asking extends Omit<AskedRows, 'preprocessing'> {
 }
 
 async function inOrder(
-  sent: readonly SentSample[],
+  sent: NamedSamples,
   { samples, regions, unreadable }: Asking,
   { inference, result }: Work,
 ): Promise<ServedAnswer[]> {
@@ -143,19 +147,22 @@ async function inOrder(
     const answer = found.answer === null ? { error: found.reason } : found.answer.fields;
     answers.set(found.sample.name, answer);
   }
-  return sent.map((_, i) => answers.get(String(i)) ?? { error: 'was not answered' });
+  return Array.from(sent.keys(), (name) => answers.get(name) ?? { error: 'was not answered' });
 }
 
-/** Gives `work` the samples as files, which go when it is through. Their names are their places in the list. */
+/** Gives `work` the samples as files of the same names, which go when it is through. */
 async function inFolderOfTheirOwn<T>(
-  sent: readonly SentSample[],
+  sent: NamedSamples,
   work: (files: readonly NamedFile[], folder: string) => Promise<T>,
 ): Promise<T> {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-serve-'));
   try {
-    const files = sent.map((_, i): NamedFile => ({ name: String(i), file: path.join(folder, String(i)) }));
-    await Promise.all(sent.map(({ bytes }, i) => writeFile((files[i] as NamedFile).file, bytes)));
-    return await work(files, folder);
+    const written = Array.from(sent, async ([name, { bytes }]): Promise<NamedFile> => {
+      const file = path.join(folder, name);
+      await writeFile(file, bytes);
+      return { name, file };
+    });
+    return await work(await Promise.all(written), folder);
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
