@@ -55,7 +55,10 @@ const complaints: readonly Complaint[] = [
 const prefixes = /^(error: |Error from server( \(\w+\))?: |error when \w+ "[^"]*": )+/;
 const linesShownMax = 5;
 
-/** The error for a failed call. `how`: exit code or signal, for a call that wrote nothing. */
+/**
+ * The error for a failed call. `how`: exit code or signal, for a call that wrote nothing. Where the API server has
+ * refused the call, `data.reason` is its word for why, such as NotFound.
+ */
 export function kubectlError(stderr: string, how: string): ThawError {
   const lines = stderr.split('\n').filter((line) => isNews(line));
   const words = lines
@@ -64,7 +67,8 @@ export function kubectlError(stderr: string, how: string): ThawError {
     .join('\n');
   const { code, remedy } = complaints.find(({ said }) => said.test(stderr)) ?? { code: 'ClusterFailed', remedy: '' };
   const message = `kubectl: ${words || `ended with ${how}`}${remedy === '' ? '' : `; ${remedy}`}`;
-  return new ThawError(code, message);
+  const [, reason] = /^Error from server \((\w+)\)/m.exec(stderr) ?? [];
+  return new ThawError(code, message, { data: { reason } });
 }
 
 /**

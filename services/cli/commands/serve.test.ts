@@ -9,6 +9,7 @@ import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { playCluster } from '../cluster/testing/played-cluster.ts';
 import type { Result } from '../results/open-result.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
+import { noOpenShift } from '../testing/played-kubectl.ts';
 import { type ModelScript, scriptedModels, withoutPauses } from '../testing/scripted-processes.ts';
 import { writeTextResult } from '../testing/text-results.ts';
 import { howToAsk, serveCommand } from './serve.ts';
@@ -130,6 +131,7 @@ it('goes over to the result that its link comes to lead to, and goes on where th
 });
 
 const cluster = {
+  ...noOpenShift,
   'get finetunejobs': '',
   'get persistentvolumeclaims thaw': { metadata: { namespace: 'team' } },
   'get persistentvolumeclaims': '',

@@ -16,7 +16,7 @@ import { writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { aPlayedCluster, playCluster } from '../cluster/testing/played-cluster.ts';
 import { filesBelow } from '../cluster/workspace/files-below.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
-import { type Answers, workspaceAnswers } from '../testing/played-kubectl.ts';
+import { type Answers, noSuchApi, workspaceAnswers } from '../testing/played-kubectl.ts';
 import { type Script, scriptedCluster } from '../testing/scripted-kubectl.ts';
 import { resultsCommand } from './results.ts';
 import { uploadCommand } from './upload.ts';
@@ -38,6 +38,7 @@ async function aClusterOfPrograms(context: TestContext, script: Script) {
   const cluster = await scriptedCluster(context, {
     'get persistentvolumeclaims': { stdout: claim },
     'get configmap thaw-operator': { stdout: { data: { image: 'thaw:7', workspaceSize: '5Gi' } } },
+    'get --raw': { complaint: noSuchApi },
     create: { stdout: claim },
     'get pod': { stdout: running },
     'get finetunejobs': { stdout: '' },

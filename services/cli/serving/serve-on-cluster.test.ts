@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import * as client from '@kubernetes/client-node';
 import { besideWorkspace } from '@thaw/common/cluster/restricted-pod.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { parseAllDocuments } from 'yaml';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aPlayedCluster, playCluster } from '../cluster/testing/played-cluster.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
+import { noOpenShift } from '../testing/played-kubectl.ts';
 import { type ServeOnCluster, serveOnCluster } from './serve-on-cluster.ts';
 
 const settings = {
@@ -17,7 +17,6 @@ const settings = {
   imagePullSecrets: 'pull',
   architecture: 'amd64',
 };
-const denied = new ThawError('ClusterFailed', 'Error from server (NotFound)');
 const script = {
   'get finetunejobs.thaw.dev digits': {
     metadata: { name: 'digits', namespace: 'team' },
@@ -26,7 +25,7 @@ const script = {
   },
   'get persistentvolumeclaims results': { metadata: { namespace: 'team' } },
   'get configmap thaw-operator': { metadata: { namespace: 'thaw-system' }, data: settings },
-  'get --raw': denied,
+  ...noOpenShift,
 };
 
 interface Field {
@@ -111,6 +110,7 @@ async function servedRepeating(context: TestContext, repeat: object, options: Pa
     'get persistentvolumeclaims thaw': { metadata: { namespace: 'team' } },
     'get persistentvolumeclaims': '',
     'get configmap thaw-operator': { data: settings },
+    ...noOpenShift,
   });
   const world = capturedWorld({ cwd, cacheDirectory: cwd });
   await serveOnCluster(world, 'copy', { arguments: [], ...options });

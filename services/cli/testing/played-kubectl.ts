@@ -8,6 +8,7 @@ import path from 'node:path';
 import { PassThrough } from 'node:stream';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Kubectl, Started } from '../cluster/kubectl.ts';
+import { kubectlError } from '../cluster/kubectl-error.ts';
 import { openChannel } from '../cluster/workspace/channel.ts';
 import { serveWorkspace } from '../cluster/workspace/serve-workspace.ts';
 
@@ -86,8 +87,15 @@ function aCall() {
   return { started: { input, output, ended, stop: () => end(null) } satisfies Started, end };
 }
 
+/** What kubectl writes where a cluster is asked for an API that it does not have. */
+export const noSuchApi = 'Error from server (NotFound): the server could not find the requested resource';
+
+/** The answer of a cluster that is not OpenShift. Its message is kubectl's own, which played-cluster.ts writes to stderr. */
+export const noOpenShift: Answers = { 'get --raw': Object.assign(kubectlError(noSuchApi, ''), { message: noSuchApi }) };
+
 /** The answers of a cluster whose namespace `team` has a workspace, and starts a pod for it at once. */
 export const workspaceAnswers: Answers = {
+  ...noOpenShift,
   'get persistentvolumeclaims': { metadata: { namespace: 'team' } },
   'get configmap thaw-operator': { data: { image: 'thaw:7' } },
   'create --filename=-': '',

@@ -13,6 +13,8 @@ import { type CapturedWorld, capturedWorld } from './captured-world.ts';
 
 export interface ScriptedAnswer {
   readonly stdout?: string | object;
+  /** What the call writes to stderr before it fails. */
+  readonly complaint?: string;
   /** Whether the call goes on after its answer, until it is ended. */
   readonly stays?: boolean;
   /** A program with its arguments that answers, as `kubectl exec` would start it in a pod. */
@@ -54,8 +56,12 @@ if (key === undefined) {
 }
 const answers = [script[key]].flat();
 const turn = before.filter((call) => bare(call.args).startsWith(key)).length;
-const { stdout = '', stays = false, runs } = answers[Math.min(turn, answers.length - 1)];
+const { stdout = '', complaint, stays = false, runs } = answers[Math.min(turn, answers.length - 1)];
 process.stdout.write(typeof stdout === 'string' ? stdout : JSON.stringify(stdout) + '\\n');
+if (complaint) {
+  process.stderr.write(complaint + '\\n');
+  process.exit(1);
+}
 if (stays) setInterval(() => undefined, 1000);
 if (runs) {
   const child = require('node:child_process').spawn(runs[0], runs.slice(1), { stdio: 'inherit' });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { playedKubectl } from '../../testing/played-kubectl.ts';
+import { noOpenShift, playedKubectl } from '../../testing/played-kubectl.ts';
 import { kubectlError } from '../kubectl-error.ts';
 import { readSettings } from './operator-settings.ts';
 
@@ -12,7 +12,7 @@ it('takes the image of the only operator, wherever it is, and asks for one where
     const { kubectl } = playedKubectl({
       'get configmap thaw-operator': denied,
       'get configmaps': { items: namespaces.map(settingsIn) },
-      'get --raw': denied,
+      ...noOpenShift,
     });
     return (await readSettings(kubectl)).image;
   };
@@ -25,7 +25,7 @@ it('takes the processor of the images from the installation, not from this machi
     const { kubectl } = playedKubectl({
       'get configmap thaw-operator': data ? { data } : denied,
       'get configmaps': denied,
-      'get --raw': denied,
+      ...noOpenShift,
     });
     return (await readSettings(kubectl, 'thaw:7')).architecture;
   };
@@ -39,7 +39,7 @@ it("prefers a namespace's own operator to that of the cluster, and finds out who
   const ofCluster = { [`${get} --namespace=thaw-system`]: settingsIn('thaw-system') };
   for (const [answers, expected] of [
     [{ ...ofCluster, [get]: settingsIn('team'), 'get --raw': '' }, ['team/thaw:7', 'team', 'cluster']],
-    [ofCluster, ['thaw-system/thaw:7', 'thaw-system', 'thaw']],
+    [{ ...ofCluster, ...noOpenShift }, ['thaw-system/thaw:7', 'thaw-system', 'thaw']],
   ] as const) {
     const { image, namespace, podUsers } = await readSettings(playedKubectl(answers).kubectl);
     assert.deepEqual([image, namespace, podUsers], expected);
@@ -51,8 +51,38 @@ it("prefers the user's image to the operator's, for trainers only where the oper
     ['', 'mine'],
     ['trainer:7', 'trainer:7'],
   ]) {
-    const { kubectl } = playedKubectl({ 'get configmap thaw-operator': { data: { image: 'thaw:7', trainerImage } } });
+    const { kubectl } = playedKubectl({
+      'get configmap thaw-operator': { data: { image: 'thaw:7', trainerImage } },
+      ...noOpenShift,
+    });
     const settings = await readSettings(kubectl, 'mine');
     assert.deepEqual([settings.image, settings.trainerImage], ['mine', expected]);
   }
+});
+
+/** Who chooses the users of pods, where kubectl says this when it is asked for OpenShift's API. */
+async function usersAfter(said: string, data: object = {}): Promise<string> {
+  const { kubectl } = playedKubectl({
+    'get configmap thaw-operator': { data },
+    'get --raw': said === '' ? '' : kubectlError(said, 'exit code 1'),
+  });
+  return (await readSettings(kubectl, 'thaw:7')).podUsers;
+}
+
+const unreachable = 'Unable to connect to the server: net/http: TLS handshake timeout';
+
+it('takes a cluster for one without OpenShift where it forbids the question, but not where the question fails', async () => {
+  assert.equal(await usersAfter('Error from server (Forbidden): forbidden: User "ann" cannot get path'), 'thaw');
+  for (const [said, code] of [
+    [unreachable, 'ClusterFailed'],
+    ['Error from server (ServiceUnavailable): the server is currently unable to handle the request', 'ClusterFailed'],
+    ['error: You must be logged in to the server (Unauthorized)', 'AccessDenied'],
+  ] as const) {
+    await assert.rejects(usersAfter(said), { code }, said);
+  }
+});
+
+it('asks the cluster who chooses the users of pods only where the settings leave that open', async () => {
+  assert.equal(await usersAfter(unreachable, { podUsers: 'cluster' }), 'cluster');
+  assert.equal(await usersAfter('', { podUsers: '' }), 'cluster');
 });

@@ -18,7 +18,7 @@ export interface Installation extends Settings {
 
 /**
  * Reads the settings. `image`: where the user names one, nothing else has to be known. Throws SetupMissing where there
- * is no operator, or its settings may not be read.
+ * is no operator, or its settings may not be read, and what podUsers() throws.
  */
 export async function readSettings(kubectl: Kubectl, image?: string): Promise<Installation> {
   const get = ['get', 'configmap', managerName, '--output=json'];
@@ -39,8 +39,8 @@ export async function readSettings(kubectl: Kubectl, image?: string): Promise<In
   };
   const named = image ?? data.image;
   const settings = {
-    podUsers: await podUsers(kubectl),
     ...data,
+    podUsers: data.podUsers || (await podUsers(kubectl)),
     image: named,
     trainerImage: data.trainerImage || named,
   };
@@ -56,10 +56,16 @@ async function settingsElsewhere(kubectl: Kubectl): Promise<string | null> {
   return items.length === 1 ? JSON.stringify(items[0]) : null;
 }
 
-/** Whether Thaw or the cluster chooses the users of pods, found out as the operator does it. */
+/**
+ * Whether Thaw or the cluster chooses the users of pods, found out as the operator does it: a cluster that forbids the
+ * question counts as no OpenShift. Throws every other failure, since a pod that is made on a wrong guess is not admitted.
+ */
 export function podUsers(kubectl: Kubectl): Promise<PodUsers> {
   return kubectl.run(['get', '--raw', podUsersApi]).then(
     () => 'cluster',
-    () => 'thaw',
+    (error: ThawError) => {
+      if (error.data.reason === 'NotFound' || error.data.reason === 'Forbidden') return 'thaw';
+      throw error;
+    },
   );
 }
