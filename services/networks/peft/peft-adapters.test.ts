@@ -8,7 +8,7 @@ import { keyedStream } from '@thaw/common/random/stream.ts';
 import { readFloatTensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, type Fields, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { writeTinyEncoder } from '../../../test/support/fixtures/tiny-pairs.ts';
 import { textChanges, textClassChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
@@ -165,6 +165,28 @@ test('adapters name their source and task, and are for networks that PyTorch has
     code: 'NotSupported',
     message: /neither of transformers nor of timm/,
   });
+});
+
+test('tags and numbers of texts have no adapters for PEFT, because no class of transformers ends as they do', async (context) => {
+  const folder = await temporaryFolder(context);
+  await writeTinyTexts(folder);
+  const rows = Array.from({ length: 60 }, (_, i) => `text ${i},${i % 2}`);
+  await writeFiles(folder, { 'list.csv': ['text,label', ...rows].join('\n') });
+  for (const [task, isWritten] of [
+    ['textClassification', true],
+    ['textTagging', false],
+    ['textRegression', false],
+  ] as const) {
+    const network = await prepared(folder, {
+      ...textClassChanges,
+      task,
+      model: { ...(textClassChanges.model as Fields), adapters: { rank: 2 } },
+      data: { source: 'file:list.csv' },
+      train: { schedule: { stages: [{ name: 'some', trainable: ['adapters', 'head/**'], steps: 2 }] } },
+      output: { metric: undefined },
+    });
+    assert.equal(await written(folder, network, trainedOf(network)), isWritten, task);
+  }
 });
 
 test('keys of patterns are regular expressions for the end of a name, and the first one counts', async (context) => {

@@ -82,6 +82,7 @@ export async function writeForPeft(out: string, network: Network, plain: Graph, 
  */
 const savedAs = (module: string): string => module.replace(/^classifier\..*/, 'classifier');
 
+/** Tags and numbers of texts need none: exportedConfig() knows no class for them, so they get no files. */
 const taskTypes: Partial<Record<ResolvedJob['task'], string>> = {
   languageModeling: 'CAUSAL_LM',
   chat: 'CAUSAL_LM',
