@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { after, before, describe, it } from 'node:test';
+import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { followJob } from '@thaw/cli/commands/follow-job.ts';
 import type { Child, Exit } from '@thaw/cli/processes/child.ts';
@@ -56,9 +56,16 @@ interface Run {
   readonly announcement: Announcement;
   readonly final: Promise<JobState>;
   cancel(reason: string): void;
+  startTrainer(index: number, script: TrainerScript): ScriptedTrainer;
 }
 
-async function startRun(natsUrl = nats.url, stageBytes = 0, brokerMilliseconds = 30_000): Promise<Run> {
+/** The run and its trainers end with the test: after one that has failed, they would keep the process alive. */
+async function startRun(
+  context: TestContext,
+  natsUrl = nats.url,
+  stageBytes = 0,
+  brokerMilliseconds = 30_000,
+): Promise<Run> {
   runs += 1;
   const out = path.join(folder, `out-${runs}`);
   let cancel = (_reason: string): void => undefined;
@@ -92,7 +99,18 @@ async function startRun(natsUrl = nats.url, stageBytes = 0, brokerMilliseconds =
   });
   assert.ok(final);
   const address = `127.0.0.1:${announcement.grpcPort}`;
-  return { out, address, announcement, final, cancel: (reason) => cancel(reason) };
+  const trainers: ScriptedTrainer[] = [];
+  context.after(async () => {
+    cancel('the test is over');
+    await Promise.allSettled([final]);
+    for (const trainer of trainers) trainer.vanish();
+  });
+  const startTrainer = (index: number, script: TrainerScript): ScriptedTrainer => {
+    const trainer = new ScriptedTrainer(address, index, script);
+    trainers.push(trainer);
+    return trainer;
+  };
+  return { out, address, announcement, final, cancel, startTrainer };
 }
 
 /** Values of the trained state after an epoch. */
@@ -158,10 +176,10 @@ function watch(address: string): Promise<JobUpdate__Output[]> {
 }
 
 describe('a job', { skip: noNats }, () => {
-  it('goes from the first hello to the written result', async () => {
-    const run = await startRun();
+  it('goes from the first hello to the written result', async (context) => {
+    const run = await startRun(context);
     const watched = watch(run.address);
-    const trainers = [0, 1].map((i) => new ScriptedTrainer(run.address, i, goodTrainer()));
+    const trainers = [0, 1].map((i) => run.startTrainer(i, goodTrainer()));
     const final = await run.final;
     assert.equal(final.phase, 'Succeeded', final.failure?.message);
     await Promise.all(trainers.map(({ ended }) => ended));
@@ -207,8 +225,8 @@ describe('a job', { skip: noNats }, () => {
     assert.deepEqual(leftovers, []);
   });
 
-  it('serves metrics, health and status, and says how many trainers it can have', async () => {
-    const run = await startRun();
+  it('serves metrics, health and status, and says how many trainers it can have', async (context) => {
+    const run = await startRun(context);
     const base = `http://127.0.0.1:${run.announcement.metricsPort}`;
     const metrics = await (await fetch(`${base}/metrics`)).text();
     assert.match(metrics, /^thaw_coordinator_trainers_wanted\{finetunejob="digits"\} 2$/m);
@@ -222,7 +240,7 @@ describe('a job', { skip: noNats }, () => {
     );
     assert.match(refusal?.message ?? '', /INVALID_ARGUMENT: found 30 trainers; expected 1 to 8/);
     // The coordinator waits a while for a trainer that does not leave, and can be asked how it is.
-    const staying = new ScriptedTrainer(run.address, 0, { answer: async () => new Promise(() => undefined) });
+    const staying = run.startTrainer(0, { answer: async () => new Promise(() => undefined) });
     await until(() => staying.received.length > 0);
     await new Promise((resolve) => jobs.cancel({ reason: 'enough' }, resolve));
     await until(() => staying.directives().some(({ finish }) => finish));
@@ -234,14 +252,13 @@ describe('a job', { skip: noNats }, () => {
     const final = await run.final;
     assert.equal(final.phase, 'Cancelled');
     assert.equal(final.failure?.message, 'enough');
-    staying.vanish();
   });
 
-  it('tells a refused trainer why, with both engines side by side', async () => {
-    const run = await startRun();
-    const first = new ScriptedTrainer(run.address, 0, goodTrainer());
+  it('tells a refused trainer why, with both engines side by side', async (context) => {
+    const run = await startRun(context);
+    const first = run.startTrainer(0, goodTrainer());
     await untilReady(run.address);
-    const other = new ScriptedTrainer(run.address, 1, { ...goodTrainer(), probeDigest: 'other bits' });
+    const other = run.startTrainer(1, { ...goodTrainer(), probeDigest: 'other bits' });
     await other.ended;
     const refusal = other.received.find(({ body }) => body === 'refusal')?.refusal;
     assert.equal(refusal?.code, 'EngineClassMismatch');
@@ -252,11 +269,11 @@ describe('a job', { skip: noNats }, () => {
     await first.ended;
   });
 
-  it('lets a launcher say at once why the trainer that it started was refused', async () => {
-    const run = await startRun();
-    const first = new ScriptedTrainer(run.address, 0, goodTrainer());
+  it('lets a launcher say at once why the trainer that it started was refused', async (context) => {
+    const run = await startRun(context);
+    const first = run.startTrainer(0, goodTrainer());
     await untilReady(run.address);
-    const other = new ScriptedTrainer(run.address, 1, { ...goodTrainer(), probeDigest: 'other bits' });
+    const other = run.startTrainer(1, { ...goodTrainer(), probeDigest: 'other bits' });
     const child = aChild(other.name, other.ended);
     const local = {
       address: run.address,
@@ -291,9 +308,9 @@ describe('a job that was trained before', { skip: noNats }, () => {
   const bad = { badSamples: { samples: [{ split: 'train', id: 'a', reason: 'truncated' }] } };
 
   /** Meets an unreadable sample, as every process does anew. */
-  async function finished() {
-    const run = await startRun(nats.url, 1e6);
-    const trainers = [0, 1].map((i) => new ScriptedTrainer(run.address, i, goodTrainer()));
+  async function finished(context: TestContext) {
+    const run = await startRun(context, nats.url, 1e6);
+    const trainers = [0, 1].map((i) => run.startTrainer(i, goodTrainer()));
     trainers[0]?.send(bad);
     const final = await run.final;
     assert.equal(final.phase, 'Succeeded', final.failure?.message);
@@ -303,10 +320,10 @@ describe('a job that was trained before', { skip: noNats }, () => {
     return { report, works, final };
   }
 
-  it('only tests the states that were kept, and reports what the first run found', async () => {
-    const first = await finished();
+  it('only tests the states that were kept, and reports what the first run found', async (context) => {
+    const first = await finished(context);
     assert.deepEqual(new Set(first.works), new Set(['train', 'evaluate', 'store', 'finish']));
-    const again = await finished();
+    const again = await finished(context);
     assert.deepEqual(again.works, ['evaluate', 'finish']);
     const { weightsDigest, steps, badSamples, test } = first.report;
     assert.equal(again.report.weightsDigest, weightsDigest);
@@ -326,15 +343,15 @@ describe('trainers that come and go', { skip: noNats }, () => {
   /** The end of the undisturbed job: whoever trained it. */
   const expected = weightsDigest(finalWeights(prepared.graph, prepared.weights, stateOf(2), 'state'));
 
-  it('are replaced while the job goes on', async () => {
-    const run = await startRun();
-    const staying = new ScriptedTrainer(run.address, 0, goodTrainer());
+  it('are replaced while the job goes on', async (context) => {
+    const run = await startRun(context);
+    const staying = run.startTrainer(0, goodTrainer());
     const idle: TrainerScript = { answer: async () => null };
-    const leaving = new ScriptedTrainer(run.address, 1, idle);
+    const leaving = run.startTrainer(1, idle);
     await until(() => leaving.directives().length > 0);
     leaving.vanish();
     await until(() => staying.directives().some(({ halt }) => halt));
-    new ScriptedTrainer(run.address, 2, goodTrainer());
+    run.startTrainer(2, goodTrainer());
     const final = await run.final;
     assert.equal(final.phase, 'Succeeded', final.failure?.message);
     assert.equal((await readJson<JobReport>(resultFiles(run.out).report)).weightsDigest, expected);
@@ -345,10 +362,10 @@ describe('trainers that come and go', { skip: noNats }, () => {
     );
   });
 
-  it('are not waited for when their launcher says that they have ended', async () => {
-    const run = await startRun();
+  it('are not waited for when their launcher says that they have ended', async (context) => {
+    const run = await startRun(context);
     const silent: TrainerScript = { answer: async () => null };
-    const trainers = [0, 1].map((i) => new ScriptedTrainer(run.address, i, silent));
+    const trainers = [0, 1].map((i) => run.startTrainer(i, silent));
     await until(() => trainers.every((trainer) => trainer.directives().length > 0));
     const jobs = connectJobs(run.address);
     const exit = { name: 'trainer-1', pid: process.pid, reason: 'it was ended by SIGKILL' };
@@ -358,13 +375,12 @@ describe('trainers that come and go', { skip: noNats }, () => {
     run.cancel('seen enough');
     await run.final;
     assert.equal((await eventsOf(run, 'trainerLost'))[0]?.reason, 'it was ended by SIGKILL');
-    for (const trainer of trainers) trainer.vanish();
   });
 });
 
 describe('a job that goes wrong', { skip: noNats }, () => {
-  it("fails with a trainer's own failure", async () => {
-    const run = await startRun();
+  it("fails with a trainer's own failure", async (context) => {
+    const run = await startRun(context);
     const failure = {
       code: 'NonFinite',
       message: 'stage "head", step 3',
@@ -372,17 +388,17 @@ describe('a job that goes wrong', { skip: noNats }, () => {
       step: 3,
       tensor: 'head/output/bias',
     };
-    const trainers = [0, 1].map((i) => new ScriptedTrainer(run.address, i, { answer: async () => null }));
+    const trainers = [0, 1].map((i) => run.startTrainer(i, { answer: async () => null }));
     await until(() => trainers.every((trainer) => trainer.directives().length > 0));
     trainers[0]?.send({ failure });
     const final = await run.final;
     assert.deepEqual([final.failure?.code, final.failure?.tensor], ['NonFinite', 'head/output/bias']);
   });
 
-  it('says a directive again until it is acknowledged', async () => {
-    const run = await startRun();
-    const deaf = new ScriptedTrainer(run.address, 0, goodTrainer());
-    const other = new ScriptedTrainer(run.address, 1, { answer: async () => null });
+  it('says a directive again until it is acknowledged', async (context) => {
+    const run = await startRun(context);
+    const deaf = run.startTrainer(0, goodTrainer());
+    run.startTrainer(1, { answer: async () => null });
     const { send } = deaf;
     deaf.send = (message) => (message.ack ? undefined : send.call(deaf, message));
     await until(() => deaf.directives().length >= 2);
@@ -390,14 +406,14 @@ describe('a job that goes wrong', { skip: noNats }, () => {
     assert.deepEqual(first, second);
     run.cancel('seen enough');
     await run.final;
-    other.vanish();
   });
 
-  it('fails with BrokerLost when nats-server is gone, and trainers hear of it', async () => {
+  it('fails with BrokerLost when nats-server is gone, and trainers hear of it', async (context) => {
     assert.ok(natsFile);
     const own = await startNatsServer(natsFile, ['-js', '-sd', path.join(folder, 'jetstream-own')]);
-    const run = await startRun(own.url, 0, 1000);
-    const trainer = new ScriptedTrainer(run.address, 0, goodTrainer());
+    context.after(own.stop);
+    const run = await startRun(context, own.url, 0, 1000);
+    const trainer = run.startTrainer(0, goodTrainer());
     await until(() => trainer.received.length > 0);
     await own.stop();
     const final = await run.final;
@@ -409,15 +425,18 @@ describe('a job that goes wrong', { skip: noNats }, () => {
     assert.deepEqual([last.kind, last.code], ['jobFailed', 'BrokerLost'], 'the file tells it without the stream');
   });
 
-  it('is refused by name when its events are there and its state is not', async () => {
+  it('is refused by name when its events are there and its state is not', async (context) => {
     const out = path.join(folder, `out-${runs + 1}`);
     await mkdir(out);
     await writeFile(resultFiles(out).events, '{"sequence":3}\n');
-    await assert.rejects(startRun(), { code: 'OutputConflict', message: /goes up to event 3, but .*hold no state/ });
+    await assert.rejects(startRun(context), {
+      code: 'OutputConflict',
+      message: /goes up to event 3, but .*hold no state/,
+    });
   });
 
-  it('is refused by name when there is no nats-server', async () => {
-    await assert.rejects(startRun('nats://127.0.0.1:1'), (error: unknown) => {
+  it('is refused by name when there is no nats-server', async (context) => {
+    await assert.rejects(startRun(context, 'nats://127.0.0.1:1'), (error: unknown) => {
       return error instanceof ThawError && error.code === 'BrokerLost';
     });
   });
