@@ -11,6 +11,13 @@ import { smallBucket } from './remote/testing/small-bucket.ts';
 
 const picture = await photograph({ width: 4, height: 4 });
 
+/** The spec of a job that names nothing but its task and its data. */
+function specOf(task: string, data: Fields) {
+  const spec = { task, model: { source: 'file:model' }, data };
+  const job = { apiVersion: 'thaw.dev/v1alpha1', kind: 'FineTuneJob', metadata: { name: 'checked' }, spec };
+  return parseJobFile(JSON.stringify(job), 'job.yaml').job.spec;
+}
+
 /** Texts in two classes, one after the other in the three sets. Binary files are no texts. */
 async function checked(context: TestContext, files: Readonly<Record<string, string | Uint8Array>>, maxBadSamples = 0) {
   const folder = await temporaryFolder(context);
@@ -18,18 +25,9 @@ async function checked(context: TestContext, files: Readonly<Record<string, stri
   const texts = Object.fromEntries(rows.map((_, i) => [`${i}.txt`, `text number ${i}`]));
   const present = Object.entries({ ...texts, ...files }).filter(([, content]) => content !== '');
   await writeFiles(folder, { 'list.csv': ['path,label,split', ...rows].join('\n'), ...Object.fromEntries(present) });
-  const job = `
-apiVersion: thaw.dev/v1alpha1
-kind: FineTuneJob
-metadata: { name: texts }
-spec:
-  task: textClassification
-  model: { source: "file:model" }
-  data: { source: "file:list.csv", maxBadSamples: ${maxBadSamples} }
-`;
   const told: number[] = [];
   const found = await checkData(
-    parseJobFile(job, 'job.yaml').job.spec,
+    specOf('textClassification', { source: 'file:list.csv', maxBadSamples }),
     { baseDirectory: folder, cacheDirectory: `${folder}/cache` },
     (done, total) => told.push(done, total),
   );
@@ -112,17 +110,9 @@ test('moments that do not fit are counted among all moments, and not among the v
   const folder = await temporaryFolder(context);
   const rows = ['a.mp4,1,2,run,9', 'a.mp4,3,4,run,9', 'a.mp4,5,4,run,9', 'a.mp4,7,,run,9'];
   await writeFiles(folder, { 'a.mp4': '', 'list.csv': ['path,start,end,label,video_duration', ...rows].join('\n') });
-  const job = `
-    apiVersion: thaw.dev/v1alpha1
-    kind: FineTuneJob
-    metadata: { name: moments }
-    spec:
-      task: actionDetection
-      model: { source: "file:model" }
-      data: { source: "file:list.csv", maxBadSamples: 0.25 }
-  `;
   const places = { baseDirectory: folder, cacheDirectory: `${folder}/cache` };
-  const { samples, missing, moments, over } = await checkData(parseJobFile(job, 'job.yaml').job.spec, places, () => {});
+  const spec = specOf('actionDetection', { source: 'file:list.csv', maxBadSamples: 0.25 });
+  const { samples, missing, moments, over } = await checkData(spec, places, () => {});
   assert.deepEqual([samples, missing, over], [1, [], [{ of: 'moments', bad: 2, samples: 4, allowed: 1 }]]);
   assert.deepEqual([moments?.listed, moments?.unusable.map(({ id }) => id)], [4, ['list.csv:5', 'list.csv:4']]);
 });
@@ -148,20 +138,12 @@ test('texts are read in the code page that the job names', async (context) => {
     folder,
     Object.fromEntries(names.map((name) => [`set/${name}`, Buffer.from(`Käfer ${name}`, 'latin1')])),
   );
-  const unreadableIn = async (more: string) => {
-    const job = `
-apiVersion: thaw.dev/v1alpha1
-kind: FineTuneJob
-metadata: { name: texts }
-spec:
-  task: textClassification
-  model: { source: "file:model" }
-  data: { source: "file:set"${more} }
-`;
+  const unreadableIn = async (more: Fields) => {
+    const spec = specOf('textClassification', { source: 'file:set', ...more });
     const places = { baseDirectory: folder, cacheDirectory: `${folder}/cache` };
-    return (await checkData(parseJobFile(job, 'job.yaml').job.spec, places, () => {})).unreadable.length;
+    return (await checkData(spec, places, () => {})).unreadable.length;
   };
-  assert.deepEqual([await unreadableIn(''), await unreadableIn(', encoding: windows-1252')], [6, 0]);
+  assert.deepEqual([await unreadableIn({}), await unreadableIn({ encoding: 'windows-1252' })], [6, 0]);
 });
 
 /** Checks the data of the tiny job with these changes. */
