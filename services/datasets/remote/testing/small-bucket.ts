@@ -1,5 +1,8 @@
 // A public bucket called `data` on loopback, for tests. It lists its objects on small pages, and gives them whole or in
 // parts.
+//
+// It starts at once, needs no Python, and can list other bytes than it gives. A test of signatures, permissions or
+// writing needs the real server of test/support/s3.
 
 import { createHash } from 'node:crypto';
 import { createServer } from 'node:http';
