@@ -57,7 +57,7 @@ test('folders of sets in a bucket are the sets, and what lies in no class of the
   assert.deepEqual(warnings, [
     'the folders test, train, val are taken as sets, and notes, spare passed over',
     '1 of 3 files in train are left out, because Thaw does not read them: 1 .tga',
-    '2 pictures lie in train itself, in no folder of a class, and are left out, such as train/6.png',
+    '2 pictures lie in train itself, in no folder of a class, and are left out, such as 6.png',
   ]);
 });
 
@@ -68,6 +68,22 @@ test('sets of a bucket need one for training, and samples in each class', async 
   await assert.rejects(listed(context, { 'val/cat/1.png': '', 'test/cat/2.png': '' }), {
     message: /which are sets and no classes; expected one of them as source, .* such as "s3:\/\/data\/test"/,
   });
+});
+
+test('a set beside the classes of a bucket is a set as on a disk, but a class for a run that began with it so', async (context) => {
+  const objects = { '0.png': '', 'cat/1.png': 'a', 'dog/2.png': 'bb', 'test/cat/3.png': 'ccc' };
+  const { lines, looked } = await listed(context, objects);
+  assert.deepEqual(lines, ['cat/1.png cat train', 'dog/2.png dog train', 'test/cat/3.png cat test']);
+  assert.deepEqual([...looked.bytes], [1, 2, 3]);
+  const s3 = { endpoint: await smallBucket(context, objects) };
+  const { samples, warnings } = await listRemote({ source: 's3://data', split, of: pictures }, { s3, dataRules: 3 });
+  assert.deepEqual(samples.labels, ['cat', 'dog', 'test']);
+  assert.match(warnings.join(), /the folder test is learnt as a class/);
+});
+
+test('samples in the sets of a bucket have their addresses as files', async (context) => {
+  const { samples } = await listed(context, { 'test/cat/1.png': '', 'train/cat/2.png': '' });
+  assert.deepEqual([...samples.files], ['s3://data/test/cat/1.png', 's3://data/train/cat/2.png']);
 });
 
 const tar = tarFile({ 'a.jpg': 'picture', 'a.cls': '1' });
@@ -165,13 +181,20 @@ const refusals: readonly (readonly [what: string, Record<string, string>, Partia
       'DataInvalid',
       /found no picture in "a", "b", "c", "d", "e"; expected/,
     ],
-    ['a bucket without folders', { '1.png': '' }, {}, 'DataInvalid', /found no folder with files; expected/],
+    [
+      'a class of a set with a hidden file alone',
+      { 'train/cat/1.png': '', 'train/cow/.keep': '', 'train/.git/2.png': '', 'test/cat/3.png': '' },
+      {},
+      'DataInvalid',
+      /s3:\/\/data\/train: found no picture in "cow"; expected/,
+    ],
+    ['a bucket without folders', { '1.png': '' }, {}, 'DataInvalid', /found 1 entries and no folder; expected/],
     [
       'sets without classes',
       { 'train/1.png': '', 'test/1.png': '' },
       {},
       'DataInvalid',
-      /s3:\/\/data\/test: found no folder with files; expected one folder per class/,
+      /s3:\/\/data\/test: found 1 entries and no folder; expected one folder per class/,
     ],
     [
       'a packed tar',

@@ -1,56 +1,78 @@
-// Reads a folder of classes in a bucket, FOLDER/CLASS/…/FILE, by the same rules as one on a disk. Several classes are
-// listed at once, and their samples are kept in the order of the classes.
+// Lists a folder of classes in a bucket, FOLDER/CLASS/…/FILE, for class-folder.ts, which has the rules. Several classes
+// are listed at once, and their samples are kept in the order of the classes.
 
 import path from 'node:path';
 import { type Column, TextList } from '@thaw/common/data/columns.ts';
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { etagLook } from '@thaw/common/data/etag-look.ts';
+import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { type ListedObject, listObjects } from '@thaw/fetching/list-objects.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
-import { fileKinds, noClasses, passedOverWarnings } from '../formats/folders/passed-over.ts';
-import { requireNoSets, setsAmong, setWithin, takenAsSets } from '../formats/folders/set-folders.ts';
-import { isFileOf, isOfSystem } from '../formats/listed-place.ts';
-import { SampleList } from '../sample-list.ts';
-import { inSets } from './bucket-sets.ts';
-import type { RemoteSamples } from './remote-listing.ts';
+import { readClasses } from '../formats/folders/class-folder.ts';
+import { setWithin } from '../formats/folders/set-folders.ts';
+import { type FolderListing, isOfSystem } from '../formats/listed-place.ts';
+import type { Listed } from '../sample-list.ts';
 
 /** Most classes whose files are listed at the same time. */
 const classesMax = 8;
 
+export interface RemoteSamples extends Listed {
+  /** Size of each sample's file; NaN if the server did not say it. */
+  readonly bytes: Column<number>;
+  /** Digest of each sample's ETag, 32 hexadecimal digits, which tells whether the file has changed. */
+  readonly looks: Column<string>;
+}
+
+interface Wishes {
+  /** The job's field, which error messages name. */
+  readonly field: string;
+  readonly of: SampleFiles;
+  readonly dataRules: EarlierRules | undefined;
+}
+
 /** Lists the samples of a folder of classes, or of one that has such a folder for each set. Throws SourceNotFound or DataInvalid. */
-export async function readBucketFolder(root: BucketRoot, field: string, of: SampleFiles): Promise<RemoteSamples> {
-  const isSample = (file: string): boolean => isFileOf(of, file);
-  const top = await allIn(root, '', { field, isFlat: true });
-  const classes = top.folders.map((folder) => folder.slice(0, -1)).filter((name) => !isOfSystem(name));
-  const samples = new SampleList(root.shown);
+export async function readBucketFolder(root: BucketRoot, { field, of, dataRules }: Wishes): Promise<RemoteSamples> {
+  const all = await listingOf(root, field);
+  const listed = readClasses(all, { root: root.shown, field, of, dataRules });
   const [bytes, looks]: [number[], TextList] = [[], new TextList()];
-  const [others, empty]: [string[], string[]] = [[], []];
-  const listings = aheadOf(classes, classesMax, (name) => allIn(root, `${name}/`, { field, isFlat: false }));
-  for await (const [label, { objects }] of listings) {
-    const shown = objects.filter((object) => !object.path.split('/').some(isOfSystem));
-    const left = shown.filter((object) => !isSample(object.path)).map((object) => object.path);
-    if (left.length === shown.length) empty.push(left.length === 0 ? `"${label}"` : `"${label}" (${fileKinds(left)})`);
-    for (const object of shown) {
-      if (!isSample(object.path)) continue;
-      samples.push({ id: object.path, file: `${root.shown}/${object.path}`, label });
-      bytes.push(object.bytes);
-      looks.push(etagLook(object.etag));
+  // Samples come in the order of the files, so one pass finds them all.
+  let place = 0;
+  for (const id of listed.samples.ids) {
+    while (place < all.files.length && all.files.at(place) !== id) place += 1;
+    invariant(place < all.files.length, `${id} comes in the order of the listing`);
+    bytes.push(all.bytes.at(place) as number);
+    looks.push(all.looks.at(place) as string);
+  }
+  return { ...listed, bytes, looks };
+}
+
+/** A listing with the size and the look of each of its files. */
+type BucketListing = FolderListing & Pick<RemoteSamples, 'bytes' | 'looks'>;
+
+/** What lies below the root, without what systems create. A deeper folder is known only by the objects in it. */
+async function listingOf(root: BucketRoot, field: string): Promise<BucketListing> {
+  const top = await allIn(root, '', { field, isFlat: true });
+  const names = top.folders.map((folder) => folder.slice(0, -1)).filter((name) => !isOfSystem(name));
+  const [files, looks, bytes]: [TextList, TextList, number[]] = [new TextList(), new TextList(), []];
+  const folders = new Set<string>();
+  const add = (object: ListedObject): void => {
+    const parts = object.path.split('/');
+    for (const [depth, part] of parts.entries()) {
+      if (isOfSystem(part)) return;
+      if (depth < parts.length - 1) folders.add(parts.slice(0, depth + 1).join('/'));
     }
-    for (const file of left) others.push(file);
+    files.push(object.path);
+    bytes.push(object.bytes);
+    looks.push(etagLook(object.etag));
+  };
+  for (const object of top.objects) add(object);
+  const listings = aheadOf(names, classesMax, (name) => allIn(root, `${name}/`, { field, isFlat: false }));
+  for await (const [name, { objects }] of listings) {
+    folders.add(name);
+    for (const object of objects) add(object);
   }
-  const sets = setsAmong(classes, samples.ids);
-  if (sets?.has('train')) {
-    const divided = inSets({ samples, bytes, looks }, { root: root.shown, field, of, sets, others });
-    return { ...divided, warnings: [takenAsSets(sets, classes), ...divided.warnings] };
-  }
-  requireNoSets(classes, samples.ids, { root: root.shown, field });
-  if (samples.length === 0 || empty.length > 0) {
-    const found = empty.length > 0 ? `no ${of.noun} in ${empty.slice(0, 5).join(', ')}` : 'no folder with files';
-    throw noClasses(found, { root: root.shown, field, of });
-  }
-  const beside = top.objects.map((object) => object.path).filter((name) => isSample(name) && !isOfSystem(name));
-  const warnings = passedOverWarnings({ root: root.shown, of, read: samples.length, others, beside });
-  return { samples, warnings, bytes, looks };
+  return { files, folders: [...folders], bytes, looks };
 }
 
 /** Objects in the folders of some files, which are given by their paths below the root, each by its path. */

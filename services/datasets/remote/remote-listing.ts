@@ -1,6 +1,6 @@
 // What is known of data in a bucket or on a web server once it is listed, and access to its samples.
 
-import { type Column, DigestColumn } from '@thaw/common/data/columns.ts';
+import { DigestColumn } from '@thaw/common/data/columns.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { etagLook } from '@thaw/common/data/etag-look.ts';
 import { contentDigits } from '@thaw/common/data/manifest.ts';
@@ -14,15 +14,6 @@ import { readRemote } from '@thaw/fetching/read-remote.ts';
 import type { RemoteRoot } from '@thaw/fetching/remote-root.ts';
 import type { LookedAt } from '../digests/digest-files.ts';
 import type { SampleList } from '../sample-list.ts';
-
-export interface RemoteSamples {
-  readonly samples: SampleList;
-  readonly warnings: readonly string[];
-  /** Size of each sample's file; NaN if the server did not say it. */
-  readonly bytes: Column<number>;
-  /** Digest of each sample's ETag, 32 hexadecimal digits, which tells whether the file has changed. */
-  readonly looks: Column<string>;
-}
 
 export interface RemoteListing {
   /** Address of the folder or the list, for messages. */

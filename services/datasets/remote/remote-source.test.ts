@@ -136,7 +136,7 @@ describe('a bucket', () => {
     for (const [source, who, message] of [
       ['s3://data/sets/one', server.stranger, /spec\.data\.source: s3:\/\/data\/sets\/one\/ cannot be read: .*403/],
       ['s3://nowhere', server.reader, /there is no bucket nowhere/],
-      ['s3://data/sets/two', server.reader, /found no folder with files; expected one folder per class/],
+      ['s3://data/sets/two', server.reader, /found 0 entries and no folder; expected one folder per class/],
       ['s3://data/sets/../one', server.reader, /expected a key without the parts/],
     ] as const) {
       await assert.rejects(indexed(source, who), { message });

@@ -31,7 +31,7 @@ export function isRemoteData(source: string): boolean {
 /** Lists the samples. Throws JobInvalid, SourceNotFound, DataInvalid or SetupMissing. */
 export async function listRemote(spec: DataSpec, options: RemoteOptions): Promise<RemoteListing> {
   const { source, format } = spec;
-  const { s3 = {}, fetching } = options;
+  const { s3 = {}, fetching, dataRules } = options;
   const isInBucket = source.startsWith('s3:');
   const isNamedList = !isInBucket || listNames.test(source);
   const isList = !isTar(source) && (format === 'csv' || (format === undefined && isNamedList));
@@ -51,7 +51,7 @@ export async function listRemote(spec: DataSpec, options: RemoteOptions): Promis
   }
   const root = bucketRoot(source, field, s3);
   fetching?.(`the list of ${root.shown}`);
-  const { samples, warnings, bytes, looks } = await readBucketFolder(root, field, spec.of);
+  const { samples, warnings, bytes, looks } = await readBucketFolder(root, { field, of: spec.of, dataRules });
   const looked = { bytes: Float64Array.from(bytes), looks: digestsOf(looks), isOfServer: true };
   const { shown } = root;
   return { place: shown, format: 'imageFolder', samples, warnings, looked, root: shown, remote: filesOf(root, true) };

@@ -1,8 +1,8 @@
-// Reads a folder of classes: ROOT/CLASS/…/FILE. A folder without classes, or a class without samples, is refused with
-// what was found.
+// Reads a folder of classes: ROOT/CLASS/…/FILE, on a disk or in a bucket. A folder without classes, or a class without
+// samples, is refused with what was found.
 
 import path from 'node:path';
-import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
+import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { type Listed, SampleList } from '../../sample-list.ts';
@@ -18,10 +18,7 @@ export const classFolder: SampleFormat = {
   async find(place, { of, dataRules }) {
     if (place.isFile) return null;
     const { location: root, field } = place;
-    const read = async (): Promise<Listed> => {
-      const isAsBefore = isReadBy(3, dataRules);
-      return readClasses(await place.listing(), { root, field, of, isAsBefore });
-    };
+    const read = async (): Promise<Listed> => readClasses(await place.listing(), { root, field, of, dataRules });
     return { read, files: async () => (await read()).samples.files };
   },
 };
@@ -33,21 +30,21 @@ interface Classes {
   /** The job's field, which error messages name. */
   readonly field: string;
   readonly of: SampleFiles;
-  /** Whether sets among the classes are classes too, as in a run that the last release began. */
-  readonly isAsBefore: boolean;
+  readonly dataRules: EarlierRules | undefined;
 }
 
-function readClasses(listing: FolderListing, { root, field, of, isAsBefore }: Classes): Listed {
+/** The samples of a listing, in its order. Throws DataInvalid. */
+export function readClasses(listing: FolderListing, { root, field, of, dataRules }: Classes): Listed {
   const classes = listing.folders.filter((folder) => !folder.includes('/'));
   const samples = new SampleList(root);
   /** Files of each class that are no samples. */
   const left = new Map(classes.map((label) => [label, [] as string[]]));
   const filled = new Set<string>();
   const beside: string[] = [];
-  const below = path.join(root, path.sep);
+  const below = withSeparator(root);
   for (const id of listing.files) {
     const label = id.slice(0, Math.max(0, id.indexOf('/')));
-    const others = left.get(label) ?? beside;
+    const others = (id.includes('/') && left.get(label)) || beside;
     if (others === beside || !isFileOf(of, id)) others.push(id);
     else {
       samples.push({ id, file: below + id, label });
@@ -58,13 +55,14 @@ function readClasses(listing: FolderListing, { root, field, of, isAsBefore }: Cl
     .filter(([label]) => !filled.has(label))
     .map(([label, others]) => (others.length === 0 ? `"${label}"` : `"${label}" (${fileKinds(others)})`));
   const sets = field === sourceField ? setsAmong(classes, samples.ids) : null;
-  if (sets?.has('train')) return readSets(sets, listing, { folders: classes, root, field, of, isAsBefore });
+  if (sets?.has('train')) return readSets(sets, listing, { folders: classes, root, field, of, dataRules });
   requireNoSets(classes, samples.ids, { root, field });
   if (samples.length > 0 && empty.length === 0) {
     const lone = beside.filter((file) => isFileOf(of, file));
     const others = [...left.values()].flat();
     const warnings = passedOverWarnings({ root, of, read: samples.length, others, beside: lone });
-    const setsThere = field === sourceField && !isAsBefore ? setsBeside(classes, samples.ids) : new Map();
+    // In a run that the last release began, sets among the classes are classes too.
+    const setsThere = field === sourceField && !isReadBy(3, dataRules) ? setsBeside(classes, samples.ids) : new Map();
     if (setsThere.size > 0) return withSets(samples, { warnings, sets: setsThere, root });
     return { samples, warnings: [...warnings, ...setNameWarnings(classes)] };
   }
@@ -101,15 +99,20 @@ interface SetFolders extends Classes {
 function readSets(
   sets: ReadonlyMap<SplitName, string>,
   listing: FolderListing,
-  { folders, root, field, of, isAsBefore }: SetFolders,
+  { folders, root, field, of, dataRules }: SetFolders,
 ): Listed {
   const samples = new SampleList(root);
   const warnings = [takenAsSets(sets, folders)];
   for (const [set, folder] of sets) {
-    const place = { root: path.join(root, folder), field: `${field} (${folder})`, of, isAsBefore };
+    const place = { root: withSeparator(root) + folder, field: `${field} (${folder})`, of, dataRules };
     const found = readClasses(listingBelow(listing, folder), place);
     for (const sample of found.samples) samples.push({ ...sample, id: `${folder}/${sample.id}`, set });
     warnings.push(...found.warnings);
   }
   return { samples, warnings };
+}
+
+/** The root as the paths below it begin. path.join() would take a slash out of `s3://`. */
+function withSeparator(root: string): string {
+  return root.startsWith('s3:') ? `${root}/` : path.join(root, path.sep);
 }
