@@ -1,11 +1,14 @@
 // Converts between float32 and numbers of 16 bits, as published weights and stored features have them.
 
-/** Converts little-endian bfloat16, which is the upper half of a float32. */
-export function fromBfloat16(bytes: Uint8Array): Float32Array {
+/** Converts little-endian bfloat16, which is the upper half of a float32. The bytes may be the second half of `values`. */
+export function fromBfloat16(
+  bytes: Uint8Array,
+  values: Float32Array = new Float32Array(bytes.length / 2),
+): Float32Array {
   const halves = halvesOf(bytes);
-  const bits = new Uint32Array(halves.length);
+  const bits = new Uint32Array(values.buffer, values.byteOffset, values.length);
   for (let i = 0; i < bits.length; i++) bits[i] = (halves[i] as number) << 16;
-  return new Float32Array(bits.buffer);
+  return values;
 }
 
 /** Converts values that were bfloat16 back to it. */
@@ -16,11 +19,13 @@ export function toBfloat16(values: Float32Array): Uint16Array {
   return halves;
 }
 
-/** Converts little-endian IEEE 754 binary16. */
-export function fromFloat16(bytes: Uint8Array): Float32Array {
+/** Converts little-endian IEEE 754 binary16. The bytes may be the second half of `values`. */
+export function fromFloat16(
+  bytes: Uint8Array,
+  values: Float32Array = new Float32Array(bytes.length / 2),
+): Float32Array {
   table ??= Float32Array.from({ length: 65_536 }, (_, half) => numberOf(half));
   const halves = halvesOf(bytes);
-  const values = new Float32Array(halves.length);
   for (let i = 0; i < values.length; i++) values[i] = table[halves[i] as number] as number;
   return values;
 }

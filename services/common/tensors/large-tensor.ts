@@ -1,9 +1,12 @@
 // Large tensors stay as their file has them. Their `data` is made in float32 when it is asked for, and forgotten soon
-// after, so that whoever goes through a network tensor by tensor needs the memory of one, and not of all.
+// after, so that whoever goes through a network tensor by tensor needs the memory of one, and not of all. Whoever
+// only passes the values on takes them in pieces, which leave no garbage.
 
 import { viewBytes } from '../data/view-bytes.ts';
 import type { Tensor } from '../model/graph.ts';
+import { elementsOf } from '../model/weights/parameters.ts';
 import { fromBfloat16, fromFloat16, toBfloat16, toFloat16 } from './half-precision.ts';
+import { withScratch } from './scratch.ts';
 
 /** Types of floating-point numbers, by their names in safetensors. */
 export type FloatType = 'F32' | 'F16' | 'BF16';
@@ -81,14 +84,61 @@ function forget(): void {
   recent = [];
 }
 
+/** Writes the values of a tensor into memory that somebody else has. */
+export interface Filling {
+  /** Whether `fill` takes any part of the values; otherwise it takes all at once. */
+  readonly isInParts: boolean;
+  /** Sets all of `target` to the values from number `from` on. */
+  fill(target: Float32Array, from: number): void;
+}
+
+const fillings = new WeakMap<Tensor, Filling>();
+
+/** A large tensor that needs no memory of its own to be gone through. */
+export function filledTensor(shape: readonly number[], form: StoredForm, filling: Filling): Tensor {
+  const tensor = largeTensor(shape, form, () => {
+    const data = new Float32Array(elementsOf(shape));
+    filling.fill(data, 0);
+    return data;
+  });
+  fillings.set(tensor, filling);
+  return tensor;
+}
+
+/** Values that are filled in at once where a tensor is gone through. */
+const pieceFloats = 2 ** 18;
+
+/** The values in pieces of whole rows of `columns` values. Each piece holds only until the next one is asked for. */
+export function rowPieces(tensor: Tensor, columns: number): Iterable<Float32Array> {
+  const filling = fillings.get(tensor);
+  if (!filling) return [tensor.data];
+  const all = elementsOf(tensor.shape);
+  const length = filling.isInParts ? Math.min(all, Math.ceil(pieceFloats / columns) * columns) : all;
+  return withScratch(length, function* (scratch) {
+    for (let from = 0; from < all; from += length) {
+      const piece = scratch.subarray(0, all - from);
+      filling.fill(piece, from);
+      yield piece;
+    }
+  });
+}
+
 /** Stored bytes that are converted at once where a tensor is gone through. */
 const pieceBytes = 2 ** 15;
 
-/** The values one piece after the other. Those that lie in memory are never all converted at once. */
+/**
+ * The values one piece after the other, each of which holds only until the next one is asked for. Those that lie in
+ * memory are never all converted at once.
+ */
 export function* floatPieces(tensor: Tensor): Iterable<Float32Array> {
   const { type, bytes, isTransposed } = storedFormOf(tensor) ?? {};
-  if (!type || !bytes || isTransposed) return yield tensor.data;
+  if (!type || !bytes || isTransposed) return yield* rowPieces(tensor, 1);
   for (let at = 0; at < bytes.length; at += pieceBytes) yield floatsOfBytes(bytes.subarray(at, at + pieceBytes), type);
+}
+
+/** The same as little-endian numbers of a type that holds the values exactly. */
+export function* bytePieces(tensor: Tensor, type: FloatType = 'F32'): Iterable<Uint8Array> {
+  for (const piece of floatPieces(tensor)) yield bytesOfFloats(piece, type);
 }
 
 /** Little-endian numbers of a type as float32, which is a view where they are of that type and lie aligned. */

@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
+import { fstatSync } from 'node:fs';
 import { readFile, rm, truncate, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import type { Tensor } from '../model/graph.ts';
-import { type FloatType, largeTensor, smallFloatsMax, storedFormOf } from './large-tensor.ts';
-import { transposed } from './layouts.ts';
+import { type FloatType, floatPieces, largeTensor, smallFloatsMax, storedFormOf } from './large-tensor.ts';
+import { channelsLast, transposed } from './layouts.ts';
 import { floatEntries, piecesAsStored, readSafetensors, writeSafetensors } from './safetensors.ts';
-import { openSafetensors, writeSafetensorsFile } from './safetensors-file.ts';
+import { openSafetensors, withSafetensors, writeSafetensorsFile } from './safetensors-file.ts';
 
 const shape = [2, smallFloatsMax];
 const values = Float32Array.from({ length: 2 * smallFloatsMax }, (_, i) => ((i % 255) - 127) / 64);
@@ -60,6 +61,46 @@ test('values that are moved keep their type, and a copy with other values has no
   const moved = transposed(large);
   assert.deepEqual([storedFormOf(moved)?.type, moved.data], ['BF16', transposed({ shape, data: values }).data]);
   assert.equal(storedFormOf({ ...large, data: values.map((value) => value / 3) }), undefined);
+});
+
+test('tensors of a file are gone through in the same memory, in any type and layout', async (context) => {
+  const file = path.join(await temporaryFolder(context), 'model.safetensors');
+  // These are more than two pieces, and the last one ends within eight rows.
+  const kernel = { shape: [203, 330, 3, 3], data: Float32Array.from({ length: 203 * 330 * 9 }, (_, i) => i % 251) };
+  const buffers = new Set<unknown>();
+  const copyOf = (piece: Float32Array): Uint8Array => {
+    buffers.add(piece.buffer);
+    return new Uint8Array(piece.slice().buffer);
+  };
+  for (const type of ['F32', 'F16', 'BF16'] as const) {
+    await writeFile(file, piecesAsStored(new Map([['k', largeTensor(kernel.shape, { type }, () => kernel.data)]])));
+    const stored = openSafetensors(file, file).get('k') as Tensor;
+    buffers.clear();
+    for (const layout of [(tensor: Tensor) => tensor, channelsLast]) {
+      const found = Buffer.concat(Array.from(floatPieces(layout(stored)), copyOf));
+      assert.ok(found.equals(new Uint8Array(layout(kernel).data.buffer)), `${type} ${layout.name}`);
+    }
+    assert.equal(buffers.size, 1);
+  }
+});
+
+test('two who go through tensors at the same time have each their own memory', async (context) => {
+  const large = openSafetensors(await fileOf(context, 'F32'), 'it').get('large') as Tensor;
+  for (const piece of floatPieces(large)) {
+    const before = piece.slice();
+    for (const other of floatPieces(transposed(large))) other.fill(0);
+    assert.deepEqual(piece, before);
+  }
+});
+
+test('a file that is opened for one use is closed after it, also when that fails', async (context) => {
+  let descriptor = -1;
+  const using = withSafetensors(await fileOf(context, 'F32'), { what: 'it' }, async (tensors) => {
+    descriptor = storedFormOf(tensors.get('large') as Tensor)?.place?.file.descriptor ?? -1;
+    throw new Error('no room');
+  });
+  await assert.rejects(using, /no room/);
+  assert.throws(() => fstatSync(descriptor), { code: 'EBADF' });
 });
 
 test('a file that was written to since it was opened is refused', async (context) => {

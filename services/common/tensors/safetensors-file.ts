@@ -1,26 +1,26 @@
 // Safetensors files of any size. One that is opened stays on disk: its large tensors are read when they are asked for.
 // One that is written goes out tensor by tensor.
 
-import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
+import { viewBytes } from '../data/view-bytes.ts';
 import { ThawError } from '../errors/thaw-error.ts';
 import type { Tensor, Weights } from '../model/graph.ts';
 import { elementsOf } from '../model/weights/parameters.ts';
 import { settledLook } from '../system/file-look.ts';
+import { readAt } from '../system/read-at.ts';
 import { writeFileBy } from '../system/write-file.ts';
+import { fromBfloat16, fromFloat16 } from './half-precision.ts';
 import {
   type FilePlace,
   type FloatType,
+  filledTensor,
   floatsOfBytes,
-  largeTensor,
   type OpenFile,
   smallFloatsMax,
 } from './large-tensor.ts';
 import { layouts } from './layouts.ts';
 import { floatEntries, headBytesOf, safetensorsPieces } from './safetensors.ts';
-
-/** Most bytes that Node reads in one call. */
-const readBytesMax = 2 ** 30;
 
 /** A file stays open while one of its tensors is in use, so that it may be removed or replaced meanwhile. */
 const closing = new FinalizationRegistry<number>((descriptor) => closeSync(descriptor));
@@ -32,7 +32,31 @@ const closing = new FinalizationRegistry<number>((descriptor) => closeSync(descr
 export function openSafetensors(file: string, what: string, isIgnored?: (name: string) => boolean): Weights {
   const opened = openFile(file, what);
   closing.register(opened, opened.descriptor);
-  const { size } = opened;
+  return tensorsIn(opened, isIgnored);
+}
+
+interface Reading {
+  /** Names the file in errors. */
+  readonly what: string;
+  readonly isIgnored?: (name: string) => boolean;
+}
+
+/** The same for a file that is closed when `use` has ended: over NFS, the folder of an open file cannot be removed. */
+export async function withSafetensors<T>(
+  file: string,
+  { what, isIgnored }: Reading,
+  use: (tensors: Weights) => Promise<T>,
+): Promise<T> {
+  const opened = openFile(file, what);
+  try {
+    return await use(tensorsIn(opened, isIgnored));
+  } finally {
+    closeSync(opened.descriptor);
+  }
+}
+
+function tensorsIn(opened: OpenFile, isIgnored: Reading['isIgnored']): Weights {
+  const { size, what } = opened;
   const head = read(opened, 0, headBytesOf(read(opened, 0, Math.min(8, size)), size, what));
   const entries = floatEntries(head, size, { what, isIgnored });
   const isLarge = ({ shape }: Pick<Tensor, 'shape'>): boolean => elementsOf(shape) > smallFloatsMax;
@@ -48,8 +72,15 @@ export function openSafetensors(file: string, what: string, isIgnored?: (name: s
 
 /** The large tensor at a place of an open file, which may have been opened by the process that started this one. */
 export function tensorAt(place: FilePlace, type: FloatType, origin?: string): Tensor {
-  const values = (): Float32Array => floatsOfBytes(read(place.file, ...place.range), type);
-  const asStored = largeTensor(place.shape, { type, place: { ...place, layouts: [] }, origin }, values);
+  const { file, range, shape } = place;
+  const fill = (target: Float32Array, from: number): void => {
+    const size = type === 'F32' ? 4 : 2;
+    const bytes = viewBytes(target).subarray((4 - size) * target.length);
+    readInto(bytes, file, range[0] + size * from);
+    if (type === 'F16') fromFloat16(bytes, target);
+    if (type === 'BF16') fromBfloat16(bytes, target);
+  };
+  const asStored = filledTensor(shape, { type, place: { ...place, layouts: [] }, origin }, { isInParts: true, fill });
   return place.layouts.reduce((tensor, layout) => layouts[layout](tensor), asStored);
 }
 
@@ -69,13 +100,13 @@ function openFile(file: string, what: string): OpenFile {
 
 function read(file: OpenFile, begin: number, end: number): Uint8Array {
   const bytes = new Uint8Array(end - begin);
-  let done = 0;
-  for (let last = -1; done < bytes.length && last !== 0; done += last) {
-    last = readSync(file.descriptor, bytes, done, Math.min(readBytesMax, bytes.length - done), begin + done);
-  }
-  if (done < bytes.length) throw writtenTo(file);
-  requireUnchanged(file);
+  readInto(bytes, file, begin);
   return bytes;
+}
+
+function readInto(bytes: Uint8Array, file: OpenFile, begin: number): void {
+  if (!readAt(file.descriptor, bytes, begin)) throw writtenTo(file);
+  requireUnchanged(file);
 }
 
 /** Throws ModelInvalid where somebody has written into the file since it was opened. */

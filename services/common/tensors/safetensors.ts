@@ -6,7 +6,7 @@ import { viewBytes } from '../data/view-bytes.ts';
 import { invariant, ThawError } from '../errors/thaw-error.ts';
 import { elementsOf } from '../model/weights/parameters.ts';
 import { compareNames } from '../model/weights/tensor-layout.ts';
-import { bytesOfFloats, type FloatType, floatsOfBytes, storedFormOf } from './large-tensor.ts';
+import { bytePieces, type FloatType, floatsOfBytes, storedFormOf } from './large-tensor.ts';
 
 export type TensorData = Float32Array | Int32Array | Float64Array | BigInt64Array;
 
@@ -44,14 +44,17 @@ export function writeSafetensors(tensors: Tensors, metadata: Metadata = {}): Uin
   return joined(planFile(tensors, metadata));
 }
 
-/** A file in pieces that has large tensors in the types that they are stored in, aligned for an engine that maps it. */
+/**
+ * A file in pieces that has large tensors in the types that they are stored in, aligned for an engine that maps it. Each
+ * piece holds only until the next one is asked for.
+ */
 export function piecesAsStored(tensors: Tensors): Iterable<Uint8Array> {
   return piecesOf(planFile(tensors, {}, { isAsStored: true }));
 }
 
 /**
  * A file of float32 in pieces, aligned for an engine that maps it. Each tensor is asked for its values when its turn has
- * come.
+ * come, and each piece holds only until the next one is asked for.
  */
 export function safetensorsPieces(tensors: Tensors, metadata: Metadata): Iterable<Uint8Array> {
   return piecesOf(planFile(tensors, metadata, { isReordered: true }));
@@ -105,7 +108,8 @@ function planFile(named: Tensors, metadata: Metadata, { isAsStored, isReordered 
 function* piecesOf({ head, tensors }: PlannedFile): Iterable<Uint8Array> {
   yield head;
   for (const { tensor, type } of tensors) {
-    yield isHalf(type) ? bytesOfFloats(tensor.data as Float32Array, type) : viewBytes(tensor.data);
+    if (storedFormOf(tensor)) yield* bytePieces(tensor as NamedTensor<Float32Array>, type as FloatType);
+    else yield viewBytes(tensor.data);
   }
 }
 

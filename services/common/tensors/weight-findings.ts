@@ -3,9 +3,8 @@
 
 import { createHash } from 'node:crypto';
 import { KeptFindings } from '../data/kept-findings.ts';
-import { viewBytes } from '../data/view-bytes.ts';
 import type { Tensor, Weights } from '../model/graph.ts';
-import { floatPieces, storedFormOf } from './large-tensor.ts';
+import { bytePieces, storedFormOf } from './large-tensor.ts';
 
 interface Place {
   readonly cacheDirectory?: string | undefined;
@@ -25,7 +24,7 @@ const digests = new WeakMap<Tensor, string>();
 export function tensorDigest(tensor: Tensor, findings: KeptFindings | null = null): string {
   const compute = (): string => {
     const hash = createHash('sha256');
-    for (const piece of floatPieces(tensor)) hash.update(viewBytes(piece));
+    for (const piece of bytePieces(tensor)) hash.update(piece);
     return hash.digest('hex');
   };
   const { origin } = storedFormOf(tensor) ?? {};
