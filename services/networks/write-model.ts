@@ -9,7 +9,7 @@ import { headInput } from '@thaw/common/model/head.ts';
 import { kerasName } from '@thaw/common/model/keras-name.ts';
 import type { Format } from '@thaw/common/results/formats.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeFileBy, writeFileWhole, writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { writeFileBy, writeJsonWhole } from '@thaw/common/system/write-file.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import { writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
 import type { FinishedNetwork } from './finished-network.ts';
@@ -80,8 +80,9 @@ export async function writeFormats(
   for (const format of [...new Set(formats)].sort((a, b) => Number(a === 'onnx') - Number(b === 'onnx'))) {
     switch (format) {
       case 'tfjs': {
-        const { modelJson, weightData } = writeLayersModel(graph, weights, metadata);
-        await writeFileWhole(path.join(files.modelFolder, weightsFileName), weightData, doing);
+        const { modelJson, weightPieces } = writeLayersModel(graph, weights, metadata);
+        const shard = path.join(files.modelFolder, weightsFileName);
+        await writeFileBy(shard, doing, (temporary) => writePieces(temporary, weightPieces));
         await writeJsonWhole(files.modelJson, modelJson, doing);
         break;
       }

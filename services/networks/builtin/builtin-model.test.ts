@@ -77,10 +77,10 @@ test('what Thaw exported is taken, the head left out', async () => {
 test('a tfjs layers-model gives its weights', async () => {
   const graph = graphOf('resnet50');
   const weights = countedWeights(graph);
-  const { modelJson, weightData } = writeLayersModel(graph, weights, {});
+  const { modelJson, weightPieces } = writeLayersModel(graph, weights, {});
   await mkdir(path.join(folder, 'tfjs'));
   await writeFile(path.join(folder, 'tfjs', 'model.json'), JSON.stringify(modelJson));
-  await writeFile(path.join(folder, 'tfjs', weightsFileName), weightData);
+  await writeFile(path.join(folder, 'tfjs', weightsFileName), weightPieces);
   assert.deepEqual([...(await open('resnet50', { source: 'file:tfjs' })).weights], [...weights]);
 });
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { largeTensor } from '@thaw/common/tensors/large-tensor.ts';
 import { chain, type Step } from '../../../test/support/layer-cases.ts';
 import { caseValues } from '../../../test/support/layer-gradients.ts';
 import { writeLayersModel } from './write-layers-model.ts';
@@ -35,7 +36,7 @@ test('layers name those that they read, and the one shard has the weights in the
     ['x/layer0/bias', { shape: [1], data: numbers.subarray(3) }],
     ['x/layer0/kernel', { shape: [2, 1], data: numbers.subarray(1, 3) }],
   ]);
-  const { modelJson, weightData } = writeLayersModel(chain('x', [['Dense', { units: 1 }]], [2]).graph, weights, {
+  const { modelJson, weightPieces } = writeLayersModel(chain('x', [['Dense', { units: 1 }]], [2]).graph, weights, {
     cut: 'a',
   });
   const { modelTopology, ...rest } = Object(modelJson);
@@ -47,7 +48,7 @@ test('layers name those that they read, and the one shard has the weights in the
     ...{ format: 'layers-model', generatedBy: 'thaw', convertedBy: null, userDefinedMetadata: { cut: 'a' } },
     weightsManifest: [{ paths: ['weights.bin'], weights: specs }],
   });
-  assert.deepEqual([...new Float32Array(new Uint8Array(weightData).buffer)], [1, 2, 3]);
+  assert.deepEqual([...new Float32Array(new Uint8Array(Buffer.concat([...weightPieces])).buffer)], [1, 2, 3]);
   const {
     layers: [input, dense],
     input_layers,
@@ -55,4 +56,13 @@ test('layers name those that they read, and the one shard has the weights in the
   } = modelTopology.model_config.config;
   assert.deepEqual([input.inbound_nodes, dense.inbound_nodes], [[], [[['x_input', 0, 0, {}]]]]);
   assert.deepEqual([input_layers, output_layers], [[['x_input', 0, 0]], [['x_layer0', 0, 0]]]);
+});
+
+test('a tensor is asked for its values when its turn in the shard has come', () => {
+  const weights = new Map([
+    ['x/layer0/kernel', { shape: [2, 1], data: Float32Array.of(1, 2) }],
+    ['x/layer0/bias', largeTensor([1], { type: 'F32' }, () => assert.fail('it is asked too early'))],
+  ]);
+  const [first] = writeLayersModel(chain('x', [['Dense', { units: 1 }]], [2]).graph, weights, {}).weightPieces;
+  assert.equal(first?.length, 8);
 });

@@ -2,15 +2,16 @@
 // become names with '_' for '/', because Keras refuses slashes in some places.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
-import type { Graph, Layer, Weights } from '@thaw/common/model/graph.ts';
+import type { Graph, Layer, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { kerasName } from '@thaw/common/model/keras-name.ts';
+import { bytePieces } from '@thaw/common/tensors/large-tensor.ts';
 import { inKerasLayers } from './in-keras-layers.ts';
 
 export interface LayersModelFiles {
   /** Content of model.json. */
   readonly modelJson: object;
-  /** Content of the one shard that it names. */
-  readonly weightData: Uint8Array;
+  /** Content of the one shard that it names, in pieces that each hold only until the next one is asked for. */
+  readonly weightPieces: Iterable<Uint8Array>;
 }
 
 export const weightsFileName = 'weights.bin';
@@ -18,13 +19,13 @@ export const weightsFileName = 'weights.bin';
 export function writeLayersModel(network: Graph, weights: Weights, metadata: object): LayersModelFiles {
   const graph = inKerasLayers(network);
   const specs: object[] = [];
-  const parts: Uint8Array[] = [];
+  const tensors: Tensor[] = [];
   for (const layer of graph.layers) {
     for (const { name, shape } of layer.weights) {
       const tensor = weights.get(name);
       invariant(tensor !== undefined, `no value for ${name}`);
       specs.push({ name: `${kerasName(layer.path)}/${stockWeight(layer, name)}`, shape, dtype: 'float32' });
-      parts.push(new Uint8Array(tensor.data.buffer, tensor.data.byteOffset, tensor.data.byteLength));
+      tensors.push(tensor);
     }
   }
   return {
@@ -36,8 +37,12 @@ export function writeLayersModel(network: Graph, weights: Weights, metadata: obj
       weightsManifest: [{ paths: [weightsFileName], weights: specs }],
       userDefinedMetadata: metadata,
     },
-    weightData: Buffer.concat(parts),
+    weightPieces: piecesOf(tensors),
   };
+}
+
+function* piecesOf(tensors: readonly Tensor[]): Iterable<Uint8Array> {
+  for (const tensor of tensors) yield* bytePieces(tensor);
 }
 
 function modelConfig(graph: Graph): object {

@@ -1,10 +1,18 @@
 // Converts kernels into the layout of PyTorch, and divides and joins the matrices that it keeps as one.
 
 import type { Tensor } from '@thaw/common/model/graph.ts';
+import { filledTensor, largeTensor, rowPieces, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
 
-/** Turns [height, width, in, out] into [out, in, height, width]. */
-export function channelsFirst({ shape, data }: Tensor): Tensor {
+/** Turns [height, width, in, out] into [out, in, height, width]; a large kernel when its values are asked for. */
+export function channelsFirst(kernel: Tensor): Tensor {
+  const [height = 0, width = 0, inputs = 0, outputs = 0] = kernel.shape;
+  const shape = [outputs, inputs, height, width];
+  const values = (): Float32Array => valuesByChannel(kernel);
+  return storedFormOf(kernel) ? largeTensor(shape, { type: 'F32' }, values) : { shape, data: values() };
+}
+
+function valuesByChannel({ shape, data }: Tensor): Float32Array {
   const [height = 0, width = 0, inputs = 0, outputs = 0] = shape;
   const flat = { shape: [height * width * inputs, outputs], data };
   const byOutput = transposed(flat).data;
@@ -14,7 +22,7 @@ export function channelsFirst({ shape, data }: Tensor): Tensor {
     const kernel = { shape: [height * width, inputs], data: byOutput.subarray(output * size, (output + 1) * size) };
     turned.set(transposed(kernel).data, output * size);
   }
-  return { shape: [outputs, inputs, height, width], data: turned };
+  return turned;
 }
 
 /**
@@ -40,16 +48,19 @@ export function splitColumns({ shape, data }: Tensor, count: number): Tensor[] {
   });
 }
 
-/** Joins the parts of splitColumns() again. */
+/** Joins the parts of splitColumns() again, when the values are asked for. */
 export function joinColumns(parts: readonly Tensor[]): Tensor {
   const [first] = parts as readonly [Tensor];
   const width = first.shape.at(-1) as number;
   const all = width * parts.length;
-  const data = new Float32Array(first.data.length * parts.length);
-  for (const [part, { data: own }] of parts.entries()) {
-    for (let row = 0; row * width < own.length; row++) {
-      data.set(own.subarray(row * width, (row + 1) * width), row * all + part * width);
+  const fill = (target: Float32Array): void => {
+    for (const [index, part] of parts.entries()) {
+      let to = index * width;
+      for (const rows of rowPieces(part, width)) {
+        for (let from = 0; from < rows.length; from += width, to += all)
+          target.set(rows.subarray(from, from + width), to);
+      }
     }
-  }
-  return { shape: [...first.shape.slice(0, -1), all], data };
+  };
+  return filledTensor([...first.shape.slice(0, -1), all], { type: 'F32' }, { isInParts: false, fill });
 }
