@@ -16,7 +16,7 @@ import type { Tensor } from '@thaw/common/model/graph.ts';
 import type { Report as JobReport } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
-import { readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { readFloatTensors, readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobState } from '@thaw/coordinator/core/state/state.ts';
 import { finalWeights, weightsDigest } from '@thaw/coordinator/output/final-weights.ts';
@@ -186,7 +186,7 @@ describe('a job', { skip: noNats }, () => {
     const files = resultFiles(run.out);
 
     const report = await readJson<JobReport>(files.report);
-    const best = finalWeights(prepared.graph, prepared.weights, stateOf(2), 'state');
+    const best = finalWeights(prepared.graph, prepared.weights, readFloatTensors(stateOf(2), 'state'), 'state');
     assert.equal(report.weightsDigest, weightsDigest(best));
     assert.equal(report.jobDigest, prepared.jobDigest);
     assert.equal(report.steps, 16);
@@ -341,7 +341,9 @@ describe('a job that was trained before', { skip: noNats }, () => {
 
 describe('trainers that come and go', { skip: noNats }, () => {
   /** The end of the undisturbed job: whoever trained it. */
-  const expected = weightsDigest(finalWeights(prepared.graph, prepared.weights, stateOf(2), 'state'));
+  const expected = weightsDigest(
+    finalWeights(prepared.graph, prepared.weights, readFloatTensors(stateOf(2), 'state'), 'state'),
+  );
 
   it('are replaced while the job goes on', async (context) => {
     const run = await startRun(context);

@@ -27,6 +27,8 @@ export interface BlobStore {
   /** Length in bytes of a verified blob. Throws BlobNotFound or BlobCorrupt. */
   verify(digest: string): Promise<number>;
   read(digest: string): Promise<Uint8Array>;
+  /** The file of a verified blob, for reading parts of it. Throws BlobNotFound or BlobCorrupt. */
+  file(digest: string): Promise<string>;
   /** Streams a blob's bytes from `offset` on, in chunks. Verify the blob first. */
   stream(digest: string, offset: number): AsyncIterable<Buffer>;
   /**
@@ -92,6 +94,13 @@ export function diskBlobStore(directory: string): BlobStore {
   return {
     writer,
     verify,
+    async file(digest) {
+      await verify(digest);
+      await stat(fileOf(digest)).catch((thrown: unknown) => {
+        throw readFailure(thrown, digest, fileOf(digest));
+      });
+      return fileOf(digest);
+    },
     putPieces,
     offer: offers.add,
     has: async (digest) => offers.has(digest) || isWhole(digest),

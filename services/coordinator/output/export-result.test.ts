@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
@@ -18,6 +19,14 @@ import { weightsDigest } from './final-weights.ts';
 const plain = aPreparedJob({ stages: [aStage()] });
 const trained = writeSafetensors(new Map([['head/output/bias', { shape: [2], data: Float32Array.of(1, 2) }]]), {});
 
+/** A store that has the trained state under the digests that `isThere` accepts. */
+async function storeOf(context: TestContext, isThere = (_digest: string) => true): Promise<BlobStore> {
+  const file = path.join(await temporaryFolder(context), 'state');
+  await writeFile(file, trained);
+  const giving = (what: unknown) => async (digest: string) => (isThere(digest) ? what : assert.fail(digest));
+  return { file: giving(file), read: giving(trained) } as unknown as BlobStore;
+}
+
 /** Exports a job, and returns what was written of the files that only some jobs have. */
 async function exported(
   context: TestContext,
@@ -26,7 +35,7 @@ async function exported(
   more: Partial<ExportOptions> = {},
 ) {
   const out = await temporaryFolder(context);
-  const blobs = { read: async () => trained } as unknown as BlobStore;
+  const blobs = await storeOf(context);
   await resultExporter({ out, prepared, blobs, clock: { wall: () => 2_000_000 }, ...more }).export(state);
   const files = resultFiles(out);
   const names = (['calibration', 'thresholds', 'trained', 'testedFold', 'questions'] as const).filter((one) =>
@@ -41,6 +50,11 @@ it('a plain job leaves no file and no field of what it has not done', async (con
     [names, await read('labels'), (await read('report')).missingSamples],
     [[], ['no', 'yes'], undefined],
   );
+});
+
+it('a state is not read whole for a result', async (context) => {
+  const blobs = { ...(await storeOf(context)), read: () => assert.fail('it is read whole') };
+  await exported(context, new Play(aPlan()).gather(2).playOn().state, plain, { blobs });
 });
 
 it('a temperature, thresholds, a model to serve, a fold and missing samples are each written', async (context) => {
@@ -71,9 +85,7 @@ it('the report names the files of a pretrained model, and the first 200 of the m
 it('the best state is exported, with how samples are prepared and all that the job knows of its data', async (context) => {
   const { state } = new Play(aPlan()).gather(2).playOn([8, 5]);
   const best = state.stages[0]?.best?.stored?.digest;
-  const blobs = {
-    read: async (digest: string) => (digest === best ? trained : assert.fail(digest)),
-  } as unknown as BlobStore;
+  const blobs = await storeOf(context, (digest) => digest === best);
   const nearDuplicates = {
     compared: { train: 1, validation: 1, test: 1 },
     found: { validation: 0, test: 0 },

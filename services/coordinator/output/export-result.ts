@@ -6,6 +6,7 @@ import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { resampling } from '@thaw/common/modalities/resampling.ts';
 import { withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { mergeAdapters } from '@thaw/common/model/adapters/merge-adapters.ts';
+import type { Weights } from '@thaw/common/model/graph.ts';
 import { withOneText } from '@thaw/common/model/texts-apart.ts';
 import { storedThresholds } from '@thaw/common/objectives/many-labels/stored-thresholds.ts';
 import {
@@ -17,6 +18,8 @@ import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
 import { writeFileWhole, writeJsonWhole } from '@thaw/common/system/write-file.ts';
+import { withSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
+import { slotPrefix } from '@thaw/common/tensors/state-names.ts';
 import type { Search } from '@thaw/datasets/near-duplicates/search-beside.ts';
 import type { FinishedNetwork } from '@thaw/networks/finished-network.ts';
 import { writeForPeft } from '@thaw/networks/peft/peft-files.ts';
@@ -30,6 +33,7 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { BlobStore } from '../adapters/blob-store.ts';
 import { badSamplesListedMax } from '../core/stages/bad-samples.ts';
 import { chosenWeights } from '../core/state/standing.ts';
+import type { JobState } from '../core/state/state.ts';
 import { keepTrained } from '../repeat/served-model.ts';
 import type { ResultExporter } from '../runtime/ports.ts';
 import { buildReport, testedFold } from './build-report.ts';
@@ -55,76 +59,84 @@ async function writeQuestions(file: string, { questions = [] }: PreparedJob): Pr
   await writeJsonWhole(file, { version: storedQuestionsVersion, questions }, 'writing the held-out questions');
 }
 
-export function resultExporter({ out, prepared, blobs, clock, lookalikes }: ExportOptions): ResultExporter {
+export function resultExporter(options: ExportOptions): ResultExporter {
+  const { prepared, blobs } = options;
   return {
     async export(state) {
       const { digest } = chosenWeights(state).stored;
-      const stored = await blobs.read(digest);
-      const trained = finalWeights(prepared.graph, prepared.weights, stored, `state ${digest}`);
-      const weights = mergeAdapters(prepared.graph, trained);
-      const nearDuplicates = await lookalikes?.conclude();
-      const facts = {
-        weightsDigest: weightsDigest(weights),
-        dataDigest: prepared.manifest.digest,
-        modelDigest: prepared.modelDigest,
-        ...(prepared.pretrained && { pretrained: prepared.pretrained }),
-        seed: prepared.job.train.seed,
-        loss: prepared.job.train.loss,
-        ...factsOfSets(prepared.manifest),
-        ...(nearDuplicates && { nearDuplicates }),
-        ...missingSamples(prepared),
-        ...(await readCompletions(state, prepared)),
-        endedAt: clock.wall(),
-      };
-      const figures = buildReport(state, facts);
-      const advice = adviceFor(prepared.job, figures);
-      const { columns, testViews } = prepared.job.data;
-      const { labelForm } = prepared;
-      const ofData = { ...(columns && { columns }), ...(labelForm !== undefined && { labelForm }) };
-      const report = { ...figures, ...(testViews && { testViews }), ...ofData, ...(advice && { advice }) };
-      const plain = withOneText(withoutAdapters(prepared.graph));
-      const { job, manifest, tokenizer, transformersConfig } = prepared;
-      const network: FinishedNetwork = {
-        ...{ graph: plain, weights, weightsDigest: facts.weightsDigest, classes: manifest.classes },
-        ...{ task: job.task, preprocessing: job.model.preprocessing, tokenizer, transformersConfig },
-        temperature: state.calibration?.temperature ?? 1,
-      };
-      await writeModel(out, network, { formats: withReadable(job.output.formats), endedAt: facts.endedAt });
-      const isForPeft = await writeForPeft(out, prepared, plain, trained);
-      const files = resultFiles(out);
-      await writeJsonWhole(files.labels, prepared.manifest.classes, 'writing the labels');
-      const preprocessing = { ...prepared.job.model.preprocessing, ...resampling };
-      await writeJsonWhole(files.preprocessing, preprocessing, 'writing the preprocessing');
-      if (state.calibration) {
-        const fitted: StoredCalibration = { version: storedCalibrationVersion, ...state.calibration };
-        await writeJsonWhole(files.calibration, fitted, 'writing the calibration');
-      }
-      if (state.thresholds) {
-        const chosen = storedThresholds(state.thresholds, manifest.classes);
-        await writeJsonWhole(files.thresholds, chosen, 'writing the thresholds');
-      }
-      await writeQuestions(files.questions, prepared);
-      if (report.serving?.isServed) await keepTrained(out, stored);
-      await writeFileWhole(
-        files.card,
-        modelCard(job, report, {
-          origin: prepared.origin,
-          isForPeft,
-          possible: possibleFormats(network, shownFormats),
-        }),
-        'writing the model card',
+      const what = `state ${digest}`;
+      const isIgnored = (name: string): boolean => name.startsWith(slotPrefix);
+      return withSafetensors(await blobs.file(digest), { what, isIgnored }, (stored) =>
+        writeResult(state, finalWeights(prepared.graph, prepared.weights, stored, what), options),
       );
-      if (job.data.split.kind === 'hash' && job.data.split.fold)
-        await writeJsonWhole(files.testedFold, testedFold(state, manifest.classes), 'writing what the fold has tested');
-      const page = await makeReportPage({
-        ...{ report, ...prepared, eventsFile: files.events, endedAt: facts.endedAt },
-        kept: state.pending.testSums?.kept.mistakes?.samples ?? [],
-      });
-      await writeFileWhole(files.page, page, 'writing the report as a page');
-      await writeJsonWhole(files.report, report, 'writing the report');
-      return { weightsDigest: facts.weightsDigest };
     },
   };
+}
+
+async function writeResult(state: JobState, trained: Weights, options: ExportOptions) {
+  const { out, prepared, blobs, clock, lookalikes } = options;
+  const weights = mergeAdapters(prepared.graph, trained);
+  const nearDuplicates = await lookalikes?.conclude();
+  const facts = {
+    weightsDigest: weightsDigest(weights),
+    dataDigest: prepared.manifest.digest,
+    modelDigest: prepared.modelDigest,
+    ...(prepared.pretrained && { pretrained: prepared.pretrained }),
+    seed: prepared.job.train.seed,
+    loss: prepared.job.train.loss,
+    ...factsOfSets(prepared.manifest),
+    ...(nearDuplicates && { nearDuplicates }),
+    ...missingSamples(prepared),
+    ...(await readCompletions(state, prepared)),
+    endedAt: clock.wall(),
+  };
+  const figures = buildReport(state, facts);
+  const advice = adviceFor(prepared.job, figures);
+  const { columns, testViews } = prepared.job.data;
+  const { labelForm } = prepared;
+  const ofData = { ...(columns && { columns }), ...(labelForm !== undefined && { labelForm }) };
+  const report = { ...figures, ...(testViews && { testViews }), ...ofData, ...(advice && { advice }) };
+  const plain = withOneText(withoutAdapters(prepared.graph));
+  const { job, manifest, tokenizer, transformersConfig } = prepared;
+  const network: FinishedNetwork = {
+    ...{ graph: plain, weights, weightsDigest: facts.weightsDigest, classes: manifest.classes },
+    ...{ task: job.task, preprocessing: job.model.preprocessing, tokenizer, transformersConfig },
+    temperature: state.calibration?.temperature ?? 1,
+  };
+  await writeModel(out, network, { formats: withReadable(job.output.formats), endedAt: facts.endedAt });
+  const isForPeft = await writeForPeft(out, prepared, plain, trained);
+  const files = resultFiles(out);
+  await writeJsonWhole(files.labels, prepared.manifest.classes, 'writing the labels');
+  const preprocessing = { ...prepared.job.model.preprocessing, ...resampling };
+  await writeJsonWhole(files.preprocessing, preprocessing, 'writing the preprocessing');
+  if (state.calibration) {
+    const fitted: StoredCalibration = { version: storedCalibrationVersion, ...state.calibration };
+    await writeJsonWhole(files.calibration, fitted, 'writing the calibration');
+  }
+  if (state.thresholds) {
+    const chosen = storedThresholds(state.thresholds, manifest.classes);
+    await writeJsonWhole(files.thresholds, chosen, 'writing the thresholds');
+  }
+  await writeQuestions(files.questions, prepared);
+  if (report.serving?.isServed) await keepTrained(out, await blobs.read(chosenWeights(state).stored.digest));
+  await writeFileWhole(
+    files.card,
+    modelCard(job, report, {
+      origin: prepared.origin,
+      isForPeft,
+      possible: possibleFormats(network, shownFormats),
+    }),
+    'writing the model card',
+  );
+  if (job.data.split.kind === 'hash' && job.data.split.fold)
+    await writeJsonWhole(files.testedFold, testedFold(state, manifest.classes), 'writing what the fold has tested');
+  const page = await makeReportPage({
+    ...{ report, ...prepared, eventsFile: files.events, endedAt: facts.endedAt },
+    kept: state.pending.testSums?.kept.mistakes?.samples ?? [],
+  });
+  await writeFileWhole(files.page, page, 'writing the report as a page');
+  await writeJsonWhole(files.report, report, 'writing the report');
+  return { weightsDigest: facts.weightsDigest };
 }
 
 function factsOfSets(manifest: DataManifest) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
-import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { readFloatTensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { aPreparedJob } from '../testing/a-prepared-job.ts';
 import { finalWeights, trainedTensors, weightsDigest } from './final-weights.ts';
 
@@ -12,7 +12,7 @@ const tensor = (value: number) => ({ shape: [2], data: new Float32Array(2).fill(
 /** The bias of a result whose state holds these tensors, in this order. */
 function exportedBias(stored: Readonly<Record<string, number>>): number | undefined {
   const tensors = new Map(Object.entries(stored).map(([name, value]) => [name, tensor(value)]));
-  return finalWeights(graph, weights, writeSafetensors(tensors, {}), 'the state').get(bias)?.data[0];
+  return finalWeights(graph, weights, tensors, 'the state').get(bias)?.data[0];
 }
 
 test('a result has what was trained, or its average where there is one, and no slot', () => {
@@ -30,7 +30,7 @@ test('a tensor of another shape or type is refused, and so is a source that lack
   const exported =
     (stored: Parameters<typeof writeSafetensors>[0], source = weights) =>
     () =>
-      finalWeights(graph, source, writeSafetensors(stored, {}), 'the state');
+      finalWeights(graph, source, readFloatTensors(writeSafetensors(stored, {}), 'the state'), 'the state');
   const message = `the state: found ${bias} [1x2]; expected 2`;
   assert.throws(exported(new Map([[bias, { ...tensor(1), shape: [1, 2] }]])), { code: 'ModelInvalid', message });
   assert.throws(exported(new Map([[bias, { shape: [2], data: Int32Array.of(1, 2) }]])), { code: 'ModelInvalid' });

@@ -3,19 +3,15 @@
 import { createHash } from 'node:crypto';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
-import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
-import { readSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { bytePieces } from '@thaw/common/tensors/large-tensor.ts';
 import { averagePrefix, slotPrefix } from '@thaw/common/tensors/state-names.ts';
 import { foundOnce } from '@thaw/common/tensors/weight-findings.ts';
 
-/**
- * Combines the source's weights with a trained `state` in the safetensors format. Throws ModelInvalid when it does not
- * fit the graph.
- */
-export function finalWeights(graph: Graph, source: Weights, state: Uint8Array, what: string): Weights {
+/** Combines the source's weights with the tensors of a trained `state`. Throws ModelInvalid when they do not fit the graph. */
+export function finalWeights(graph: Graph, source: Weights, state: Weights, what: string): Weights {
   const specs = graph.layers.flatMap(({ weights }) => weights);
   const final = new Map<string, Tensor>();
   for (const { name } of specs) {
@@ -23,17 +19,17 @@ export function finalWeights(graph: Graph, source: Weights, state: Uint8Array, w
     if (!tensor) throw new ThawError('ModelInvalid', `${name} has no value in the source weights`);
     final.set(name, tensor);
   }
-  const { tensors } = readSafetensors(state, what);
-  for (const [name, { shape, data }] of trainedTensors(tensors)) {
-    const key = tensors.has(averagePrefix + name) ? averagePrefix + name : name;
+  for (const [name, tensor] of trainedTensors(state)) {
+    const { shape } = tensor;
+    const key = state.has(averagePrefix + name) ? averagePrefix + name : name;
     const expected = final.get(name)?.shape.join('x');
-    if (!(data instanceof Float32Array) || expected !== shape.join('x')) {
+    if (expected !== shape.join('x')) {
       throw new ThawError(
         'ModelInvalid',
         `${what}: found ${key} [${shape.join('x')}]; expected ${expected ?? 'no such tensor'}`,
       );
     }
-    final.set(name, { shape, data });
+    final.set(name, tensor);
   }
   return final;
 }
@@ -57,9 +53,9 @@ export function weightsDigest(weights: Weights, findings: KeptFindings | null = 
 function digestOfValues(weights: Weights): Digest {
   const hash = createHash('sha256');
   for (const name of [...weights.keys()].sort(compareNames)) {
-    const { shape, data } = weights.get(name) as Tensor;
-    hash.update(JSON.stringify([name, shape]));
-    hash.update(viewBytes(data));
+    const tensor = weights.get(name) as Tensor;
+    hash.update(JSON.stringify([name, tensor.shape]));
+    for (const piece of bytePieces(tensor)) hash.update(piece);
   }
   return `sha256:${hash.digest('hex')}`;
 }

@@ -15,7 +15,7 @@ import { jobOfRun } from '@thaw/common/repeat/run-names.ts';
 import { readJsonFile } from '@thaw/common/results/read-json-file.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeFileWhole } from '@thaw/common/system/write-file.ts';
-import { floatsOf, readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { floatsOf, readFloatTensors, readSafetensors, writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { z } from 'zod';
 import { finalWeights, trainedTensors } from '../output/final-weights.ts';
@@ -69,7 +69,7 @@ async function openServed(folder: string, prepared: PreparedJob) {
     throw unlike(`its trained tensors cannot be read: ${cause}`);
   });
   // This refuses tensors that the network does not have.
-  finalWeights(graph, weights, kept, files.trained);
+  finalWeights(graph, weights, readFloatTensors(kept, files.trained), files.trained);
   const scale = given.resolved.model.head.find((layer) => layer.kind === 'rescaling');
   const state = scale ? atScaleOf(graph, kept, scale) : kept;
   if (plan.calibrate !== 'thresholds') return { state };

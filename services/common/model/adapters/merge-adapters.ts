@@ -35,13 +35,14 @@ interface Values {
  */
 function mergedKernel({ shape, data }: Tensor, { down, up, adapter: { rank, scale } }: Values): Tensor {
   const outputs = shape.at(-1) as number;
+  const [a, b] = [down.data, up.data];
   const sums = new Float64Array(outputs);
   const merged = new Float32Array(data.length);
   for (let row = 0; row * outputs < data.length; row++) {
     sums.fill(0);
     for (let r = 0; r < rank; r++) {
-      const factor = down.data[row * rank + r] as number;
-      for (let i = 0; i < outputs; i++) sums[i] = (sums[i] as number) + factor * (up.data[r * outputs + i] as number);
+      const factor = a[row * rank + r] as number;
+      for (let i = 0; i < outputs; i++) sums[i] = (sums[i] as number) + factor * (b[r * outputs + i] as number);
     }
     const start = row * outputs;
     for (let i = 0; i < outputs; i++) merged[start + i] = (data[start + i] as number) + scale * (sums[i] as number);
