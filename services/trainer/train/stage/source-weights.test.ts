@@ -21,3 +21,23 @@ test('a large tensor stays in its file unless some stage may train it, whichever
   };
   assert.deepEqual(['last(1)', '**', 'ranked(1)'].map(staysWith), [true, false, false]);
 });
+
+test('a tensor that is copied is read from the file, so that its mapped pages stay out of memory', async (context) => {
+  const file = path.join(await temporaryFolder(context), 'blob');
+  const tensors = new Map([['backbone/block1_conv/bias', { shape: [1], data: Float32Array.of(7) }]]);
+  await writeFile(file, writeSafetensors(tensors));
+  const map = () => writeSafetensors(tensors).fill(0, -4);
+  const job = { stages: [] } as unknown as ResolvedJob;
+  assert.deepEqual(sourceWeightsIn(file, { job, graph: smallGraph(), log: { warn: () => undefined }, map }), tensors);
+});
+
+test('a frozen kernel stays in its file from a smaller size on than a vector', async (context) => {
+  const file = path.join(await temporaryFolder(context), 'blob');
+  const data = new Float32Array(2 ** 15);
+  const tensors = { kernel: { shape: [2, 2 ** 14], data }, vector: { shape: [2 ** 15], data } };
+  await writeFile(file, writeSafetensors(new Map(Object.entries(tensors))));
+  const job = { stages: [] } as unknown as ResolvedJob;
+  const weights = sourceWeightsIn(file, { job, graph: smallGraph(), log: { warn: () => undefined } });
+  const staying = [...weights].filter(([, tensor]) => storedFormOf(tensor)).map(([name]) => name);
+  assert.deepEqual(staying, ['kernel']);
+});

@@ -3,6 +3,7 @@
 // share its pages, and where memory is short the system drops them and reads them again when their layer comes.
 
 import { closeSync, openSync, readFileSync } from 'node:fs';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
@@ -11,6 +12,7 @@ import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { settledLook } from '@thaw/common/system/file-look.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
+import { readAt } from '@thaw/common/system/read-at.ts';
 import { floatsOfBytes, largeTensor, smallFloatsMax } from '@thaw/common/tensors/large-tensor.ts';
 import { floatEntries } from '@thaw/common/tensors/safetensors.ts';
 import { mappedBytes } from '../../engine/mapped-bytes.ts';
@@ -24,35 +26,53 @@ interface SourceOptions {
 }
 
 /** The weights of one blob, which has been verified. Throws ModelInvalid. */
-export function sourceWeightsIn(file: string, { job, graph, ...reading }: SourceOptions): Weights {
+export function sourceWeightsIn(file: string, options: SourceOptions): Weights {
+  const descriptor = openSync(file, 'r');
+  try {
+    return weightsIn({ file, descriptor }, options);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+interface OpenBlob {
+  readonly file: string;
+  readonly descriptor: number;
+}
+
+function weightsIn({ file, descriptor }: OpenBlob, { job, graph, ...reading }: SourceOptions): Weights {
   const [fed, trained] = [fedWeights(graph), trainedWeights(graph, job.stages)];
   const whole = bytesOf(file, reading);
-  const look = whole.length > smallFloatsMax ? lookAt(file) : null;
+  const look = whole.length > smallFloatsMax ? settledLook(descriptor) : null;
   return new Map(
     floatEntries(whole, whole.length, { what: file }).map(({ name, type, shape, range }): [string, Tensor] => {
       const bytes = whole.subarray(...range);
       // Only what is fed is computed with in 16 bits.
-      const isMapped = fed.has(name) || (type === 'F32' && elementsOf(shape) > smallFloatsMax);
-      if (!isMapped || trained.has(name)) return [name, { shape, data: floatsOfBytes(new Uint8Array(bytes), type) }];
+      const isMapped = fed.has(name) || (type === 'F32' && elementsOf(shape) > copiedFloatsMax(shape));
+      if (!isMapped || trained.has(name)) {
+        // A copy from the mapping would leave its pages, and those around them, in this process.
+        const copy = new Uint8Array(bytes.length);
+        if (!readAt(descriptor, copy, range[0])) throw new ThawError('ModelInvalid', `${file} ends within ${name}`);
+        return [name, { shape, data: floatsOfBytes(copy, type) }];
+      }
       const origin = look === null ? undefined : `${look} ${name}`;
       return [name, largeTensor(shape, { type, bytes, origin }, () => floatsOfBytes(bytes, type))];
     }),
   );
 }
 
+/**
+ * Most numbers of a frozen tensor that is copied. A copy is held twice, and read back to be checked: the kernels of a
+ * ResNet-50 below the size of large ones would take 60 MB that way. Vectors may be statistics, which change untrained.
+ */
+function copiedFloatsMax(shape: readonly number[]): number {
+  return shape.length > 1 ? 2 ** 14 : smallFloatsMax;
+}
+
 /** Names of the weights that one of the stages can train. */
 function trainedWeights(graph: Graph, stages: readonly ResolvedStage[]): ReadonlySet<string> {
   const trained = stages.flatMap((stage) => selectTrainable(graph, withEveryBlock(stage, graph).select).tensors);
   return new Set(trained.map(({ name }) => name));
-}
-
-function lookAt(file: string): string | null {
-  const descriptor = openSync(file, 'r');
-  try {
-    return settledLook(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
 }
 
 /** The bytes of a file: mapped, or else read whole, which is said in the log. */
