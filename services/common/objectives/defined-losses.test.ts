@@ -1,5 +1,6 @@
 // Losses of two samples with drawn outputs and targets, against their definitions in plain arithmetic.
 
+import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
@@ -9,7 +10,7 @@ import { classPerToken } from './class-per-token/class-per-token.ts';
 import { manyLabels } from './many-labels/many-labels.ts';
 import { moments } from './moments/moments.ts';
 import { nextToken } from './next-token/next-token.ts';
-import type { Objective } from './objective.ts';
+import type { Batch, Learning, Objective } from './objective.ts';
 import { oneAnswer } from './one-answer/one-answer.ts';
 import { oneClass } from './one-class/one-class.ts';
 import { oneNumber } from './one-number/one-number.ts';
@@ -203,13 +204,25 @@ const [ofRight, ofWrong] = [Math.log(Math.E + 2) - 1, Math.log(Math.E + 2)];
 const texts = [[0, 1, 2, 1], [2, 2, 0, 0]]; // biome-ignore format: a table
 const anyLoss = { kind: 'nextToken' };
 
+/** Checks the losses of training, and the losses and figures of an evaluation. */
+function assertJudged(
+  { losses, byPlace }: Pick<Learning, 'losses' | 'byPlace'>,
+  batch: Batch,
+  expected: { readonly losses: number[]; readonly figures: number[] },
+): void {
+  assertNear(losses(tf, batch, anyLoss).dataSync(), expected.losses);
+  assert.ok(byPlace);
+  const judged = byPlace.judge(tf, tf.reshape(batch.outputs, [-1, 3]), byPlace.tokens(tf, batch));
+  const means = judged.flatMap((values) => [...byPlace.mean(tf, values, batch).dataSync()]);
+  assertNear(means, [...expected.losses, ...expected.figures]);
+}
+
 test('each place of a text but the last is judged by the token after it', () => {
   const foretold = [[1, 2, 0, 1], [0, 0, 1, 0]]; // biome-ignore format: a table
   tf.tidy(() => {
     const batch = { outputs: tf.tensor(foretold.map((text) => text.map(favouring))), targets: tf.tensor(texts) };
-    const { losses, figures } = nextToken.learning;
-    assertNear(figures?.(tf, batch).dataSync() ?? [], [2 / 3, 1 / 3]);
-    assertNear(losses(tf, batch, anyLoss).dataSync(), [(2 * ofRight + ofWrong) / 3, (ofRight + 2 * ofWrong) / 3]);
+    const losses = [(2 * ofRight + ofWrong) / 3, (ofRight + 2 * ofWrong) / 3];
+    assertJudged(nextToken.learning, batch, { losses, figures: [2 / 3, 1 / 3] });
   });
 });
 
@@ -218,8 +231,6 @@ test('a reply is judged at the places that were asked for, without those that on
   tf.tidy(() => {
     const asked = { at: tf.tensor1d([1, 2, 5, 5], 'int32'), count: tf.tensor2d([1, 1, 1, 0], [2, 2]) };
     const batch = { outputs: tf.tensor(foretold.map((text) => text.map(favouring))), targets: tf.tensor(texts), asked };
-    const { losses, figures } = reply.learning;
-    assertNear(figures?.(tf, batch).dataSync() ?? [], [1 / 2, 1]);
-    assertNear(losses(tf, batch, anyLoss).dataSync(), [(ofRight + ofWrong) / 2, ofRight]);
+    assertJudged(reply.learning, batch, { losses: [(ofRight + ofWrong) / 2, ofRight], figures: [1 / 2, 1] });
   });
 });

@@ -12,10 +12,23 @@ export type Feed<Argument> = (make: (argument: Argument) => tf.Tensor) => tf.Ten
 export type FeedHeld = (held: () => tf.Tensor) => tf.Tensor;
 
 /**
+ * Computes a matrix from inputs with as many rows, each row by itself, by way of a product of the first input that is
+ * `columns` wide. Where that changes no bit, an engine computes some rows after the others, and never holds the whole
+ * product.
+ */
+export type RowByRow = (
+  inputs: readonly tf.Tensor[],
+  columns: number,
+  compute: (inputs: readonly tf.Tensor[]) => tf.Tensor,
+) => tf.Tensor;
+
+export const allRowsAtOnce: RowByRow = (inputs, _columns, compute) => compute(inputs);
+
+/**
  * Writes a computation down and returns its outputs, float32. It may read the argument through `feed` only: a value
  * that it took in another way would stay the same in later calls.
  */
-export type Build<Argument> = (feed: Feed<Argument>) => readonly tf.Tensor[];
+export type Build<Argument> = (feed: Feed<Argument>, rowByRow: RowByRow) => readonly tf.Tensor[];
 
 export interface TensorFunction<Argument> {
   /** Runs the computation and returns the outputs' values. `into`: where the first of them are written. */
@@ -32,7 +45,7 @@ export type Compile = <Argument>(build: Build<Argument>) => TensorFunction<Argum
 /** Runs a computation operation by operation, as tfjs does it. */
 export const operationByOperation: Compile = (build) => ({
   run(argument, into = []) {
-    const outputs = tf.tidy(() => [...build((make) => make(argument))]);
+    const outputs = tf.tidy(() => [...build((make) => make(argument), allRowsAtOnce)]);
     const values = outputs.map((output, index) => {
       const read = output.dataSync() as Float32Array;
       into[index]?.set(read);

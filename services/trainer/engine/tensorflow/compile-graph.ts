@@ -4,9 +4,10 @@
 import * as tf from '@tensorflow/tfjs-core';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import type { EngineOptions } from '../engine.ts';
-import type { Build, Compile, TensorFunction } from '../tensor-function.ts';
+import { allRowsAtOnce, type Build, type Compile, type TensorFunction } from '../tensor-function.ts';
 import type { TensorflowBackend } from './backend.ts';
 import { buildGraph, type GraphBuilder, type GraphSession, type Node } from './graph.ts';
+import { rowsInPieces } from './rows-in-pieces.ts';
 
 interface Program<Argument> {
   /** Makes the value of each of the graph's inputs from the call's argument. */
@@ -20,14 +21,20 @@ const briefConstantMax = 4096;
 
 export function compileGraphs(
   backend: TensorflowBackend,
-  { products, isBrief = false }: Pick<EngineOptions, 'products' | 'isBrief'> = {},
+  { products, isBrief = false, gpus = 0 }: Partial<EngineOptions> = {},
 ): Compile {
+  // Only of these products is it known with how many rows they keep their bits.
+  const hasPieces = gpus === 0 && products !== 'bfloat16' && process.arch === 'x64';
   return <Argument>(build: Build<Argument>): TensorFunction<Argument> => {
     let program: Program<Argument> | null = null;
     return {
       run(argument, into = []) {
         const isFirst = program === null;
-        program ??= compile({ backend, isBrief, graph: buildGraph(backend.library, products) }, build, argument);
+        program ??= compile(
+          { backend, isBrief, hasPieces, graph: buildGraph(backend.library, products) },
+          build,
+          argument,
+        );
         const { feeds, session } = program;
         const outputs: Float32Array[] = [];
         tf.tidy(() => {
@@ -55,10 +62,12 @@ interface Building {
   readonly backend: TensorflowBackend;
   readonly graph: GraphBuilder;
   readonly isBrief: boolean;
+  /** Whether wide products are computed for some rows after the others. */
+  readonly hasPieces: boolean;
 }
 
 function compile<Argument>(
-  { backend, graph, isBrief }: Building,
+  { backend, graph, isBrief, hasPieces }: Building,
   build: Build<Argument>,
   argument: Argument,
 ): Program<Argument> {
@@ -85,7 +94,7 @@ function compile<Argument>(
   const outputs: Node[] = [];
   const tensors = tf.tidy(() =>
     backend.whileBuilding({ graph, inputFor }, () => {
-      const built = [...build(feed)];
+      const built = [...build(feed, hasPieces ? rowsInPieces(backend, graph) : allRowsAtOnce)];
       // Each output gets a node of its own, so that even what was fed can be asked for.
       for (const { dataId } of built) outputs.push(...graph.operation('Identity', [backend.nodeOf(dataId)]));
       return built;

@@ -17,19 +17,30 @@ export function productInPieces(
   graph: GraphBuilder,
   [left, right]: readonly [Node, Node],
   attributes: Attributes = {},
-  { wholeFloatsMax, pieceFloats } = usualSizes,
+  sizes = usualSizes,
 ): Node | null {
   const axis = attributes.transpose_b === true ? 0 : 1;
   const [columns = 0, depth = 0] = [right.shape[axis], right.shape[1 - axis]];
-  if (!right.half || left.half || columns * depth <= wholeFloatsMax) return null;
-  const width = columnsStep * Math.ceil(pieceFloats / depth / columnsStep);
+  const widths = right.half && !left.half ? columnPieces({ columns, depth }, sizes) : [];
+  if (widths.length === 0) return null;
   const products: Node[] = [];
-  for (let first = 0; first < columns; first += width) {
-    const begin = [0, 0].with(axis, first);
-    const size = right.shape.with(axis, Math.min(width, columns - first));
-    const piece = graph.slice(right, { begin, size }, products.at(-1) ?? left);
+  let first = 0;
+  for (const width of widths) {
+    const part = { begin: [0, 0].with(axis, first), size: right.shape.with(axis, width) };
+    const piece = graph.slice(right, part, products.at(-1) ?? left);
     products.push(...graph.operation('MatMul', [left, piece], attributes));
+    first += width;
   }
   if (products.length === 1) return products[0] as Node;
   return graph.operation('ConcatV2', [products, graph.constant({ shape: [], values: Int32Array.of(1) })])[0] as Node;
+}
+
+/** How many columns each piece of a matrix of 16 bits has; none where it is converted whole. */
+export function columnPieces(
+  { columns, depth }: { readonly columns: number; readonly depth: number },
+  { wholeFloatsMax, pieceFloats } = usualSizes,
+): number[] {
+  if (columns * depth <= wholeFloatsMax) return [];
+  const width = columnsStep * Math.ceil(pieceFloats / depth / columnsStep);
+  return Array.from({ length: Math.ceil(columns / width) }, (_, piece) => Math.min(width, columns - piece * width));
 }
