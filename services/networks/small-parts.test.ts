@@ -175,4 +175,7 @@ test('notes of settings that fit no kind of sample are refused by the mistake fo
     code: 'ModelInvalid',
     message: /^x\.preprocessing\.resize: /,
   });
+  assert.throws(() => thawMetadata({ preprocessing: { tokens: 'many' } }, 'x'), {
+    message: /^x\.preprocessing\.tokens: /,
+  });
 });

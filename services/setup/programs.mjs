@@ -18,6 +18,7 @@ import { readFile } from 'node:fs/promises';
 import { isBuiltin } from 'node:module';
 import path from 'node:path';
 import { packagesStamp, repositoryRoot } from './locations.mjs';
+import { dropOldPrograms } from './old-programs.mjs';
 import { bundlePackages } from './packages.mjs';
 
 const directory = path.join(repositoryRoot, '.cache', 'programs');
@@ -28,11 +29,6 @@ const listFile = path.join(directory, 'sources.json');
 const starter = path.join(repositoryRoot, 'services', 'setup', 'start-program.cjs');
 /** Files that decide how programs are compiled and started. */
 const compiler = ['packages.mjs', 'programs.mjs', 'start-program.cjs'].map((file) => `services/setup/${file}`);
-/**
- * How many days a folder of programs is kept after its last use. A run needs the programs that it was started with for
- * as long as it takes, and marks its folder as used every hour.
- */
-const daysKept = 7;
 
 /** Whether every source is as it was when the programs were compiled. */
 export function programsAreCompiled() {
@@ -70,7 +66,7 @@ async function compileWith(esbuild) {
   const list = sources.map((file) => (changed(file) ? [file] : [file, ...stateOf(file)]));
   replaceFile(commandLine, `require('./${name}/cli.cjs');\n`);
   replaceFile(listFile, JSON.stringify({ sources: list }));
-  dropOldFolders([name, packages]);
+  dropOldPrograms(directory, [name, packages]);
 }
 
 /** The programs that were compiled last, and their folder. */
@@ -180,13 +176,4 @@ function replaceFile(file, text) {
 function stateOf(name) {
   const { size, mtimeMs } = statSync(path.join(repositoryRoot, name));
   return [size, mtimeMs];
-}
-
-/** @param {string[]} current */
-function dropOldFolders(current) {
-  const oldest = Date.now() - daysKept * 86_400_000;
-  for (const name of readdirSync(directory)) {
-    const folder = path.join(directory, name);
-    if (!current.includes(name) && statSync(folder).mtimeMs < oldest) rmSync(folder, { recursive: true, force: true });
-  }
 }

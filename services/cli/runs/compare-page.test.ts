@@ -95,6 +95,13 @@ test('tests are sorted by their loss, and the answers of folds stand beside thei
   assert.match(textOf(html), /all answers accuracy 80\.0 % ± 5\.0 % 70\.0 % All answers 40 samples, each tested once/);
 });
 
+test('a figure of all answers is found by its name, and shown by its title', () => {
+  const together = { loss: 1, accuracy: 0.7, macroF1: 0.65, count: 40, worstMistakes: [] };
+  const tested = { figures: [{ name: 'macroF1', mean: 0.6, deviation: 0.05 }], together };
+  const html = comparePage({ title: '', lead: '', metric: 'accuracy', runs: [run(1, 0.9)], bestJob: null, tested });
+  assert.match(textOf(html), /all answers macro-F1 0\.60+ ± 0\.050+ 0\.650+ All answers/);
+});
+
 test('dots show runs as they stood when all were compared first, where there is such a moment', () => {
   const early = page([{ ...run(1, 0.9), early: 0.25 }, run(2, 0.5)]);
   assert.match(early, /<title>run 1: rate 1, 25\.0 %<.*as they stood when all were compared first/s);
