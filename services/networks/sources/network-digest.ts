@@ -3,9 +3,9 @@
 import { createHash } from 'node:crypto';
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
-import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Weights } from '@thaw/common/model/graph.ts';
+import { bytePieces } from '@thaw/common/tensors/large-tensor.ts';
 import { foundOnce } from '@thaw/common/tensors/weight-findings.ts';
 
 /** Digest of a network's topology and of its weights' names, shapes and values. */
@@ -15,9 +15,10 @@ export function digestOfNetwork({ layers }: Graph, weights: Weights, findings: K
   return foundOnce({ findings, weights, asked: ['network', topology, specs] }, (): Digest => {
     const hash = createHash('sha256').update(topology);
     for (const { name, shape } of specs) {
-      const { data } = weights.get(name) ?? {};
-      invariant(data !== undefined, `${name} has no value`);
-      hash.update(JSON.stringify([name, shape])).update(viewBytes(data));
+      const tensor = weights.get(name);
+      invariant(tensor !== undefined, `${name} has no value`);
+      hash.update(JSON.stringify([name, shape]));
+      for (const piece of bytePieces(tensor)) hash.update(piece);
     }
     return `sha256:${hash.digest('hex')}`;
   });

@@ -55,6 +55,12 @@ test('a missing part is named, and a list that leads elsewhere is refused', asyn
   await assert.rejects(readFrom(context, { 'model.safetensors': fileOf({ a: Number.NaN }) }), /the model: a/);
 });
 
+test('a number that is not finite is named by its place in the whole of a large tensor', async (context) => {
+  const data = new Float32Array(600_000).with(599_998, Number.POSITIVE_INFINITY);
+  const file = writeSafetensors(new Map([['a', { shape: [600, 1000], data }]]));
+  await assert.rejects(readFrom(context, { 'model.safetensors': file }), /a: found Infinity at element 599998;/);
+});
+
 test('a list may name a thousand files', async (context) => {
   const listed = (length: number) => {
     const weight_map = Object.fromEntries(Array.from({ length }, (_, i) => [i, `${i}.safetensors`]));

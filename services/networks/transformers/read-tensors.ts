@@ -5,6 +5,7 @@ import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { requireFinite } from '@thaw/common/model/weights/finite-weights.ts';
+import { floatPieces } from '@thaw/common/tensors/large-tensor.ts';
 import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
 import { foundOnce, weightFindings } from '@thaw/common/tensors/weight-findings.ts';
 import { z } from 'zod';
@@ -61,7 +62,13 @@ function tensorsOf(
 ): ReadonlyMap<string, Tensor> {
   const tensors = openSafetensors(file, what, isIgnored);
   foundOnce({ findings, weights: tensors, asked: 'are finite' }, () => {
-    for (const [name, { data }] of tensors) requireFinite(data, `${what}: ${name}`);
+    for (const [name, tensor] of tensors) {
+      let first = 0;
+      for (const piece of floatPieces(tensor)) {
+        requireFinite(piece, `${what}: ${name}`, first);
+        first += piece.length;
+      }
+    }
     return digestOf('yes');
   });
   return tensors;
