@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { digestOf } from '@thaw/common/data/digest.ts';
 import type { SampleColumns } from '@thaw/common/data/manifest.ts';
 import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { sampleWarnings } from './sample-warnings.ts';
+import { sampleWarnings, unlessSound } from './sample-warnings.ts';
 
 /** A picture of each level in each set, or the bytes themselves. */
 async function warningsOf(context: TestContext, given: readonly (number | Buffer)[]): Promise<string[]> {
@@ -80,4 +81,19 @@ test('a sample is looked at with its id and its stretch, and as the piece of its
     },
   );
   assert.deepEqual(found, ['a 1.5-2 0.tar 512+7']);
+});
+
+test('data in which nothing was odd are not looked at again, unless they or their settings change', async (context) => {
+  const seen = { cacheDirectory: await temporaryFolder(context), data: digestOf('data'), settings: { side: 8 } };
+  const isLookedAt = async (changes: object, warnings: string[] = []): Promise<boolean> => {
+    const look = context.mock.fn(async () => warnings);
+    assert.deepEqual(await unlessSound({ ...seen, ...changes }, look), warnings);
+    return look.mock.callCount() === 1;
+  };
+  assert.ok(await isLookedAt({}, ['all are black']));
+  assert.ok(await isLookedAt({ keepsDigests: false }), 'after a warning');
+  assert.ok(await isLookedAt({}), 'after a command that writes nothing');
+  assert.ok(!(await isLookedAt({})));
+  assert.ok(await isLookedAt({ data: digestOf('other data') }));
+  assert.ok(await isLookedAt({ settings: { side: 16 } }));
 });

@@ -1,5 +1,6 @@
 // Looks at a few samples of each set before anything is trained on them, and warns of what is odd about them.
 
+import { KeptFindings } from '@thaw/common/data/kept-findings.ts';
 import { type DataManifest, splitNames, stretchOf } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { readSampleFile, sampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
@@ -12,6 +13,32 @@ export interface SampleFolder extends Pick<DataManifest, 'sets'> {
   /** Folder where the manifest's relative paths start. */
   readonly root: string;
   readonly remote?: Pick<RemoteFiles, 'read'> | undefined;
+}
+
+interface Seen {
+  readonly cacheDirectory: string;
+  /** False for a command that writes nothing. */
+  readonly keepsDigests?: boolean | undefined;
+  /** The digest of the manifest. */
+  readonly data: DataManifest['digest'];
+  /** What else decides how samples are read. */
+  readonly settings: object;
+}
+
+/**
+ * Asks `look` unless it has found nothing odd about these data before: for clips it takes a second. Warnings are never
+ * kept, since their cause may lie outside the data.
+ */
+export async function unlessSound(
+  { cacheDirectory, keepsDigests: keeps, data, settings }: Seen,
+  look: () => Promise<string[]>,
+): Promise<string[]> {
+  const findings = new KeptFindings({ cacheDirectory, name: 'sound-samples-1', keeps });
+  const key = findings.keyOf({ data, settings });
+  if (findings.find(key)) return [];
+  const warnings = await look();
+  if (warnings.length === 0) findings.keep(key, data);
+  return warnings;
 }
 
 /** Warnings about the samples, as sentences for the user. */

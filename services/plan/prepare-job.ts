@@ -26,7 +26,7 @@ import { dataSpecOf } from '@thaw/datasets/data-spec.ts';
 import { endMarkFor } from '@thaw/datasets/end-mark.ts';
 import { type IndexedDataSet, indexDataSet } from '@thaw/datasets/index-data-set.ts';
 import type { IndexOptions } from '@thaw/datasets/locate-source.ts';
-import { sampleWarnings } from '@thaw/datasets/sample-warnings.ts';
+import { sampleWarnings, unlessSound } from '@thaw/datasets/sample-warnings.ts';
 import { withLearned } from '@thaw/networks/adapted-network.ts';
 import { usualFormats } from '@thaw/networks/require-formats.ts';
 import { buildNetwork, type TrainedNetwork } from './build-network.ts';
@@ -103,7 +103,7 @@ async function prepareParsed(parsed: ParsedJob, options: PrepareOptions): Promis
   );
   const asItWas = network.learned ? withLearned(pretrained.source, network.learned) : pretrained.source;
   const oldTask = await placed(parsed, () => openOldTask(job, asItWas, places), retentionPlace);
-  const prepared = await assemble(parsed, { job, network, cut, oldTask });
+  const prepared = await assemble(parsed, { job, network, cut, oldTask }, options);
   return { ...prepared, ...(await placed(parsed, () => sharedPlace(job, options))) };
 }
 
@@ -155,7 +155,11 @@ interface Parts {
   readonly oldTask: OldTask | null;
 }
 
-async function assemble(parsed: ParsedJob, { job, network, cut, oldTask }: Parts): Promise<PreparedJob> {
+async function assemble(
+  parsed: ParsedJob,
+  { job, network, cut, oldTask }: Parts,
+  { cacheDirectory, keepsDigests }: PrepareOptions,
+): Promise<PreparedJob> {
   const { graph, source, learned } = network;
   const data = oldTask ? withOldTask(cut.data, oldTask) : cut.data;
   const { manifest, root, remote, missing, labelForm } = data;
@@ -166,11 +170,12 @@ async function assemble(parsed: ParsedJob, { job, network, cut, oldTask }: Parts
   const looking: Pick<typeof modality, 'warnings'> = {
     warnings: (set, samples) => modality.warnings(set, samples, preprocessing),
   };
+  const seen = { cacheDirectory, keepsDigests, data: manifest.digest, settings: { task: job.task, preprocessing } };
   const warnings = [
     ...(source.warnings ?? []),
     ...cut.samples.warnings,
     ...data.warnings,
-    ...(await sampleWarnings(looking, { sets: manifest.sets, root, remote })),
+    ...(await unlessSound(seen, () => sampleWarnings(looking, { sets: manifest.sets, root, remote }))),
     ...jobWarnings(parsed, job, { graph, trainSamples: sampleCounts(manifest).train }),
     ...stages.flatMap((stage) => stage.warnings),
   ];
