@@ -39,14 +39,23 @@ interface Waiting {
   reject(reason: Error): void;
 }
 
-export function rowsBeside({
-  manifest,
-  onBad,
-  ...options
-}: Omit<LoaderOptions, 'manifest'> & {
+type BesideOptions = Omit<LoaderOptions, 'manifest'> & {
   readonly manifest: DataManifest;
   readonly onBad: RowSourceOptions['onBad'];
-}): RowSource {
+};
+
+/** The thread starts with the first block: a job whose features are all kept never needs it. */
+export function rowsBeside(options: BesideOptions): RowSource {
+  let started: RowSource | undefined;
+  return {
+    loadBlock(refs, following) {
+      started ??= startLoader(options);
+      return started.loadBlock(refs, following);
+    },
+  };
+}
+
+function startLoader({ manifest, onBad, ...options }: BesideOptions): RowSource {
   const data: LoaderOptions = { ...options, manifest: writeManifest(manifest) };
   const thread = startThread(programFile('loading'), { workerData: data });
   const waiting = new Map<number, Waiting>();
@@ -66,14 +75,13 @@ export function rowsBeside({
     else asked?.resolve(message);
   });
   thread.on('error', fail).on('exit', () => fail(new Error('the thread that reads samples has ended')));
-  // The thread keeps the process from ending, but only while it reads.
-  thread.unref();
   return {
     loadBlock(refs, following = []) {
       return new Promise((resolve, reject) => {
         if (failure) return reject(failure);
         last += 1;
         waiting.set(last, { resolve, reject });
+        // The thread keeps the process from ending, but only while it reads.
         thread.ref();
         thread.postMessage({ id: last, refs, following } satisfies LoadRequest);
       });

@@ -18,10 +18,11 @@ const engine: EngineClass = {
 };
 const [one, other] = ['a'.repeat(64), 'b'.repeat(64)];
 
-test('a proof is found again by the same facts on the same engine alone, and not on a graphics card', async (t) => {
+test('a proof is found again by the same facts on the same engine and reader alone, and not on a graphics card', async (t) => {
   const cache = await mkdtemp(path.join(tmpdir(), 'thaw-proofs-'));
   t.after(() => rm(cache, { recursive: true }));
-  const open = (changes: Partial<EngineClass> = {}) => keptProofs(cache, { ...engine, ...changes }) as KeptFindings;
+  const open = (changes: Partial<EngineClass> = {}, reader = 'decoder 1') =>
+    keptProofs(cache, { ...engine, ...changes }, reader) as KeptFindings;
   const first = open();
   const key = first.keyOf({ graph: 1, weights: ['x'] });
   assert.equal(first.find(key), undefined);
@@ -32,13 +33,13 @@ test('a proof is found again by the same facts on the same engine alone, and not
   assert.equal(again.find(again.keyOf({ weights: ['x'], graph: 1 })), one);
   assert.equal(again.find(again.keyOf({ weights: ['y'], graph: 1 })), undefined);
   assert.equal(again.find(again.keyOf({ graph: 2 })), undefined, 'its line was cut off');
-  const newer = open({ version: '3' });
-  assert.equal(newer.find(newer.keyOf({ weights: ['x'], graph: 1 })), undefined);
-  assert.equal(keptProofs(cache, { ...engine, gpu: 'NVIDIA H200' }), null);
+  for (const newer of [open({ version: '3' }), open({}, 'decoder 2')])
+    assert.equal(newer.find(newer.keyOf({ weights: ['x'], graph: 1 })), undefined);
+  assert.equal(keptProofs(cache, { ...engine, gpu: 'NVIDIA H200' }, 'decoder 1'), null);
 });
 
 test('machines that share a cache folder do not share their proofs', (context) => {
-  const keyOf = () => keptProofs('/never/opened', engine)?.keyOf({ graph: 1 });
+  const keyOf = () => keptProofs('/never/opened', engine, 'decoder 1')?.keyOf({ graph: 1 });
   const here = keyOf();
   const hostname = context.mock.method(os, 'hostname', () => 'another machine');
   context.after(() => {

@@ -48,6 +48,7 @@ function aContext(stages: readonly Stage[]): JobContext {
     job: {
       task: 'imageClassification',
       model: { preprocessing },
+      data: { augment: [] },
       train: { seed: 1, loss: plainCrossEntropy },
       stages: stages.map((stage) => ({ batchNorm: 'frozen', ...stage })),
     },
@@ -422,6 +423,31 @@ test('a proof is looked up by its samples, their labels, the network and the way
     keys.map((key) => keys.indexOf(key)),
     [...keys.keys()],
   );
+});
+
+test('samples of known content are not read for a proof that is kept, and count by content and variation', async (t) => {
+  const proofs = new Map<string, string>();
+  const kept = { keyOf: JSON.stringify, find: proofs.get.bind(proofs), keep: proofs.set.bind(proofs) };
+  const context = aContext(headThenAll);
+  const probed = async ({ content = 'a', augment = [] as object[] } = {}) => {
+    const { job, manifest } = context;
+    const train = { ...manifest.sets.train, contents: Array.from({ length: samples }, (_, i) => `${content}${i}`) };
+    const known = { ...context, job: { ...job, data: { augment } }, manifest: { ...manifest, sets: { train } } };
+    const read = t.mock.fn(loadBlock);
+    const given = {
+      model: aModel().model,
+      context: known as unknown as JobContext,
+      loadBlock: read,
+      kept,
+      tick: () => {},
+    };
+    return { digest: (await runProbe(given)).digest, reads: read.mock.callCount() };
+  };
+  const { digest, reads } = await probed();
+  assert.equal(reads, 1);
+  assert.deepEqual(await probed(), { digest, reads: 0 });
+  for (const other of [{ content: 'b' }, { augment: [{ kind: 'flip' }] }])
+    assert.equal((await probed(other)).reads, 1, JSON.stringify(other));
 });
 
 test('the probe takes a block of the first shard in the order of the first epoch, round its end', () => {

@@ -1,7 +1,7 @@
 // Proves, before a trainer may join, that its engine computes this job's bits: decoding, the prefix up to every
 // boundary, and for every network that a stage trains gradients and evaluation, on fixed samples at the source weights
 // (never the current state), everything twice. Trainers work together only when their digests are equal. What this machine has proved in an
-// earlier run is not computed again.
+// earlier run is not computed again, and its samples are not read again.
 
 import { createHash } from 'node:crypto';
 import { serialize } from 'node:v8';
@@ -11,6 +11,7 @@ import { epochOrder } from '@thaw/common/data/epoch-order.ts';
 import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
+import type { Partition } from '@thaw/common/model/graph.ts';
 import { type StageStatistics, stageStatistics } from '@thaw/common/model/stages/batch-statistics.ts';
 import { stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
@@ -20,6 +21,7 @@ import type { LabelColumn } from '@thaw/common/objectives/label.ts';
 import type { InputBlock } from '../../cache/input-level.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import { weightDigests } from '../../cache/prefix-key.ts';
+import { sampleKeys } from '../../cache/sample-key.ts';
 import { labelsOf } from '../../data/labels.ts';
 import type { EngineModel, MicroBatch, StageProgram } from '../../engine/engine.ts';
 import { type JobContext, programOptions } from '../stage/job-context.ts';
@@ -33,7 +35,7 @@ export interface ProbeOptions {
   readonly loadBlock: (refs: readonly SampleRef[]) => Promise<InputBlock>;
   /** Whether a sample's features may depend on the block that they are computed in, as in some engines. */
   readonly hasFixedBlocks?: boolean;
-  /** What this machine has proved before; absent where all is proved anew. */
+  /** What this machine has proved before with the same reader of samples; absent where all is proved anew. */
   readonly kept?: Pick<KeptFindings, 'keyOf' | 'find' | 'keep'> | null;
   /** Called after each block, which may take a minute on a slow machine. */
   readonly tick: () => void;
@@ -55,15 +57,18 @@ export interface Probe {
  * neighbours.
  */
 export async function runProbe(options: ProbeOptions): Promise<Probe> {
-  const { model, context, loadBlock, hasFixedBlocks = false, kept = null, tick } = options;
+  const { context, loadBlock, kept = null, tick } = options;
   const { graph, job } = context;
   const refs = probeSamples(context);
-  const { input } = await loadBlock(refs);
-  tick();
+  let block: Promise<InputBlock> | undefined;
+  const readInput = async (): Promise<Uint8Array> => {
+    block ??= loadBlock(refs).finally(tick);
+    return (await block).input;
+  };
   // Blocks that are not ranked yet are proved all at once, as they are measured.
   const stages = job.stages.map((stage) => withEveryBlock(stage, graph));
   const shapes = stages.map((stage) => shapeOf(context, stage));
-  const keys = kept && proofKeys(kept, options, { refs, input });
+  const keys = kept && (await proofKeys(kept, options, { refs, readInput }));
   const digests = new Map(
     shapes.flatMap(({ name }): [string, string][] => {
       const found = keys && kept?.find(keys(name));
@@ -73,28 +78,13 @@ export async function runProbe(options: ProbeOptions): Promise<Probe> {
   const partitions = stageCuts(graph, stages).flatMap(({ partition }, i) =>
     digests.has((shapes[i] as StageShape).name) ? [] : [partition],
   );
-  const featuresOf = prefixFeatures({ model, partitions, input, hasFixedBlocks, tick });
-  for (const { name, trainable, microBatch, statistics } of shapes) {
-    if (digests.has(name)) continue;
-    const hash = createHash('sha256').update(input);
-    if (statistics.adapted.length > 0) hash.update(measuredBlock(model, statistics.adapted, input));
-    const program = model.stageProgram(
-      programOptions(context, { trainable, microBatch, statistics: statistics.moved }),
-    );
-    try {
-      const ofBlock = featuresOf(program);
-      hash.update(viewBytes(ofBlock));
-      const features = withWindows(ofBlock, { blockSize: refs.length, windows: windowsOfSample(graph) });
-      for (const count of new Set([microBatch, Math.max(1, microBatch - 1)])) {
-        hash.update(viewBytes(stableGradient(program, batchOfProbe(context, refs, features, { microBatch, count }))));
-      }
-      hash.update(viewBytes(stableEvaluation(program, features, labelsOf(context, refs))));
-    } finally {
-      program.dispose();
-    }
-    const digest = hash.digest('hex');
-    digests.set(name, digest);
-    if (keys) kept?.keep(keys(name), digest);
+  let prove: ((shape: StageShape) => string) | undefined;
+  for (const shape of shapes) {
+    if (digests.has(shape.name)) continue;
+    prove ??= prover(options, { refs, input: await readInput(), partitions });
+    const digest = prove(shape);
+    digests.set(shape.name, digest);
+    if (keys) kept?.keep(keys(shape.name), digest);
   }
   const found = new Map(shapes.map(({ name }) => [name, digests.get(name) as string]));
   const digest = createHash('sha256')
@@ -103,13 +93,52 @@ export async function runProbe(options: ProbeOptions): Promise<Probe> {
   return { digest, stageDigests: shapes.map(({ name }) => found.get(name) as string) };
 }
 
-/** Gives the key of a stage's proof, by the stage's name among shapes. */
-function proofKeys(
+interface Unproved {
+  readonly refs: readonly SampleRef[];
+  /** The block of these samples. */
+  readonly input: Uint8Array;
+  /** Where the stages that are to be proved cut the network. */
+  readonly partitions: readonly Partition[];
+}
+
+/** Makes a function that proves a stage's program, and returns its digest. */
+function prover(
+  { model, context, hasFixedBlocks = false, tick }: ProbeOptions,
+  { refs, input, partitions }: Unproved,
+): (shape: StageShape) => string {
+  const featuresOf = prefixFeatures({ model, partitions, input, hasFixedBlocks, tick });
+  return ({ trainable, microBatch, statistics }) => {
+    const hash = createHash('sha256').update(input);
+    if (statistics.adapted.length > 0) hash.update(measuredBlock(model, statistics.adapted, input));
+    const program = model.stageProgram(
+      programOptions(context, { trainable, microBatch, statistics: statistics.moved }),
+    );
+    try {
+      const ofBlock = featuresOf(program);
+      hash.update(viewBytes(ofBlock));
+      const features = withWindows(ofBlock, { blockSize: refs.length, windows: windowsOfSample(context.graph) });
+      for (const count of new Set([microBatch, Math.max(1, microBatch - 1)])) {
+        hash.update(viewBytes(stableGradient(program, batchOfProbe(context, refs, features, { microBatch, count }))));
+      }
+      hash.update(viewBytes(stableEvaluation(program, features, labelsOf(context, refs))));
+    } finally {
+      program.dispose();
+    }
+    return hash.digest('hex');
+  };
+}
+
+/**
+ * Gives the key of a stage's proof, by the stage's name among shapes. Samples count by their keys, as they do for
+ * features; those that the manifest only names have none, and are read.
+ */
+async function proofKeys(
   kept: Pick<KeptFindings, 'keyOf'>,
   { context, hasFixedBlocks = false }: ProbeOptions,
-  { refs, input }: { readonly refs: readonly SampleRef[]; readonly input: Uint8Array },
-): (name: string) => string {
+  { refs, readInput }: { readonly refs: readonly SampleRef[]; readonly readInput: () => Promise<Uint8Array> },
+): Promise<(name: string) => string> {
   const { job, graph, source, manifest, askedMax } = context;
+  const contents = refs.map(sampleKeys({ manifest, data: job.data, seed: job.train.seed }));
   const weightOf = weightDigests(source);
   const facts = {
     ...{ hasFixedBlocks, graph, task: job.task, seed: job.train.seed, loss: job.train.loss },
@@ -119,7 +148,7 @@ function proofKeys(
     preprocessing: job.model.preprocessing,
     samples: refs.map(({ index }) => manifest.sets.train.ids.at(index)),
     weights: graph.layers.flatMap(({ weights }) => weights.map(({ name }) => weightOf(name))),
-    input: digestOf(input),
+    input: contents.includes(null) ? digestOf(await readInput()) : contents,
     labels: digestOf(serialize(labelsOf(context, refs))),
   };
   return (name) => kept.keyOf({ ...facts, name });
