@@ -27,7 +27,15 @@ export type ThawProto = BlobsProto['thaw']['v1'] &
   SamplesProto['thaw']['v1'] &
   SessionProto['thaw']['v1'];
 
-export function loadThawProto(): ThawProto {
+let services: ThawProto | undefined;
+
+/** The services, which are loaded at the first call. */
+export function thawProto(): ThawProto {
+  services ??= readServices();
+  return services;
+}
+
+function readServices(): ThawProto {
   const root = fileURLToPath(new URL('.', import.meta.url));
   const definition = loadSync([...protoFiles], { ...protoOptions, includeDirs: [root] });
   const loaded = loadPackageDefinition(definition) as GrpcObject & { thaw: { v1: unknown } };

@@ -7,7 +7,7 @@ import { waitingState } from '@thaw/common/cluster/names.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type RunningServer, startServer } from '@thaw/common/wire/server/start-server.ts';
 import type { JobUpdate } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { callers } from './adapters/callers.ts';
 import type { ServerAccess } from './adapters/grpc-server.ts';
 
@@ -48,7 +48,7 @@ export function waitingAt({ listen, say, ...access }: WaitingOptions): Waiting {
       current = wait;
       say(wait);
       server ??= startServer(listen, { ...access, rules: callers, refused: () => undefined }, (started) =>
-        started.addService(loadThawProto().Jobs.service, { Watch: watch }),
+        started.addService(thawProto().Jobs.service, { Watch: watch }),
       );
       // An address that is taken is reported by over().
       server.catch(() => undefined);

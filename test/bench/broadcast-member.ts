@@ -9,7 +9,7 @@ import { startServer } from '@thaw/common/wire/server/start-server.ts';
 import { createBlobService } from '@thaw/coordinator/adapters/blob-service.ts';
 import { diskBlobStore } from '@thaw/coordinator/adapters/blob-store.ts';
 import { callers } from '@thaw/coordinator/adapters/callers.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { blobCache } from '@thaw/trainer/comms/blobs/blob-cache.ts';
 import { openBlobExchange } from '@thaw/trainer/comms/blobs/blob-exchange.ts';
 
@@ -57,7 +57,7 @@ async function coordinate({ folder, megabytes }: Extract<BroadcastMember, { role
   const traffic = { served: sent, stored: () => undefined, failed: () => undefined };
   const service = createBlobService(store, traffic, { monotonic: () => performance.now(), access });
   const server = await startServer('127.0.0.1:0', { ...access, rules: callers }, (one) =>
-    one.addService(loadThawProto().Blobs.service, service),
+    one.addService(thawProto().Blobs.service, service),
   );
   serveOrders(async () => nothing);
   say({ ...nothing, address: `127.0.0.1:${server.port}`, digest });

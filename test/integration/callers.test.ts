@@ -11,7 +11,7 @@ import { tokenKey } from '@thaw/common/wire/client/connect.ts';
 import type { CallRefusal } from '@thaw/common/wire/server/check-callers.ts';
 import { type GrpcServer, startGrpcServer, startViewServer } from '@thaw/coordinator/adapters/grpc-server.ts';
 import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { loadHealthService } from '@thaw/proto/load-health.ts';
 
 const job = '01TEST';
@@ -19,7 +19,7 @@ const token = 'the token of the job';
 const now = { from: new Date(), days: 1 };
 const answerMilliseconds = 5000;
 
-const thaw = loadThawProto();
+const thaw = thawProto();
 const methods = [thaw.Session.service, thaw.Blobs.service, thaw.Samples.service, thaw.Jobs.service, loadHealthService()]
   .flatMap((service) => Object.values(service).map(({ path }) => path))
   .sort();

@@ -14,7 +14,7 @@ import { encodeState } from '@thaw/coordinator/core/state/stored-form.ts';
 import { coreEvent } from '@thaw/coordinator/runtime/incoming.ts';
 import { aHello, aPlan, aReady, aStage, aTaken, incarnationOf, Play } from '@thaw/coordinator/testing/builders.ts';
 import type { TrainerMessage } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { createExchange, type Exchange } from '@thaw/trainer/collective/core/exchange.ts';
 import { geometryDefaults, geometryOf } from '@thaw/trainer/collective/core/geometry.ts';
 import { type Chance, chanceOf } from '../sim/chance.ts';
@@ -144,7 +144,7 @@ function aJob(): Heard {
 }
 
 function hearMessages(chance: Chance, { states, said }: Heard, many: number): Counts {
-  const { requestSerialize, requestDeserialize } = loadThawProto().Session.service.Open;
+  const { requestSerialize, requestDeserialize } = thawProto().Session.service.Open;
   const whole = said.map((message) => requestSerialize(message));
   const counts: Counts = new Map();
   for (let left = many; left > 0; left--) {

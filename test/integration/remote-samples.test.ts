@@ -13,7 +13,7 @@ import { callers } from '@thaw/coordinator/adapters/callers.ts';
 import { createSampleService } from '@thaw/coordinator/adapters/sample-service.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { indexDataSet } from '@thaw/datasets/index-data-set.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { sampleFetcher } from '@thaw/trainer/comms/sample-fetcher.ts';
 import { tarFile } from '../support/fixtures/tar-file.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
@@ -61,7 +61,7 @@ async function served(context: TestContext, treats: 'well' | 'elsewhere' | 'not 
     },
   );
   const server = await startServer('127.0.0.1:0', { ...openAccess, rules: callers }, (one) =>
-    one.addService(loadThawProto().Samples.service, service),
+    one.addService(thawProto().Samples.service, service),
   );
   const client = connectSamples(`127.0.0.1:${server.port}`);
   context.after(async () => {

@@ -14,7 +14,7 @@ import { startServer } from '@thaw/common/wire/server/start-server.ts';
 import { callers } from '@thaw/coordinator/adapters/callers.ts';
 import { createSampleService } from '@thaw/coordinator/adapters/sample-service.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { fetchedSamples } from '@thaw/trainer/data/fetched-samples.ts';
 import { localSamples, type SampleReader } from '@thaw/trainer/data/sample-reader.ts';
 import { temporaryFolder, writeFiles } from '../support/fixtures/temporary-folder.ts';
@@ -45,7 +45,7 @@ async function served(context: TestContext, files: Readonly<Record<string, Uint8
     },
   );
   const server = await startServer('127.0.0.1:0', { ...openAccess, rules: callers }, (one) =>
-    one.addService(loadThawProto().Samples.service, service),
+    one.addService(thawProto().Samples.service, service),
   );
   const client = connectSamples(`127.0.0.1:${server.port}`);
   context.after(async () => {

@@ -12,7 +12,7 @@ import { callers } from '@thaw/coordinator/adapters/callers.ts';
 import { createFeatureService } from '@thaw/coordinator/adapters/feature-service.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import { bucketRoot } from '@thaw/fetching/remote-root.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { featureBucket } from '@thaw/trainer/comms/feature-bucket.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { loopbackProxy } from '../support/loopback-proxy.ts';
@@ -39,7 +39,7 @@ test('trainers write and read shared features through a proxy', async (context) 
 
   const root = bucketRoot('s3://team/features', 'the test', { ...s3.reader, endpoint: 'http://localhost.invalid' });
   const server = await startServer('127.0.0.1:0', { ...openAccess, rules: callers }, (one) =>
-    one.addService(loadThawProto().Features.service, createFeatureService(root)),
+    one.addService(thawProto().Features.service, createFeatureService(root)),
   );
   const client = connectFeatures(`127.0.0.1:${server.port}`);
   context.after(async () => {

@@ -3,9 +3,9 @@
 
 import type { CoordinatorMessage, CoordinatorMessage__Output } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
 import type { TrainerMessage, TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 
-const { Open } = loadThawProto().Session.service;
+const { Open } = thawProto().Session.service;
 
 export function toCoordinator(message: TrainerMessage): TrainerMessage__Output {
   return Open.requestDeserialize(Open.requestSerialize(message));

@@ -8,7 +8,7 @@ import { credentials, makeGenericClientConstructor, type ServiceError, status } 
 import { channelOptions, connectJobs } from '@thaw/common/wire/client/connect.ts';
 import { messageBytesMax } from '@thaw/common/wire/message-size.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { loadHealthService } from '@thaw/proto/load-health.ts';
 import { openAccess } from '../testing/open-access.ts';
 import { quietServices } from '../testing/quiet-services.ts';
@@ -46,7 +46,7 @@ it('is kept by our own clients before anything is sent', async () => {
 });
 
 it('is kept by the server against a client that does not', async () => {
-  const careless = new (loadThawProto().Jobs)(`127.0.0.1:${server.port}`, credentials.createInsecure(), {
+  const careless = new (thawProto().Jobs)(`127.0.0.1:${server.port}`, credentials.createInsecure(), {
     ...channelOptions,
     'grpc.max_send_message_length': -1,
   });

@@ -11,7 +11,7 @@ import type { FeaturesHandlers } from '@thaw/proto/gen/thaw/v1/Features.ts';
 import type { JobsHandlers } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import type { SamplesHandlers } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import type { SessionHandlers } from '@thaw/proto/gen/thaw/v1/Session.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { loadHealthService, servingStatus } from '@thaw/proto/load-health.ts';
 import { callers, viewers } from './callers.ts';
 
@@ -44,7 +44,7 @@ export async function startGrpcServer(
   services: GrpcServices,
   access: ServerAccess,
 ): Promise<GrpcServer> {
-  const thaw = loadThawProto();
+  const thaw = thawProto();
   const { port, close } = await startServer(address, { ...access, rules: callers }, (server) => {
     server.addService(thaw.Session.service, services.session);
     server.addService(thaw.Blobs.service, services.blobs);
@@ -71,7 +71,7 @@ export async function startViewServer(
   }
   const open = { ...access, certificates: null, token: null, rules: viewers };
   const { port, close } = await startServer(address, open, (server) => {
-    server.addService(loadThawProto().Jobs.service, jobs);
+    server.addService(thawProto().Jobs.service, jobs);
     server.addService(loadHealthService(), healthService(healthy));
   });
   return { port, close: () => close(closingMilliseconds) };

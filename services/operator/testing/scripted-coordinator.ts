@@ -14,7 +14,7 @@ import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { tokenKey } from '@thaw/common/wire/client/connect.ts';
 import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobUpdate } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { coordinatorAddress } from '../objects/coordinator.ts';
 import { certificateKeys, credentialKeys, makeCredentials } from '../objects/credentials.ts';
 import { operatorKey } from '../objects/operator-key.ts';
@@ -24,7 +24,7 @@ export const someKey = operatorKey(Buffer.alloc(32, 1));
 
 /** Certificates take long to make, and depend only on the uid, which all jobs of tests have in common. */
 let credentials: ReturnType<typeof makeCredentials> | undefined;
-const { Jobs } = loadThawProto();
+const { Jobs } = thawProto();
 
 /** The job under a name with which the address of its coordinator is a socket in the folder. */
 export function servedIn(folder: string, job: FineTuneJob): FineTuneJob {

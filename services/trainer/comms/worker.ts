@@ -7,14 +7,9 @@ import { createRegistry, startMetricsServer } from '@thaw/common/metrics/metrics
 import { heedNetwork } from '@thaw/common/network/outside-fetch.ts';
 import { createLogger } from '@thaw/common/system/logger.ts';
 import type { Patience } from '@thaw/common/wire/client/blob-client.ts';
-import {
-  connectBlobs,
-  connectFeatures,
-  connectSamples,
-  connectSession,
-  thawProto,
-} from '@thaw/common/wire/client/connect.ts';
+import { connectBlobs, connectFeatures, connectSamples, connectSession } from '@thaw/common/wire/client/connect.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { startCollectiveHost } from '../collective/host.ts';
 import { loadMemoryFiles } from '../collective/memory-file.ts';
 import { trainerMetrics } from '../metrics.ts';

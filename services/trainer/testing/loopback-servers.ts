@@ -8,7 +8,7 @@ import type { UntypedServiceImplementation } from '@grpc/grpc-js';
 import { startServer } from '@thaw/common/wire/server/start-server.ts';
 import { callers } from '@thaw/coordinator/adapters/callers.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 
 type Service = 'Session' | 'Blobs' | 'Samples' | 'Features';
 
@@ -17,7 +17,7 @@ export async function coordinatorWith(
   context: TestContext,
   services: Partial<Record<Service, UntypedServiceImplementation>>,
 ): Promise<string> {
-  const proto = loadThawProto();
+  const proto = thawProto();
   const server = await startServer('127.0.0.1:0', { ...openAccess, rules: callers }, (started) => {
     for (const [name, handlers] of Object.entries(services))
       started.addService(proto[name as Service].service, handlers);

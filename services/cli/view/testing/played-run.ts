@@ -10,7 +10,7 @@ import { buildReport } from '@thaw/coordinator/output/build-report.ts';
 import { aHello, aPlan, aReady, aStage, incarnationOf, Play } from '@thaw/coordinator/testing/builders.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 
 export interface PlayedUpdate {
   /** When the update comes, in milliseconds since the command began. */
@@ -173,7 +173,7 @@ function aHeartbeat(changes: Partial<Heartbeat__Output>): Heartbeat__Output {
   };
 }
 
-const { responseSerialize, responseDeserialize } = loadThawProto().Jobs.service.Watch;
+const { responseSerialize, responseDeserialize } = thawProto().Jobs.service.Watch;
 
 /** A message as the receiver of a call gets it: every field is there, and every number is a number. */
 export function overTheWire(update: Parameters<typeof responseSerialize>[0]): JobUpdate__Output {

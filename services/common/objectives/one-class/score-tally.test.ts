@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { blockSize } from '../../data/block-size.ts';
 import { partsProblem, sumEvaluated } from '../../evaluation/evaluation-sums.ts';
 import { denseOf, sparseOfMap } from '../../evaluation/sparse-counts.ts';
@@ -48,7 +48,7 @@ function evaluationOf(classes: number, samplesInPart: number) {
 it('lets 1,000 classes in 64 parts through in less than 2 MB', (context) => {
   const classes = 1000;
   const evaluated = evaluationOf(classes, blockSize);
-  const { requestSerialize, requestDeserialize } = loadThawProto().Session.service.Open;
+  const { requestSerialize, requestDeserialize } = thawProto().Session.service.Open;
   const start = performance.now();
   const bytes = requestSerialize({ report: { term: 1, revision: 1, evaluated } });
   const received = requestDeserialize(bytes).report?.evaluated ?? assert.fail('no evaluation came through');

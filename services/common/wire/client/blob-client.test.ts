@@ -10,7 +10,7 @@ import type { BlobsClient, BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.t
 import type { FetchChunk } from '@thaw/proto/gen/thaw/v1/FetchChunk.ts';
 import type { FetchRequest__Output } from '@thaw/proto/gen/thaw/v1/FetchRequest.ts';
 import type { StoreChunk__Output } from '@thaw/proto/gen/thaw/v1/StoreChunk.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { digestOf } from '../../data/digest.ts';
 import { blobChunkBytes, fetchBlob, keepBlob, retried, storeBlob } from './blob-client.ts';
 import { connectBlobs } from './connect.ts';
@@ -55,7 +55,7 @@ async function clientOf({ fetch = noFetch, answer, refuse, held = [] }: Misbehav
       reply(null, { digest: answer ?? digestOf(bytes), bytes: bytes.length });
     },
   };
-  server.addService(loadThawProto().Blobs.service, handlers);
+  server.addService(thawProto().Blobs.service, handlers);
   const port = await new Promise<number>((resolve, reject) => {
     server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) =>
       error ? reject(error) : resolve(bound),

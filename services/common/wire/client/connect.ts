@@ -15,7 +15,7 @@ import type { FeaturesClient } from '@thaw/proto/gen/thaw/v1/Features.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import type { SamplesClient } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import type { SessionClient } from '@thaw/proto/gen/thaw/v1/Session.ts';
-import { loadThawProto, type ThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import type { Certificates } from '../../certificates/read-certificates.ts';
 import { expectRole, type Role } from '../../certificates/role.ts';
 import { requireSecret } from '../../network/header-text.ts';
@@ -49,14 +49,6 @@ export const channelOptions: ClientOptions = {
 };
 
 const openAccess: ClientAccess = { certificates: null, token: null };
-
-let loaded: ThawProto | undefined;
-
-/** The services, which are loaded at the first call. */
-export function thawProto(): ThawProto {
-  loaded ??= loadThawProto();
-  return loaded;
-}
 
 /** Connects to a coordinator. `client.open()` is the bidirectional control stream. `address`: host:port. */
 export function connectSession(address: string, access = openAccess): SessionClient {

@@ -7,7 +7,7 @@ import { type handleServerStreamingCall, Server, ServerCredentials, status } fro
 import type { SamplesClient } from '@thaw/proto/gen/thaw/v1/Samples.ts';
 import type { SamplesChunk } from '@thaw/proto/gen/thaw/v1/SamplesChunk.ts';
 import type { SamplesRequest__Output } from '@thaw/proto/gen/thaw/v1/SamplesRequest.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { connectSamples } from './connect.ts';
 import { type FetchedSample, fetchOrLocate, fetchSamples } from './sample-client.ts';
 
@@ -22,7 +22,7 @@ const bytesOf = new Map([
 
 async function fetchedFrom(context: TestContext, fetch: Fetch): Promise<readonly FetchedSample[]> {
   const server = new Server();
-  server.addService(loadThawProto().Samples.service, { Fetch: fetch });
+  server.addService(thawProto().Samples.service, { Fetch: fetch });
   const port = await new Promise<number>((resolve, reject) => {
     server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) =>
       error ? reject(error) : resolve(bound),

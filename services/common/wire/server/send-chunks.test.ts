@@ -5,7 +5,7 @@ import { it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 import type { FetchChunk__Output } from '@thaw/proto/gen/thaw/v1/FetchChunk.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { connectBlobs } from '../client/connect.ts';
 import { drained, type FetchCall, sendChunks } from './send-chunks.ts';
 import { startServer } from './start-server.ts';
@@ -37,7 +37,7 @@ it('sends what there is from an offset on, and opens nothing where there is noth
   const access = { job: '01TEST', certificates: null, token: null, refused: () => undefined };
   const rules = { '/thaw.v1.Blobs/Fetch': { role: null, token: 'never' } } as const;
   const server = await startServer('127.0.0.1:0', { ...access, rules }, (one) =>
-    one.addService(loadThawProto().Blobs.service, service),
+    one.addService(thawProto().Blobs.service, service),
   );
   context.after(() => server.close(0));
   const client = connectBlobs(`127.0.0.1:${server.port}`);

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { aHello, aPlan, aStage, Play } from '../../testing/builders.ts';
 import { training } from '../../testing/moves.ts';
 import type { JobState, TestResult } from '../state/state.ts';
@@ -11,7 +11,7 @@ import { jobProgress, jobStatus, learnedFigures } from './progress.ts';
 
 /** The progress as whoever asks the coordinator gets it. */
 function received(state: JobState, heartbeats: readonly Heartbeat__Output[] = []): JobProgress__Output {
-  const { responseSerialize, responseDeserialize } = loadThawProto().Jobs.service.Get;
+  const { responseSerialize, responseDeserialize } = thawProto().Jobs.service.Get;
   const status = responseDeserialize(responseSerialize(jobStatus(state, heartbeats, 2_000_000)));
   return status.progress as JobProgress__Output;
 }

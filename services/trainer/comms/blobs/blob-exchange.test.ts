@@ -17,7 +17,7 @@ import { callers } from '@thaw/coordinator/adapters/callers.ts';
 import { noBlobs } from '@thaw/coordinator/testing/no-blobs.ts';
 import { openAccess } from '@thaw/coordinator/testing/open-access.ts';
 import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { mountSmallDisk } from '../../../../test/support/small-disk.ts';
 import { cuttingWire } from '../../../../test/support/wires.ts';
@@ -72,7 +72,7 @@ async function originOf(context: TestContext, bytes: Uint8Array): Promise<Origin
 }
 
 async function serving(context: TestContext, handlers: BlobsHandlers): Promise<string> {
-  const add = (server: Server): void => server.addService(loadThawProto().Blobs.service, handlers);
+  const add = (server: Server): void => server.addService(thawProto().Blobs.service, handlers);
   const server = await startServer('127.0.0.1:0', { ...openAccess, rules: callers }, add);
   context.after(() => server.close(0));
   return `127.0.0.1:${server.port}`;

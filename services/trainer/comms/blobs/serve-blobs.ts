@@ -11,7 +11,7 @@ import { errorStatus } from '@thaw/common/wire/server/error-status.ts';
 import { type Chunks, type FetchCall, sendChunks } from '@thaw/common/wire/server/send-chunks.ts';
 import { type Access, type RunningServer, startServer } from '@thaw/common/wire/server/start-server.ts';
 import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import type { GrowingBlob } from './growing-blob.ts';
 
 export interface ServedBlobs {
@@ -64,7 +64,7 @@ export function serveBlobs(address: string, access: PeerAccess, blobs: ServedBlo
     Hold: (_call, reply) => onlyFetch(reply),
   };
   return startServer(address, { ...access, rules, refused: () => undefined }, (server) =>
-    server.addService(loadThawProto().Blobs.service, handlers),
+    server.addService(thawProto().Blobs.service, handlers),
   );
 }
 

@@ -14,7 +14,7 @@ import { startServer } from '@thaw/common/wire/server/start-server.ts';
 import { createBlobService } from '@thaw/coordinator/adapters/blob-service.ts';
 import { type BlobStore, diskBlobStore } from '@thaw/coordinator/adapters/blob-store.ts';
 import { callers } from '@thaw/coordinator/adapters/callers.ts';
-import { loadThawProto } from '@thaw/proto/load.ts';
+import { thawProto } from '@thaw/proto/load.ts';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { cuttingWire, delayingWire } from '../../../../test/support/wires.ts';
 import { blobCache } from './blob-cache.ts';
@@ -58,7 +58,7 @@ async function aTrainer(context: TestContext, circumstances: Circumstances = {})
   };
   const access = { job: '01TEST', refused: () => undefined };
   const server = await startServer('127.0.0.1:0', { ...access, ...ofCoordinator, rules: callers }, (one) =>
-    one.addService(loadThawProto().Blobs.service, handlers),
+    one.addService(thawProto().Blobs.service, handlers),
   );
   const direct = `127.0.0.1:${server.port}`;
   const ofTrainer = { certificates: certificates?.trainer ?? null, token };
