@@ -82,6 +82,15 @@ for (const [format, words] of [
   });
 }
 
+it("says how the output of adapters in PEFT comes to the labels' scale, where it has to", () => {
+  const { job, report } = usual;
+  const card = (head: typeof job.model.head) =>
+    modelCard({ ...job, model: { ...job.model, head } }, report, { origin: '', isForPeft: true });
+  const scaled = card([...job.model.head, { kind: 'rescaling', scale: 2.5, offset: 40 }]);
+  assert.match(scaled, /"model\/adapter"\)`\. Multiply its output by 2\.5 and add 40\./);
+  assert.doesNotMatch(card(job.model.head), /Multiply/);
+});
+
 it('tells of views, adapters and the temperature, and which exports divide by it', () => {
   const calibrated = { temperature: 1.5, samples: 20, errorBefore: 0.25, errorAfter: 0.125 } as never;
   const { job, report } = someData({ test: { calibrated }, report: { testViews: { clips: 1, crops: 3 } } });

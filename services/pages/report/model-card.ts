@@ -139,6 +139,13 @@ function classRow(one: ReportedClass): string {
   return `| ${[markdownText(one.class), ...figures, one.support, one.samples?.train ?? none].join(' | ')} |`;
 }
 
+/** PyTorch's network has no place for the layer that brings a number to the scale of the labels. */
+function peftLine(head: ResolvedJob['model']['head']): string {
+  const last = head.at(-1);
+  const scaled = last?.kind === 'rescaling' ? ` Multiply its output by ${last.scale} and add ${last.offset}.` : '';
+  return `- What was learned alone, on the pretrained model: \`PeftModel.from_pretrained(model, "model/adapter")\`.${scaled}`;
+}
+
 function useLines({ task, model, output }: ResolvedJob, isForPeft: boolean): string[] {
   const onnx = objectiveOf(task).answers.areTexts ? 'model/onnx/model.onnx' : 'model/model.onnx';
   // TensorFlow.js has no layers for video clips.
@@ -161,9 +168,7 @@ function useLines({ task, model, output }: ResolvedJob, isForPeft: boolean): str
     ...(output.formats.includes('gguf')
       ? ['- llama.cpp: `llama-server -m model/model.gguf`. Ollama: `ollama create NAME -f model/Modelfile`.']
       : []),
-    ...(isForPeft
-      ? ['- What was learned alone, on the pretrained model: `PeftModel.from_pretrained(model, "model/adapter")`.']
-      : []),
+    ...(isForPeft ? [peftLine(model.head)] : []),
     `- \`thaw ${askCommand('THIS-FOLDER', task)}\``,
     '',
   ];
