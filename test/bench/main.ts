@@ -14,7 +14,7 @@
 //   outage          --passes 5
 //   products        --networks mobilenetV2,resnet50,distilbert,vjepa2 --passes 5
 //   serving         --networks resnet18,mobilenetV2 --seconds 3 --passes 3
-//   start           --networks mobilenetV2,resnet50,vjepa2,distilbert,distilgpt2
+//   start           --networks mobilenetV2,resnet50,vjepa2,distilbert,distilgpt2 --passes 3
 //   sweep           --images 500 (of each digit) --networks halving,grid,alone,Optuna (ways; halving always)
 //   switch          --megabytes 1,500 (of state) --passes 3
 //   step            --networks vgg16,mobilenetV2 --sizes 96,224 --steps 10

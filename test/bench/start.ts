@@ -1,6 +1,6 @@
 // Seconds from the command to the first trained step and to the first answer, beside the shortest program with timm or
-// transformers, imports included; and the peak memory of Thaw's processes. Both sides are measured in their second run,
-// when all files are in memory, and have all cores: on a machine with more than two, start it under `taskset -c 0,1`.
+// transformers, imports included; and the peak memory of Thaw's processes. Both sides have run before, and take
+// turns; the median of the passes counts. They have all cores: with more than two, start it under `taskset -c 0,1`.
 // The peer opens a folder with the network's files, while `thaw run` asks the hub for the newest commit.
 
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -14,6 +14,7 @@ import { runThaw, startThaw } from '../support/thaw-process.ts';
 import { peftPython, videoPython } from '../support/torch.ts';
 import { type BenchmarkOptions, chosenCases, type Print } from './benchmark.ts';
 import { runPeer } from './peer.ts';
+import { spreadOf } from './spread.ts';
 import { type StartCase, startCases, writeStartJob } from './start-cases.ts';
 
 interface Times {
@@ -43,7 +44,9 @@ export async function benchStart(options: BenchmarkOptions, print: Print): Promi
   const results: Start[] = [];
   for (const one of chosenCases(startCases, options)) {
     const folder = await mkdtemp(path.join(tmpdir(), 'thaw-bench-start-'));
-    const result = await measure(folder, one).finally(() => rm(folder, { recursive: true, force: true }));
+    const result = await measure(folder, one, options.passes ?? 3).finally(() =>
+      rm(folder, { recursive: true, force: true }),
+    );
     for (const what of ['step', 'answer'] as const) {
       const { thawFirstSeconds: first, thawSeconds, peerSeconds, ratio } = result[what];
       const seconds = `${thawSeconds.toFixed(1)} s (at first ${first.toFixed(1)}) beside ${peerSeconds.toFixed(1)} s`;
@@ -62,24 +65,32 @@ interface Place {
   readonly env: NodeJS.ProcessEnv;
 }
 
-async function measure(folder: string, one: StartCase): Promise<Start> {
+async function measure(folder: string, one: StartCase, passes: number): Promise<Start> {
   const samples = await writeStartJob(folder, one);
   const place = { cwd: folder, env: { THAW_CACHE: await ownCache(path.join(folder, 'cache')) } };
-  const [first, second] = [await trained(place), await trained(place)];
   const asked = samples.slice(0, 1);
-  const answers = [await answered(place, one, asked), await answered(place, one, asked)] as const;
-  const times = (thawFirstSeconds: number, thawSeconds: number, peerSeconds: number): Times => {
+  const ofPeer = { ...one, model: await hubFolder(one.model, folder) };
+  const peerStep = () => peerSeconds(folder, { ...ofPeer, work: 'step', samples });
+  const peerAnswer = () => peerSeconds(folder, { ...ofPeer, work: 'answer', samples: asked });
+  const inTurns = async (thawFirstSeconds: number, ...sides: readonly (() => Promise<number>)[]): Promise<Times> => {
+    const seen = sides.map((): number[] => []);
+    for (let pass = 0; pass < passes; pass++) for (const [i, side] of sides.entries()) seen[i]?.push(await side());
+    const [thawSeconds = 0, peerSeconds = 0] = seen.map((seconds) => spreadOf(seconds).median);
     return { thawFirstSeconds, thawSeconds, peerSeconds, ratio: thawSeconds / peerSeconds };
   };
-  const { weightsDigest } = JSON.parse(await readFile(resultFiles(path.join(folder, 'out')).report, 'utf8'));
-  const ofPeer = { ...one, model: await hubFolder(one.model, folder) };
-  await peerSeconds(folder, { ...ofPeer, work: 'answer', samples: asked });
-  return {
-    network: one.network,
-    step: times(first.seconds, second.seconds, await peerSeconds(folder, { ...ofPeer, work: 'step', samples })),
-    answer: times(...answers, await peerSeconds(folder, { ...ofPeer, work: 'answer', samples: asked })),
-    ...{ firstPeaks: first.peaks, peaks: second.peaks, weightsDigest },
+  const first = await trained(place);
+  const firstAnswer = await answered(place, one, asked);
+  await peerAnswer();
+  const answer = await inTurns(firstAnswer, () => answered(place, one, asked), peerAnswer);
+  const peaks = { coordinator: 0, trainer: 0 };
+  const thawStep = async (): Promise<number> => {
+    const again = await trained(place);
+    for (const role of ['coordinator', 'trainer'] as const) peaks[role] = Math.max(peaks[role], again.peaks[role]);
+    return again.seconds;
   };
+  const step = await inTurns(first.seconds, thawStep, peerStep);
+  const { weightsDigest } = JSON.parse(await readFile(resultFiles(path.join(folder, 'out')).report, 'utf8'));
+  return { network: one.network, step, answer, firstPeaks: first.peaks, peaks, weightsDigest };
 }
 
 /** Runs the job to its end. Trainers note each step in their logs. */
