@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeGivenJob } from '@thaw/coordinator/output/given-job.ts';
 import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
@@ -36,7 +37,11 @@ async function writeRun(out: string, { seed = 1, state = 'Succeeded', metric = '
 
 async function worldWith(context: TestContext, runs: Readonly<Record<string, Changes>>) {
   const folder = await temporaryFolder(context);
-  for (const [name, changes] of Object.entries(runs)) await writeRun(path.join(folder, 'out', name), changes);
+  for (const [name, changes] of Object.entries(runs)) {
+    await writeRun(path.join(folder, 'out', name), changes);
+    // Files are dated by the system's tick of up to 10 ms: without a pause two runs may begin at the same time.
+    await delay(15);
+  }
   const world = capturedWorld({ cwd: folder, cacheDirectory: folder });
   const run = (...args: readonly string[]) => runsCommand(world).exitOverride().parseAsync(args, { from: 'user' });
   return { folder, world, run };
