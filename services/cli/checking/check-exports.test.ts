@@ -260,3 +260,14 @@ it('has llama.cpp apply its own template, and take the likeliest token without a
     / --jinja --cache-type-k f32 --cache-type-v f32 --flash-attn off .* --offline$/,
   );
 });
+
+it('starts llama.cpp again where it has ended before its log said why, but not for ever', async (context) => {
+  const logs = ['loading model', 'error loading model: missing tensor', ...Array(4).fill('loading model')];
+  const started = scriptedPrograms(context, ({ child }) => child.end(1, { stderr: logs[started.length - 1] }));
+  const { signal } = new AbortController();
+  const ask = () => llamaCpp.ask({ files, questions: [], places: 5, listed: 2, folder, env: {}, signal });
+  await assert.rejects(ask(), { message: 'llama-server ended with exit code 1: error loading model: missing tensor' });
+  assert.equal(new Set(started.map(({ args }) => args[args.indexOf('--host') + 1])).size, 2);
+  await assert.rejects(ask(), { message: 'llama-server ended with exit code 1: loading model' });
+  assert.equal(started.length, 6);
+});

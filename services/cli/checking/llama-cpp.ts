@@ -8,9 +8,14 @@ import type { Likeliest } from '@thaw/trainer/writing/likeliest-tokens.ts';
 import { z } from 'zod';
 import type { Child } from '../processes/child.ts';
 import type { AskedQuestion, Asking, ExportProgram, ProgramAnswer } from './export-program.ts';
-import { withOutsideProcess } from './outside-process.ts';
+import { refusalOf, withOutsideProcess } from './outside-process.ts';
 
 const pollMilliseconds = 50;
+/**
+ * llama.cpp logs from a thread that it does not wait for when it ends. On a busy machine its reason for refusing a file
+ * is therefore lost now and then, and it is started again to say it.
+ */
+const startsMax = 4;
 /** Keys, values and attention in 32 bits on the processor, so that what differs is not the program's own rounding. */
 const exactly = ['--cache-type-k', 'f32', '--cache-type-v', 'f32', '--flash-attn', 'off', '--device', 'none'];
 
@@ -19,27 +24,40 @@ export const llamaCpp: ExportProgram = {
   name: 'llama.cpp',
   needs: 'llama-server on PATH',
   files: ({ gguf }) => [gguf],
-  ask(asking) {
-    const socket = path.join(asking.folder, 'llama.sock');
-    const model = ['--model', asking.files.gguf, '--ctx-size', `${asking.places}`, '--parallel', '1', '--jinja'];
-    // The user's own settings could name another template or model, or ask for a key.
-    const env = Object.fromEntries(Object.entries(asking.env).filter(([name]) => !name.startsWith('LLAMA_')));
-    // Several threads wait for each other at every layer, which takes very long on a busy machine.
-    const command = ['llama-server', ...model, ...exactly, '--threads', '1', '--host', socket, '--offline'] as const;
-    return withOutsideProcess(command, { ...asking, env }, async (child) => {
-      await untilReady(child, socket);
+  ask: (asking) => askServer(asking, 1),
+};
+
+async function askServer(asking: Asking, start: number): Promise<ProgramAnswer[] | null> {
+  // A server that has failed leaves its socket behind, where no other one can listen.
+  const socket = path.join(asking.folder, `llama${start}.sock`);
+  const model = ['--model', asking.files.gguf, '--ctx-size', `${asking.places}`, '--parallel', '1', '--jinja'];
+  // The user's own settings could name another template or model, or ask for a key.
+  const env = Object.fromEntries(Object.entries(asking.env).filter(([name]) => !name.startsWith('LLAMA_')));
+  // Several threads wait for each other at every layer, which takes very long on a busy machine.
+  const command = ['llama-server', ...model, ...exactly, '--threads', '1', '--host', socket, '--offline'] as const;
+  let isReasonLost = false;
+  try {
+    return await withOutsideProcess(command, { ...asking, env }, async (child) => {
+      if (!(await becomesReady(child, socket))) {
+        isReasonLost = child.exit?.code === 1 && !refusalOf(child);
+        throw new Error('the server has ended');
+      }
       const answers: ProgramAnswer[] = [];
       for (const question of asking.questions) answers.push(await answerOf(socket, question, asking));
       return answers;
     });
-  },
-};
+  } catch (thrown) {
+    if (isReasonLost && start < startsMax) return askServer(asking, start + 1);
+    throw thrown;
+  }
+}
 
-async function untilReady(child: Child, socket: string): Promise<void> {
+async function becomesReady(child: Child, socket: string): Promise<boolean> {
   while (!(await call(socket, '/health').catch(() => null))) {
-    if (child.exit) throw new Error('the server has ended');
+    if (child.exit) return false;
     await delay(pollMilliseconds);
   }
+  return true;
 }
 
 /** Takes the steps that the server takes for a chat completion one by one, because only then it tells the tokens. */

@@ -46,10 +46,15 @@ export async function withOutsideProcess<T>(
     if (!exit) throw new ThawError('ExportDiffers', `${name}: ${(cause as Error).message}`, { cause });
     if (exit.code === missingCode) return null;
     if (exit.signal === 'SIGKILL') throw new ThawError('OutOfMemory', `${name} ${describeExit(exit)}`, { cause });
-    const words = child.lastLines().find((line) => /error loading|template parsing error/.test(line));
-    throw new ThawError('ExportDiffers', `${name} ${describeExit(exit)}: ${words ?? child.lastWords()}`, { cause });
+    const words = refusalOf(child) ?? child.lastWords();
+    throw new ThawError('ExportDiffers', `${name} ${describeExit(exit)}: ${words}`, { cause });
   } finally {
     for (const one of [signal, late]) one.removeEventListener('abort', stop);
     await stop();
   }
+}
+
+/** The line in which a program has said why it does not open a model. */
+export function refusalOf(child: Child): string | undefined {
+  return child.lastLines().find((line) => /error loading|template parsing error/.test(line));
 }
