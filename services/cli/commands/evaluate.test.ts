@@ -7,7 +7,7 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import type { Evaluation } from '../results/evaluation.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
-import { scriptedModels } from '../testing/scripted-processes.ts';
+import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
 import { evaluateCommand } from './evaluate.ts';
 import { predictCommand } from './predict.ts';
 
@@ -118,6 +118,10 @@ describe('refuses', () => {
 it('names twenty samples that cannot be decoded in the order of their names, and counts the others', async (context) => {
   const ids = Array.from({ length: 23 }, (_, i) => `${10 + i}.png`);
   scriptedModels(context, {
+    open({ model }) {
+      assert.equal(model.isExact, true);
+      return { engineClass };
+    },
     evaluate(_request, tell) {
       tell({ kind: 'textsCut', texts: 1, of: 3, read: 48 });
       for (const id of ids.toReversed()) tell({ kind: 'badSample', id, reason: 'torn' });

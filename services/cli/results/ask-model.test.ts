@@ -6,12 +6,12 @@ import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
 import { askModel } from './ask-model.ts';
 import type { UnreadableName } from './list-files.ts';
 
-/** Asks about so many files. `haste`: whether the model was opened for a brief time, and then asked for soon answers. */
+/** Asks about so many files. `haste`: whether the model was opened briefly, for any last digits, and asked to be soon. */
 async function ask(context: TestContext, task: TaskName, count: number, unreadable: UnreadableName[] = []) {
   const haste: unknown[] = [];
   scriptedModels(context, {
     open({ model }) {
-      haste.push(model.isBrief);
+      haste.push(model.isBrief, !model.isExact);
       return { engineClass };
     },
     predict({ isSoon }) {
@@ -35,7 +35,7 @@ for (const [task, count, isSoon] of [
 ] as const) {
   test(`a model of ${task} answers ${count} ${isSoon ? 'as soon as it can' : 'with the digits of training'}`, async (context) => {
     const { haste, world } = await ask(context, task, count);
-    assert.deepEqual([haste, world.status()], [[isSoon, isSoon], 0]);
+    assert.deepEqual([haste, world.status()], [[isSoon, isSoon, isSoon], 0]);
   });
 }
 

@@ -54,7 +54,7 @@ export async function askModel(
     const isSoon = !modalityOf(task).windows && samples.flatMap(({ rows }) => rows).length <= fewRowsMax;
     const threads = isSoon ? threadsOf(0, engine, result) : 1;
     const model = { task, graph, weights, preprocessing, temperature, testViews, loss, engine, threads };
-    await withInference({ ...model, isBrief: isSoon }, world.env, (opened) => {
+    await withInference({ ...model, isBrief: isSoon, isExact: !isSoon }, world.env, (opened) => {
       const predict: Inference['predict'] = (rows, _isSoon, tell) => opened.predict(rows, isSoon, tell);
       return work({ inference: { ...opened, predict }, samples, refuse });
     });

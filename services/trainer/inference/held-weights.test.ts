@@ -26,7 +26,7 @@ test('TensorFlow gets weights where they lie, and their file must stay as it is'
   const { size, mtimeMs } = await handle.stat();
   const weights = new Map([['a', tensorOf(2)]]);
   const held = heldWeights((...given) => {
-    assert.deepEqual(given, [graph, new Map([['a', tensorOf(1)]])]);
+    assert.deepEqual(given, [{ graph, engine: 'tensorflow', weights: new Map([['a', tensorOf(1)]]) }]);
     return { weights, files: [{ descriptor: handle.fd, size, mtimeMs, what: 'the model' }] };
   });
   held.add('a', tensorOf(1));

@@ -14,7 +14,7 @@ export interface HeldWeights {
   /** Adds the weights that have come since they were last taken. */
   withWeights<Given>(given: Given): Weighted<Given>;
   /** The same for a model that nothing trains. Only TensorFlow computes with weights where they lie. */
-  withMapped<Model extends Pick<InferenceModel, 'graph' | 'engine'>>(given: Model): Weighted<Model>;
+  withMapped<Model extends Pick<InferenceModel, 'graph' | 'engine' | 'isExact'>>(given: Model): Weighted<Model>;
   /** Throws ModelInvalid where a file that is mapped was written to. */
   requireUnchanged(): void;
 }
@@ -33,7 +33,7 @@ export function heldWeights(map = mappedWeights): HeldWeights {
     withMapped(given) {
       const model = withWeights(given);
       if (model.engine !== 'tensorflow') return model;
-      const mapped = map(model.graph, model.weights);
+      const mapped = map(model);
       mappedFiles = mapped.files;
       return { ...model, weights: mapped.weights };
     },

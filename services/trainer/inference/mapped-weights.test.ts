@@ -57,17 +57,29 @@ async function computedWith(weights: Weights) {
 }
 
 test('a result answers from its file, whose matrices are transposed, as from copies', { skip }, async (context) => {
-  const { weights, files } = mappedWeights(graph, await ofResult(context));
+  const { weights, files } = mappedWeights({ graph, weights: await ofResult(context) });
   assert.deepEqual([mappedIn(weights).length, files.length], [4, 1], 'the table and three wide matrices');
   const [found, expected] = [await computedWith(weights), await computedWith(made)];
-  assert.deepEqual(found.answers, expected.answers);
+  assert.ok(found.answers.every((answer, i) => Math.abs(answer / (expected.answers[i] as number) - 1) < 1e-5));
   assert.ok(expected.logits.some((logit) => Math.abs(logit) > 0.01));
   assert.ok(found.logits.every((logit, i) => Math.abs(logit - (expected.logits[i] as number)) < 1e-5));
 });
 
+test('an exact model answers with the very bits of copies, on whatever processor', { skip }, async (context) => {
+  const { weights } = mappedWeights({ graph, weights: await ofResult(context), isExact: true });
+  assert.deepEqual((await computedWith(weights)).answers, (await computedWith(made)).answers);
+});
+
+test('transposed matrices are copied for an exact model alone, unless the processor has AVX-512', async (context) => {
+  const weights = await ofResult(context);
+  const count = (isExact: boolean, ...processor: string[]): number =>
+    mappedIn(mappedWeights({ graph, weights, isExact }, { processor }).weights).length;
+  assert.deepEqual([count(true, 'avx2'), count(true, 'avx2', 'avx512f'), count(false, 'avx2')], [1, 4, 4]);
+});
+
 test('a mapped matrix has its values in its own order', async (context) => {
   const name = 'backbone/block_0_mlp2/kernel';
-  const tensor = mappedWeights(graph, await ofResult(context)).weights.get(name);
+  const tensor = mappedWeights({ graph, weights: await ofResult(context) }).weights.get(name);
   assert.ok(tensor);
   assert.deepEqual([...floatPieces(tensor)], [made.get(name)?.data]);
 });
@@ -75,12 +87,13 @@ test('a mapped matrix has its values in its own order', async (context) => {
 test('matrices stay as they are where they lie unaligned, or the system maps no files, which is said once', async (context) => {
   const said: string[] = [];
   const refuse = () => assert.fail('mmap answers ENODEV');
-  const refusing = mappedWeights(graph, await ofResult(context), refuse, (text) => said.push(text));
+  const warn = (text: string) => said.push(text);
+  const refusing = mappedWeights({ graph, weights: await ofResult(context) }, { map: refuse, warn });
   assert.match(said.join('\n'), /^.*model\.safetensors cannot be mapped to memory: mmap answers ENODEV; .* a copy .*$/);
   assert.deepEqual([mappedIn(refusing.weights), refusing.files], [[], []]);
   const file = path.join(await temporaryFolder(context), 'earlier.safetensors');
   await writeFile(file, writeSafetensors(new Map([...made, ['a', { shape: [1], data: Float32Array.of(1) }]])));
-  assert.deepEqual(mappedIn(mappedWeights(graph, openSafetensors(file, file)).weights), []);
+  assert.deepEqual(mappedIn(mappedWeights({ graph, weights: openSafetensors(file, file) }).weights), []);
 });
 
 for (const [type, layouts, isTransposed] of [
@@ -95,7 +108,8 @@ for (const [type, layouts, isTransposed] of [
     const place = { file, range: [64, 66], shape: [1], layouts } as const;
     const lying = largeTensor([1], { type, place, origin: 'there' }, () => assert.fail('it is read'));
     const map = mock.fn(() => Uint8Array.from({ length: file.size }, (_, i) => i));
-    const { weights } = mappedWeights(graph, new Map([...made.keys()].map((name) => [name, lying])), map);
+    const given = new Map([...made.keys()].map((name) => [name, lying]));
+    const { weights } = mappedWeights({ graph, weights: given }, { map });
     const mapped = { type, origin: 'there', bytes: Uint8Array.of(64, 65), isTransposed };
     assert.deepEqual(
       [storedFormOf(weights.get('backbone/block_0_mlp2/kernel') ?? {}), map.mock.callCount()],

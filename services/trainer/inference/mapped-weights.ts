@@ -12,6 +12,8 @@ import {
 } from '@thaw/common/tensors/large-tensor.ts';
 import { engineAlignment } from '@thaw/common/tensors/safetensors.ts';
 import { mappedBytes } from '../engine/mapped-bytes.ts';
+import { cpuFeatures } from '../engine/tensorflow/cpu-features.ts';
+import { keepsBitsTransposed } from '../engine/tensorflow/transposed-matrices.ts';
 import { warnParent } from './process-warnings.ts';
 
 export interface MappedWeights {
@@ -20,13 +22,21 @@ export interface MappedWeights {
   readonly files: readonly OpenFile[];
 }
 
-/** What cannot be mapped is left as it is, and the engine copies it. A file that the system refuses is warned of. */
+interface MappedModel {
+  readonly graph: Pick<Graph, 'layers'>;
+  readonly weights: Weights;
+  readonly isExact?: boolean;
+}
+
+/**
+ * What cannot be mapped is left as it is, and the engine copies it. So are transposed matrices where they would change
+ * the bits of an exact model. A file that the system refuses is warned of.
+ */
 export function mappedWeights(
-  graph: Pick<Graph, 'layers'>,
-  given: Weights,
-  map = mappedBytes,
-  warn = warnParent,
+  { graph, weights: given, isExact = false }: MappedModel,
+  { map = mappedBytes, warn = warnParent, processor = cpuFeatures() } = {},
 ): MappedWeights {
+  const mayBeTransposed = !isExact || keepsBitsTransposed(processor);
   const weights = new Map(given);
   const mapped = new Map<number, { readonly file: OpenFile; readonly whole: Uint8Array }>();
   const refused = new Set<number>();
@@ -35,13 +45,15 @@ export function mappedWeights(
     const { type, place, origin } = storedFormOf(tensor) ?? {};
     if (!type || !place || !isUsable(place, type) || refused.has(place.file.descriptor)) continue;
     const { file, range, layouts } = place;
+    const isTransposed = layouts.length > 0;
+    if (isTransposed && !mayBeTransposed) continue;
     const whole = mapped.get(file.descriptor)?.whole ?? unlessRefused(file, map, warn);
     if (!whole) {
       refused.add(file.descriptor);
       continue;
     }
     mapped.set(file.descriptor, { file, whole });
-    const form = { type, origin, bytes: whole.subarray(...range), isTransposed: layouts.length > 0 };
+    const form = { type, origin, bytes: whole.subarray(...range), isTransposed };
     weights.set(
       name,
       largeTensor(tensor.shape, form, () => tensor.data),

@@ -40,11 +40,10 @@ export interface InferenceModel {
   /** The views of a sample whose answers are averaged; absent for one. */
   readonly testViews?: TestViews | undefined;
   readonly engine: EngineKind;
-  /**
-   * On how many threads the engine computes. With one, the default, a sample gets the bits that it got in training's
-   * evaluation.
-   */
+  /** On how many threads the engine computes; by default on one. Another number gives other last digits. */
   readonly threads?: number;
+  /** Whether a sample must get the bits that it got in training's evaluation, also where that takes more memory. */
+  readonly isExact?: boolean;
   /** Whether the process answers a few samples and ends, so that the first answer counts most. */
   readonly isBrief?: boolean;
 }

@@ -1,7 +1,6 @@
 // Loads the TensorFlow library as a backend of tfjs, and says exactly what was loaded. The number of threads is fixed
 // before the library starts, because it decides the bits.
 
-import { readFile } from 'node:fs/promises';
 import * as tf from '@tensorflow/tfjs-core';
 import { tensorflowLibrary } from '@thaw/common/environment/tensorflow-library.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -9,6 +8,7 @@ import { withoutEngine } from '../../../setup/engine.mjs';
 import type { EngineClass, EngineOptions } from '../engine.ts';
 import { runtimeVersions } from '../runtime-versions.ts';
 import { TensorflowBackend } from './backend.ts';
+import { cpuFeatures } from './cpu-features.ts';
 import { describeCard } from './describe-card.ts';
 import { hasGpu } from './graph.ts';
 import { withHalfProducts } from './half-products.ts';
@@ -16,20 +16,6 @@ import { registerKernels } from './kernels.ts';
 import { type Library, loadLibrary, loadWithKoffi, requireSuccess } from './library.ts';
 import { setEnvironment } from './library-environment.ts';
 import { whyNoGpu } from './missing-gpu.ts';
-
-/** Processor features that make TensorFlow choose other code, and so other bits. */
-const relevantFeatures = [
-  'avx',
-  'avx2',
-  'fma',
-  'avx512f',
-  'avx512_vnni',
-  'avx512_bf16',
-  'amx_tile',
-  'amx_bf16',
-  'asimd',
-  'sve',
-];
 
 const backendName = 'tensorflow';
 
@@ -51,7 +37,7 @@ export async function loadTensorflow({ threads, gpus, products }: EngineOptions)
     engine: 'tensorflow',
     version: `tensorflow ${library.TF_Version()}, tfjs ${tf.version_core}, ${runtimeVersions()}`,
     device: isOnGpu ? 'GPU' : 'CPU',
-    cpuFeatures: await cpuFeatures(),
+    cpuFeatures: cpuFeatures().join(' '),
     threads,
     gpu: isOnGpu ? await describeCard(loadWithKoffi) : '',
   };
@@ -120,10 +106,4 @@ async function noGpu(gpus: number): Promise<ThawError> {
     `trainers.gpus is ${gpus}, but TensorFlow sees no GPU${reason ? ` (${reason})` : ''}; set gpus: 0 to train on the processor, or see \`thaw doctor\``,
     { data: { reason: reason ?? undefined } },
   );
-}
-
-async function cpuFeatures(): Promise<string> {
-  const text = await readFile('/proc/cpuinfo', 'utf8').catch(() => '');
-  const flags = new Set(/^(?:flags|Features)\s*:\s*(.*)$/m.exec(text)?.[1]?.split(' '));
-  return relevantFeatures.filter((feature) => flags.has(feature)).join(' ');
 }

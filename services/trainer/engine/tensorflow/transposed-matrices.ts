@@ -21,3 +21,11 @@ export function withoutTurning(
   const isSame = reshaped.shape.slice(-2).join() === first.shape.slice(-2).join();
   return isSame ? { ...reshaped, transpose: first.transpose } : reshaped;
 }
+
+/**
+ * Whether a product has the same bits with such a matrix as with the turned one, on a processor with these features.
+ * With AVX-512 oneDNN adds in one order for both, with AVX2 it does not, and of other processors it is not known.
+ */
+export function keepsBitsTransposed(cpuFeatures: readonly string[]): boolean {
+  return cpuFeatures.includes('avx512f');
+}
