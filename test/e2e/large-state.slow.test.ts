@@ -22,7 +22,7 @@ describe('a run with a large state', { skip: await skipWithoutEngine() }, () => 
   before(async () => {
     folder = await mkdtemp(path.join(tmpdir(), 'thaw-large-'));
     await writeTinyJob(folder, {
-      images: { perClass: 800 },
+      images: { perClass: 1200 },
       changes: {
         spec: {
           model: { head: [{ globalAveragePooling: {} }, dense, dense] },
