@@ -16,7 +16,7 @@ const relevantFeatures = [
   'sve',
 ];
 
-/** Those of them that the processor has; none where the system does not tell. */
+/** Lists the features that the processor has; none where the system does not tell. */
 export function cpuFeatures(): string[] {
   const flags = new Set(/^(?:flags|Features)\s*:\s*(.*)$/m.exec(cpuInfo())?.[1]?.split(' '));
   return relevantFeatures.filter((feature) => flags.has(feature));
