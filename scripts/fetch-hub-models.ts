@@ -13,7 +13,7 @@ const models = JSON.parse(await readFile(golden, 'utf8')) as Readonly<Record<str
 
 const options = { baseDirectory: '.', cacheDirectory: cacheDirectory(process.env) };
 for (const [name, { commit }] of Object.entries(models)) {
-  // A mirror may know branches alone; as long as the branch is at that commit, it brings the same files.
+  // A mirror may know branches alone. The test then compares the newest commit with what was recorded.
   await openModelSource(`hf:${name}@${commit}`, options)
     .catch(() => openModelSource(`hf:${name}`, options))
     .catch(sayMissing);

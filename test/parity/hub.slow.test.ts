@@ -36,7 +36,7 @@ describe('a model of the hub', { skip }, () => {
   for (const name of hubModels) {
     it(`has the logits of its origin: ${name}`, async (context) => {
       const { commit, step, logits } = golden[name] as Recorded;
-      const classifier = await openOrSkip(`${name}@${commit}`);
+      const classifier = await openOrSkip(name, commit);
       if (typeof classifier === 'string') return context.skip(classifier);
       const found = logitsOf(classifier, await pixelsOf(await emojiFiles(), classifier));
       assert.equal(found.length, pictureCount);
@@ -49,10 +49,13 @@ describe('a model of the hub', { skip }, () => {
   }
 });
 
-/** A text is the reason to skip: no network. */
-async function openOrSkip(name: string): Promise<HubClassifier | string> {
+/**
+ * A text is the reason to skip: no network. A mirror may have the newest commit alone, which gives the recorded logits
+ * as long as its weights are the same.
+ */
+async function openOrSkip(name: string, commit: string): Promise<HubClassifier | string> {
   try {
-    return await openHubClassifier(name);
+    return await openHubClassifier(`${name}@${commit}`).catch(() => openHubClassifier(name));
   } catch (thrown) {
     if (process.env.CI || !(thrown instanceof ThawError && thrown.code === 'SourceNotFound')) throw thrown;
     console.error(`\nNOT TESTED with the hub: ${thrown.message}\n`);
