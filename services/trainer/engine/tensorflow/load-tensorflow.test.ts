@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
-import files from 'node:fs/promises';
-import { it } from 'node:test';
+import files from 'node:fs';
+import { it, type TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { replace } from '@thaw/cli/testing/scripted-processes.ts';
 import { compiledScript } from '../../../../test/support/compiled-script.ts';
@@ -53,7 +53,7 @@ for (const [line, features] of [
   ['Features\t: fp asimd sve2 sve', 'asimd sve'],
 ] as const) {
   it(`names what decides the bits of a processor with ${features}`, { skip }, async (context) => {
-    replace(context, files, 'readFile', async () => `processor\t: 0\n${line}\nbugs\t\t: avx\n`);
+    withCpuInfo(context, `processor\t: 0\n${line}\nbugs\t\t: avx\n`);
     const { version, ...rest } = await loadTensorflow(options);
     assert.deepEqual(rest, { engine: 'tensorflow', device: 'CPU', cpuFeatures: features, threads: 1, gpu: '' });
     assert.doesNotMatch(version, /bfloat16/);
@@ -61,6 +61,13 @@ for (const [line, features] of [
 }
 
 it('is another class where the job asks for products in bfloat16', { skip }, async (context) => {
-  replace(context, files, 'readFile', async () => `flags\t\t: ${ofIntel}`);
+  withCpuInfo(context, `flags\t\t: ${ofIntel}`);
   assert.match((await loadTensorflow({ ...options, products: 'bfloat16' })).version, /, products in bfloat16$/);
 });
+
+function withCpuInfo(context: TestContext, text: string): void {
+  const { readFileSync } = files;
+  replace(context, files, 'readFileSync', (...given: Parameters<typeof readFileSync>) =>
+    given[0] === '/proc/cpuinfo' ? text : readFileSync(...given),
+  );
+}
