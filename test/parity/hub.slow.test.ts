@@ -55,10 +55,17 @@ describe('a model of the hub', { skip }, () => {
  */
 async function openOrSkip(name: string, commit: string): Promise<HubClassifier | string> {
   try {
-    return await openHubClassifier(`${name}@${commit}`).catch(() => openHubClassifier(name));
+    return await openHubClassifier(`${name}@${commit}`).catch((thrown) => {
+      if (!isNotFound(thrown)) throw thrown;
+      return openHubClassifier(name);
+    });
   } catch (thrown) {
-    if (process.env.CI || !(thrown instanceof ThawError && thrown.code === 'SourceNotFound')) throw thrown;
+    if (process.env.CI || !isNotFound(thrown)) throw thrown;
     console.error(`\nNOT TESTED with the hub: ${thrown.message}\n`);
     return thrown.message;
   }
+}
+
+function isNotFound(thrown: unknown): thrown is ThawError {
+  return thrown instanceof ThawError && thrown.code === 'SourceNotFound';
 }
