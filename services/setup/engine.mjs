@@ -1,7 +1,7 @@
 // Fetches the TensorFlow engine: the C library of a pinned PyPI wheel, and for cards NVIDIA's libraries beside it, kept
 // in the cache folder.
 
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { chosenTensorflow, engineDirectory, platformName } from './locations.mjs';
@@ -45,11 +45,6 @@ export function engineIsThere(env) {
   return areWhole && libraries.length > 0;
 }
 
-/** Whether the engine that is there could use a GPU. @param {NodeJS.ProcessEnv} env */
-export function engineHasCuda(env) {
-  return existsSync(path.join(engineDirectory(env), 'nvidia'));
-}
-
 /** Length of a file; 0 where there is no such file. @param {string} file */
 function sizeOf(file) {
   try {
@@ -67,14 +62,17 @@ export async function fetchEngine(env) {
   await mkdir(work, { recursive: true });
   const libraries = Object.keys(pin.wheels[platformName()].libraryBytes).map((name) => `tensorflow/${name}`);
   await unpackWheel(pin, work, libraries);
-  // TensorFlow's libraries look for these in nvidia/ beside their own folder.
+  // TensorFlow looks for ptxas and libdevice in nvidia/, next to its own folder.
   if (pin === tensorflowGpu) for (const cuda of cudaLibraries) await unpackWheel(cuda, work, ['nvidia/']);
   await rm(target, { recursive: true, force: true });
   await rename(work, target);
 }
 
-/** @param {Parameters<typeof fetchWheel>[0]} pin @param {string} target @param {string[]} members */
-async function unpackWheel(pin, target, members) {
+/**
+ * Downloads a wheel and unpacks the files whose names start with one of `members`.
+ * @param {Parameters<typeof fetchWheel>[0]} pin @param {string} target @param {string[]} members
+ */
+export async function unpackWheel(pin, target, members) {
   const download = path.join(target, 'wheel');
   await unpack(await fetchWheel(pin, download), target, members);
   await rm(download, { recursive: true });

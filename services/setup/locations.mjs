@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cacheDirectory } from './cache-folder.mjs';
-import { cardProblem, listCards } from './cards.mjs';
+import { usableGpus } from './gpus.mjs';
 import { ffmpeg, natsServer, tensorflow, tensorflowGpu } from './pins.mjs';
 
 export { cacheDirectory };
@@ -33,7 +33,7 @@ export function chosenTensorflow(env) {
   if (env.THAW_TENSORFLOW_GPU === '0') return tensorflow;
   const built = [tensorflowGpu, tensorflow].find((pin) => existsSync(directoryOf(pin, env)));
   if (built) return built;
-  const isServed = platformName() in tensorflowGpu.wheels && listCards(env).some((card) => cardProblem(card) === null);
+  const isServed = platformName() in tensorflowGpu.wheels && usableGpus(env).length > 0;
   return isServed ? tensorflowGpu : tensorflow;
 }
 
@@ -47,7 +47,8 @@ export function engineDirectory(env) {
 
 /** @param {typeof tensorflow} pin @param {NodeJS.ProcessEnv} env */
 function directoryOf(pin, env) {
-  return path.join(cacheDirectory(env), 'engine', `${pin.package}-${pin.version}_${platformName()}`);
+  const name = [pin.package, pin.version, pin.variant].filter(Boolean).join('-');
+  return path.join(cacheDirectory(env), 'engine', `${name}_${platformName()}`);
 }
 
 /** TensorFlow's library that set-up has fetched; null where it has not. @param {NodeJS.ProcessEnv} env */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
-import { h100, scriptCards } from '../../test/support/fixtures/scripted-cards.ts';
+import { h100, scriptGpus } from '../../test/support/fixtures/scripted-gpus.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { chosenTensorflow, engineDirectory, natsServerPath } from './locations.mjs';
 
@@ -38,7 +38,7 @@ for (const [what, { built, cards = [], wanted }, chosen] of [
     skip: process.platform !== 'linux' || process.arch !== 'x64',
   }, async (context) => {
     const folder = await temporaryFolder(context);
-    const env = { PATH: await scriptCards(folder, cards), THAW_CACHE: folder };
+    const env = { PATH: await scriptGpus(folder, cards), THAW_CACHE: folder };
     if (built) await mkdir(engineDirectory({ ...env, THAW_TENSORFLOW_GPU: built }), { recursive: true });
     assert.equal(chosenTensorflow({ ...env, THAW_TENSORFLOW_GPU: wanted }).package, chosen);
   });

@@ -21,6 +21,11 @@ const parts = {
     what: (env) => `TensorFlow (${chosenTensorflow(env).fetched})`,
     fetch: fetchEngine,
   },
+  tensorflowGpu: {
+    isThere: (env) => parts.tensorflow.isThere(withCuda(env)),
+    what: (env) => `TensorFlow with CUDA (${chosenTensorflow(withCuda(env)).fetched})`,
+    fetch: (env) => fetchEngine(withCuda(env)),
+  },
   natsServer: {
     isThere(env) {
       const file = natsServerPath(env);
@@ -35,6 +40,11 @@ const parts = {
     fetch: fetchFfmpeg,
   },
 };
+
+/** @param {NodeJS.ProcessEnv} env */
+function withCuda(env) {
+  return { ...env, THAW_TENSORFLOW_GPU: '1' };
+}
 
 /** @typedef {keyof typeof parts} PartName */
 

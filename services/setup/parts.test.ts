@@ -2,11 +2,11 @@
 // files.
 
 import assert from 'node:assert/strict';
-import { mkdir, readdir, readFile, stat, truncate } from 'node:fs/promises';
+import { readdir, readFile, stat, truncate } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { engineHasCuda, engineIsThere, hasMusl, withoutEngine } from './engine.mjs';
+import { engineIsThere, hasMusl, withoutEngine } from './engine.mjs';
 import { cachedFfmpeg, cachedNatsServer, engineDirectory, fetchedLibrary, platformName } from './locations.mjs';
 import { fetchMissing, type PartName } from './parts.mjs';
 import { ffmpeg, natsServer, tensorflow } from './pins.mjs';
@@ -76,9 +76,7 @@ test('TensorFlow is there once both libraries have their sizes, and fetched unti
     assert.equal(engineIsThere(env), false);
     await truncate(path.join(engine, 'tensorflow', name), bytes);
   }
-  assert.deepEqual([engineIsThere(env), await fetch('tensorflow'), engineHasCuda(env)], [true, [], false]);
-  await mkdir(path.join(engine, 'nvidia'));
-  assert.equal(engineHasCuda(env), true);
+  assert.deepEqual([engineIsThere(env), await fetch('tensorflow')], [true, []]);
 });
 
 test('a machine that goes without TensorFlow says why, and fetches none', async (context) => {

@@ -13,6 +13,7 @@ const pipTarget = ['--python-version', '3.11', '--implementation', 'cp', '--abi'
  * @typedef {object} TensorflowPin
  * @property {string} package
  * @property {string} version
+ * @property {string} [variant] part of the folder name that identifies the NVIDIA libraries in the folder
  * @property {string[]} pipTarget
  * @property {string} fetched how much is fetched, for people
  * @property {Readonly<Record<string, TensorflowWheel>>} wheels by platform
@@ -34,15 +35,16 @@ export const tensorflow = {
 };
 
 /**
- * TensorFlow for NVIDIA's cards. On processors it gave the same bits as the other one, so that both are of one engine
- * class there.
+ * TensorFlow's CUDA build. On a CPU its results are bitwise identical to the CPU build's, so both share an engine class
+ * there. Version 2.22.1 cannot compile its runtime kernels for compute capability 10.0 (B200).
  * @type {TensorflowPin}
  */
 export const tensorflowGpu = {
   package: 'tensorflow',
   version: '2.21.0',
   pipTarget,
-  fetched: '2.5 GB',
+  variant: 'cuda12.9',
+  fetched: '3 GB',
   wheels: {
     'linux-x64': {
       platform: 'manylinux_2_27_x86_64',
@@ -52,29 +54,32 @@ export const tensorflowGpu = {
   },
 };
 
+/** Platform tags of NVIDIA's wheels, which differ between libraries. */
+const cudaPlatforms = ['manylinux2014_x86_64', 'manylinux_2_27_x86_64'];
+
 /** @param {string} name @param {string} version @param {string} sha256 */
 function cuda(name, version, sha256) {
-  return { package: name, version, wheels: { 'linux-x64': { platform: 'manylinux2014_x86_64', sha256 } } };
+  return { package: name, version, wheels: { 'linux-x64': { platform: cudaPlatforms, sha256 } } };
 }
 
 /**
- * Libraries that TensorFlow loads on a card. `tensorflow[and-cuda]` allows many versions; these are the ones of the
- * CUDA 12.5 that it was built with. cuBLAS and cuDNN promise the same bits within one version only, and cuDNN from 9.11
- * on serves no card before Turing.
+ * NVIDIA's libraries. cuBLAS and cuDNN are deterministic only within one version. CUDA 12.9 and cuDNN 9.10 cover Pascal
+ * to Blackwell: cuBLAS 12.5 and cuDNN 9.3 have no Blackwell kernels, and cuDNN 9.11 drops everything before Turing.
+ * Change `tensorflowGpu.variant` with this list, so that existing installations fetch the new versions.
  */
 export const cudaLibraries = [
-  cuda('nvidia-cublas-cu12', '12.5.3.2', 'ca070ad70e9fa6654084575d01bd001f30cc4665e33d4bb9fc8e0f321caa034b'),
+  cuda('nvidia-cublas-cu12', '12.9.3.13', 'd7d51055f161b317c7105ddaae90e71eda059026074ffef93cf7cde2886bfe72'),
   cuda('nvidia-cuda-cupti-cu12', '12.5.82', 'bde77a5feb66752ec61db2adfe47f56b941842825b4c7e2068aff27c9d107953'),
-  cuda('nvidia-cuda-nvcc-cu12', '12.5.82', 'b03e545b8e8c3ce7ebcd7fc44063180ff52ff01d064ece2127ed90a04ef12cd0'),
-  cuda('nvidia-cuda-nvrtc-cu12', '12.5.82', '3dbd97b0104b4bfbc3c4f8c79cd2496307c89c43c29a9f83125f1d76296ff3fd'),
-  cuda('nvidia-cuda-runtime-cu12', '12.5.82', '3e79a060e126df40fd3a068f3f787eb000fa51b251ec6cd97d09579632687115'),
-  cuda('nvidia-cudnn-cu12', '9.3.0.75', '9ad9c6929ebb5295eb4a1728024666d1c88283373e265a0c5c883e6f9d5cd76d'),
+  cuda('nvidia-cuda-nvcc-cu12', '12.9.86', '5d6a0d32fdc7ea39917c20065614ae93add6f577d840233237ff08e9a38f58f0'),
+  cuda('nvidia-cuda-nvrtc-cu12', '12.9.86', '210cf05005a447e29214e9ce50851e83fc5f4358df8b453155d5e1918094dcb4'),
+  cuda('nvidia-cuda-runtime-cu12', '12.9.79', '25bba2dfb01d48a9b59ca474a1ac43c6ebf7011f1b0b8cc44f54eb6ac48a96c3'),
+  cuda('nvidia-cudnn-cu12', '9.10.2.21', '949452be657fa16687d0930933f032835951ef0892b37d2d53824d1a84dc97a8'),
   cuda('nvidia-cufft-cu12', '11.2.3.61', '9a6e8df162585750f61983a638104a48c756aa13f9f48e19ab079b38e3c828b8'),
   cuda('nvidia-curand-cu12', '10.3.6.82', '2823fb27de4e44dbb22394a6adf53aa6e1b013aca0f8c22867d1cfae58405536'),
   cuda('nvidia-cusolver-cu12', '11.6.3.83', '93cfafacde4428b71778eeb092ec615a02a3d05404da1bcf91c53e3fa1bce42b'),
   cuda('nvidia-cusparse-cu12', '12.5.1.3', '016df8e993c437e8301e62739f01775cba988fd5253cd4c64173f8e8d2f8e752'),
   cuda('nvidia-nccl-cu12', '2.27.7', 'de5ba5562f08029a19cb1cd659404b18411ed0d6c90ac5f52f30bf99ad5809aa'),
-  cuda('nvidia-nvjitlink-cu12', '12.5.82', 'f9b37bc5c8cf7509665cb6ada5aaa0ce65618f2332b7d3e78e9790511f111212'),
+  cuda('nvidia-nvjitlink-cu12', '12.9.86', 'e3f1171dbdc83c5932a45f0f4c99180a70de9bd2718c1ab77d14104f6d7147f9'),
 ];
 
 /** The static ffmpeg. Its version decides the frames of a video, so that not even one on PATH is taken instead. */

@@ -7,8 +7,8 @@ import { run, runs, SetupError } from './run.mjs';
 
 /**
  * Fetches the wheel for this platform and returns its path.
- * @param {{ package: string, version: string, pipTarget?: string[], wheels: Record<string, { platform: string, sha256:
- * string }> }} pin
+ * @param {{ package: string, version: string, pipTarget?: string[], wheels: Record<string, { platform:
+ * string | string[], sha256: string }> }} pin
  * @param {string} directory where the wheel is put
  * @returns {Promise<string>} path of the wheel
  */
@@ -26,7 +26,8 @@ export async function fetchWheel(pin, directory) {
     );
   }
   const { platform, sha256 } = wheel;
-  const chosenBy = ['--only-binary=:all:', '--platform', platform, ...(pin.pipTarget ?? [])];
+  const platforms = [platform].flat().flatMap((tag) => ['--platform', tag]);
+  const chosenBy = ['--only-binary=:all:', ...platforms, ...(pin.pipTarget ?? [])];
   return downloadWithPip({ name: pin.package, version: pin.version, sha256, chosenBy }, directory);
 }
 

@@ -26,6 +26,7 @@ import { withLargePages } from '../processes/large-pages.ts';
 import { needParts } from '../processes/needed-parts.ts';
 import { ownReason } from '../processes/own-reason.ts';
 import { type Stopping, watchSignals } from '../processes/signals.ts';
+import { availableGpu } from '../processes/trainer-gpus.ts';
 import { ask } from '../steering/running-job.ts';
 import { watchJob } from '../steering/watch-job.ts';
 import { writeText } from '../view/write-text.ts';
@@ -72,7 +73,7 @@ async function join(world: World, address: string, options: JoinOptions): Promis
   try {
     const { name: job, state } = await statusOf(jobs, address);
     if (isTerminalPhase(state)) throw new ThawError('NotRunning', `${job} at ${address} is over: ${state}`);
-    await needParts(['tensorflow'], world.env);
+    await needParts([availableGpu(world.env) ? 'tensorflowGpu' : 'tensorflow'], world.env);
     const name = `${os.hostname()}-${process.pid}`;
     writeText(world.stdout, `${name} joins ${job} at ${address}; Ctrl-C takes it out again\n`);
     const start = (): Child => startTrainer(world, { address, name, token, folder, options });

@@ -16,7 +16,7 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { testRange } from '@thaw/trainer/inference/inference-process.ts';
 import type { Notice, RangeResult } from '@thaw/trainer/inference/messages.ts';
 import { Command, InvalidArgumentError } from 'commander';
-import { engineParts, needParts } from '../processes/needed-parts.ts';
+import { needEngine } from '../processes/needed-parts.ts';
 import { type FoundRate, foundRateJson, foundRateText } from '../results/found-rate.ts';
 import { progressLine } from '../results/progress-line.ts';
 import { writeText } from '../view/write-text.ts';
@@ -70,7 +70,7 @@ async function findRate(world: World, job: string, { from, to, steps }: RateRang
 
 async function trainWithRange(world: World, prepared: PreparedJob, range: RateRange): Promise<RangeResult> {
   const { job, graph, weights, manifest, dataRoot } = prepared;
-  await needParts(engineParts(job.trainers.engine), world.env);
+  await needEngine(job.trainers, world.env);
   const progress = progressLine(world.stderr, systemClock);
   const bad = new Set<string>();
   const tell = (notice: Notice): void => {

@@ -38,7 +38,7 @@ export function compareCommand(world: World): Command {
     .addOption(setOption())
     .option('--json', 'as JSON, with the figure of every fold', false)
     .action(async (given: string, sources: string[], { set, folds, samples, processes, json }: CompareOptions) => {
-      const job = await jobFileFor(world, given, 'whose data the networks are compared on');
+      const job = await jobFileFor(world, given, { use: 'whose data the networks are compared on' });
       const ending = new AbortController();
       const wishes = { sources, set, folds, samplesMax: samples, processesMax: processes, ending: ending.signal };
       const comparison = await unlessStopped(

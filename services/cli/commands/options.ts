@@ -27,13 +27,24 @@ export function asSource(text: string): string {
 export interface FieldOptions {
   readonly set: readonly string[];
   readonly epochs?: number;
+  readonly gpus?: number;
 }
 
 /** Adds options that replace fields of the job file. */
 export function addFieldOptions(command: Command): Command {
   return command
     .addOption(setOption())
-    .option('--epochs <n>', 'most epochs, of the only stage or of each stage of a preset', wholeNumber);
+    .option('--epochs <n>', 'most epochs, of the only stage or of each stage of a preset', wholeNumber)
+    .addOption(gpusOption());
+}
+
+export function gpusOption(): Option {
+  return new Option('--gpus <n>', 'GPUs per trainer: 1, or 0 to train on the CPU').argParser((text) => {
+    if (text === '0' || text === '1') return Number(text);
+    const count = /^\d+$/.test(text) ? text : 'N';
+    const remedy = `to train on ${count} GPUs, use --gpus 1 --trainers ${count}`;
+    throw new InvalidArgumentError(`found "${text}"; expected 0 or 1, because a trainer uses one GPU; ${remedy}`);
+  });
 }
 
 export function setOption(): Option {
@@ -46,8 +57,12 @@ function collected(text: string, before: readonly string[]): readonly string[] {
   return [...before, text];
 }
 
-export function fieldsOf({ set, epochs }: FieldOptions): readonly string[] {
-  return epochs === undefined ? set : [...set, `${epochsField}=${epochs}`];
+export function fieldsOf({ set, epochs, gpus }: FieldOptions): readonly string[] {
+  return [
+    ...set,
+    ...(epochs === undefined ? [] : [`${epochsField}=${epochs}`]),
+    ...(gpus === undefined ? [] : [`trainers.gpus=${gpus}`]),
+  ];
 }
 
 /** Reads the job file. Throws SourceNotFound. */

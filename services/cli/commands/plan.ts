@@ -12,7 +12,7 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { paceOf } from '@thaw/plan/usual-times.ts';
 import { measureJob } from '@thaw/trainer/inference/inference-process.ts';
 import { Command } from 'commander';
-import { engineParts, needParts } from '../processes/needed-parts.ts';
+import { needEngine } from '../processes/needed-parts.ts';
 import { scaleLines, scaleSummary } from '../results/scale-text.ts';
 import { wayLines } from '../results/way-lines.ts';
 import { planSweep } from '../sweep/plan-sweep.ts';
@@ -69,7 +69,7 @@ export function planCommand(world: World): Command {
 
 async function measured(world: World, prepared: PreparedJob): Promise<MeasuredTimes> {
   const { job, graph, weights, manifest, dataRoot } = prepared;
-  await needParts(engineParts(job.trainers.engine), world.env);
+  await needEngine(job.trainers, world.env);
   const measuring = 'measuring: a few samples go through the network, stage by stage';
   return saidIfSlow(world, measuring, () =>
     measureJob({ job, graph, weights, manifest: writeManifest(manifest), dataRoot }, world.env),

@@ -2,11 +2,8 @@
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
-import { engineHasCuda, engineIsThere } from '../../setup/engine.mjs';
-import { gpuEngineRemedy } from '../doctor/gpu-check.ts';
 import { saidIfSlow } from '../view/said-if-slow.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
@@ -24,7 +21,7 @@ export async function prepareFile(
 ): Promise<PreparedJob> {
   const file = path.resolve(world.cwd, job);
   const jobText = await readJobText(file);
-  const prepared = await saidIfSlow(world, 'reading the model and the data', () =>
+  return saidIfSlow(world, 'reading the model and the data', () =>
     prepareJob({
       jobText,
       fileName: job,
@@ -37,8 +34,6 @@ export async function prepareFile(
       ...options,
     }),
   );
-  requireCuda(parseJobFile(jobText, job, options.set), world.env);
-  return prepared;
 }
 
 /**
@@ -49,17 +44,4 @@ export function requireLocalData(job: string, { remote, dataRoot }: PreparedJob,
   if (!remote) return;
   const expected = `expected files of this machine, which is where ${purpose}`;
   throw new ThawError('NotSupported', `${job}: spec.data.source: found ${dataRoot}; ${expected}`);
-}
-
-/**
- * Throws EngineUnavailable for a job that needs GPUs where the TensorFlow that was fetched has no support for them; an
- * image has its own.
- */
-export function requireCuda({ job, where }: ParsedJob, env: NodeJS.ProcessEnv): void {
-  if (job.spec.trainers.gpus === 0 || !engineIsThere(env) || engineHasCuda(env)) return;
-  const found = 'found 1, and the TensorFlow that is set up here computes on the processor alone';
-  throw new ThawError(
-    'EngineUnavailable',
-    `${where(['spec', 'trainers', 'gpus'])}: ${found}; expected 0, or ${gpuEngineRemedy}`,
-  );
 }

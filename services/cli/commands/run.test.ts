@@ -9,7 +9,7 @@ import { after, before, it } from 'node:test';
 import { writeGivenJob } from '@thaw/coordinator/output/given-job.ts';
 import { aPreparedJob } from '@thaw/coordinator/testing/a-prepared-job.ts';
 import { aStage } from '@thaw/coordinator/testing/builders.ts';
-import { h100, scriptCards } from '../../../test/support/fixtures/scripted-cards.ts';
+import { h100, scriptGpus } from '../../../test/support/fixtures/scripted-gpus.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { aSweepFile } from '../sweep/testing/stored-sweep.ts';
@@ -59,7 +59,7 @@ it('takes up nothing from a folder that holds no run, and starts nothing', async
 
 it('begins no run with more trainers than cards', async () => {
   const file = await writeTinyJob(folder, { changes: { spec: { trainers: { replicas: 2, gpus: 1 } } } });
-  const env = { PATH: await scriptCards(folder, [h100]), THAW_CACHE: path.join(folder, 'cache') };
+  const env = { PATH: await scriptGpus(folder, [h100]), THAW_CACHE: path.join(folder, 'cache') };
   const world = { ...capturedWorld({ cwd: folder, cacheDirectory: folder }), env };
   await runCommand(world).exitOverride().parseAsync([file], { from: 'user' });
   assert.equal(world.status(), 1);

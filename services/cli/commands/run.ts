@@ -18,11 +18,11 @@ import { type RunEnding, type RunView, viewMode } from '../view/run-view.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { jobFileFor, namesTrainers, parsedJob } from './job-to-run.ts';
+import { localTrainers } from './local-trainers.ts';
 import { checkedEnding } from './model-check.ts';
 import { newestRunFolder, nextRunFolder } from './next-run.ts';
 import { addFieldOptions, fieldsOf, listenAddress, wholeNumber } from './options.ts';
 import { outputFolder, shownPath, typedPath } from './places.ts';
-import { requireCuda } from './prepare-file.ts';
 import { refused } from './run-ending.ts';
 import { exitStatus, type RunOptions } from './run-options.ts';
 import { train } from './train-run.ts';
@@ -62,7 +62,7 @@ export function runCommand(world: World): Command {
     .action(async (given: string | undefined, options: RunOptions, command: Command) => {
       const wrong = misunderstood(given, options);
       if (wrong !== null) command.error(`error: ${wrong}`);
-      const job = given === undefined ? undefined : await jobFileFor(world, given);
+      const job = given === undefined ? undefined : await jobFileFor(world, given, options);
       if (options.detach) return world.exitWith(await runDetached(world, job, options));
       if (await isForSweep(world, job, options)) {
         const status =
@@ -89,7 +89,7 @@ function misunderstood(job: string | undefined, options: RunOptions): string | n
   if (finish && resume === undefined) return '--finish ends a run that was stopped: found no --resume FOLDER';
   if (resume === undefined) return job === undefined ? "missing required argument 'job'" : null;
   if (job === undefined && fieldsOf(options).length > 0)
-    return '--resume goes on with the job that was begun: found --set or --epochs too, expected neither';
+    return '--resume goes on with the job that was begun: found --set, --epochs or --gpus too, expected none of them';
   if (folds !== undefined)
     return '--resume goes on with the folds that were begun: found --folds too, expected --resume alone';
   if (overwrite)
@@ -115,15 +115,15 @@ async function showRun(
   return exitStatus[ending.kind];
 }
 
-async function trainHere(world: World, jobFile: string | null, options: RunOptions, view: RunView): Promise<RunEnding> {
+async function trainHere(world: World, jobFile: string | null, given: RunOptions, view: RunView): Promise<RunEnding> {
   const { env } = world;
-  const parsed = await parsedJob(world, jobFile, options)
-    .then((job) => {
-      requireCuda(job, env);
-      return job;
-    })
+  const local = await parsedJob(world, jobFile, given)
+    .then((parsed) => ({ parsed, ...localTrainers(parsed, given, env) }))
     .catch(toThawError);
-  if (parsed instanceof ThawError) return refused(parsed);
+  if (local instanceof ThawError) return refused(local);
+  const { parsed, warning, ...overrides } = local;
+  const options = { ...given, ...overrides };
+  if (warning) view.warn(warning);
   const named = outputFolder(world, parsed, options.resume ?? options.out);
   const isNextRun = parsed.job.spec.repeat !== undefined && options.resume === undefined;
   const out = isNextRun ? await nextRunFolder(world, named, systemClock.wall()).catch(toThawError) : named;

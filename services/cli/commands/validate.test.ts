@@ -5,13 +5,9 @@ import path from 'node:path';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { exampleNetwork } from '@thaw/fetching/packages/shipped.ts';
-import { makeHollowEngine } from '../../../test/support/fixtures/hollow-engine.ts';
-import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { ownCache } from '../../../test/support/own-cache.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
-import { requireCuda } from './prepare-file.ts';
 import { validateCommand } from './validate.ts';
 
 const folder = await mkdtemp(path.join(tmpdir(), 'thaw-validate-'));
@@ -108,25 +104,6 @@ test('a job file that is not there is named', async () => {
   await assert.rejects(command, { name: 'ThawError(SourceNotFound)', message: /none\.yaml: there is no such file/ });
 });
 
-test('a GPU is not for an engine that computes on the processor alone', async (context) => {
-  const withGpu = digits.replace('{replicas: 2,', '{replicas: 2, gpus: 1,');
-  await writeFile(path.join(folder, 'gpu.yaml'), withGpu);
-  for (const hasCuda of [false, true]) {
-    const env = { THAW_CACHE: await temporaryFolder(context) };
-    await makeHollowEngine(env, { hasCuda });
-    const world = { ...capturedWorld({ cwd: folder, cacheDirectory }), env };
-    const validated = validateCommand(world).parseAsync(['gpu.yaml'], { from: 'user' });
-    if (hasCuda) await validated;
-    else
-      await assert.rejects(
-        validated,
-        /^ThawError\(EngineUnavailable\): gpu\.yaml:\d+:\d+: spec\.trainers\.gpus: found 1, and .*processor alone/,
-      );
-  }
-});
-
-test('a job without a GPU is for an engine that computes on the processor alone', async (context) => {
-  const env = { THAW_CACHE: await temporaryFolder(context) };
-  await makeHollowEngine(env, { hasCuda: false });
-  assert.doesNotThrow(() => requireCuda(parseJobFile(digits, 'job.yaml'), env));
+test('a GPU job is valid on a machine without a GPU, because it may be meant for a cluster', async () => {
+  assert.match((await validate(same, '--gpus', '1')).written(), /^job\.yaml: valid/);
 });

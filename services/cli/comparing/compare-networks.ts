@@ -19,7 +19,7 @@ import { type ChoosingFolds, choosingFolds, type FoldWishes } from '@thaw/datase
 import { dataPlace, placed } from '@thaw/plan/job-places.ts';
 import { readJobText } from '../commands/options.ts';
 import { sayFetching } from '../commands/say-fetching.ts';
-import { engineParts, needParts } from '../processes/needed-parts.ts';
+import { needEngine } from '../processes/needed-parts.ts';
 import { progressLine } from '../results/progress-line.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
@@ -98,7 +98,7 @@ async function measure(world: World, { source, take }: OpenedCandidate, how: Mea
   const prepared = await take();
   const { job, graph, manifest, plan } = prepared;
   for (const warning of plan.warnings ?? []) warn(warning);
-  await needParts(engineParts(job.trainers.engine), world.env);
+  await needEngine(job.trainers, world.env);
   ending.throwIfAborted();
   const line = progressLine(world.stderr, systemClock);
   const progress = (done: number, total: number): void => line.show(`${source}:`, done, total);

@@ -40,7 +40,7 @@ it('loads an engine that is there, also where none would be fetched', {
 }, async (context) => {
   scriptedModels(context);
   const without = { ...env, THAW_CACHE: await temporaryFolder(context), THAW_WITHOUT_TENSORFLOW: '1' };
-  await makeHollowEngine(without, { hasCuda: false });
+  await makeHollowEngine(without);
   assert.equal((await checkEngines(without))[0]?.state, 'ok');
 });
 

@@ -1,11 +1,11 @@
 // Checks the engines and the GPU. Each is loaded in a process of its own: one that dies with it is a finding.
 
 import { describeEngine } from '@thaw/trainer/inference/inference-process.ts';
-import { listCards } from '../../setup/cards.mjs';
 import { engineIsThere, withoutEngine } from '../../setup/engine.mjs';
+import { listGpus } from '../../setup/gpus.mjs';
 import { engineDirectory } from '../../setup/locations.mjs';
 import { type Check, fetchAdvice, imageAdvice, reasonOf, setUpAdvice } from './check.ts';
-import { checkGpu } from './gpu-check.ts';
+import { checkCudaLibraries, checkGpu } from './gpu-check.ts';
 
 const enginePart = 'TensorFlow engine';
 const wasmPart = 'wasm engine';
@@ -17,14 +17,14 @@ const wasmPart = 'wasm engine';
 export async function checkImageEngines(env: NodeJS.ProcessEnv, hasTensorflow: boolean): Promise<Check[]> {
   const wasm = await checkWasm(env, imageAdvice);
   if (!hasTensorflow) return [wasm];
-  const [tensorflow, gpu] = await loadTensorflow(env, imageAdvice);
-  return [tensorflow, wasm, gpu];
+  const [tensorflow, ...gpu] = await loadTensorflow(env, imageAdvice);
+  return [tensorflow, wasm, ...gpu];
 }
 
 /** Checks TensorFlow, its stand-in, then the GPU. */
 export async function checkEngines(env: NodeJS.ProcessEnv): Promise<Check[]> {
-  const [tensorflow, gpu] = await checkTensorflow(env);
-  return [tensorflow, await checkWasm(env, setUpAdvice), gpu];
+  const [tensorflow, ...gpu] = await checkTensorflow(env);
+  return [tensorflow, await checkWasm(env, setUpAdvice), ...gpu];
 }
 
 async function checkWasm(env: NodeJS.ProcessEnv, advice: string): Promise<Check> {
@@ -37,38 +37,42 @@ async function checkWasm(env: NodeJS.ProcessEnv, advice: string): Promise<Check>
 }
 
 /** Checks TensorFlow as an engine, then the GPU. */
-async function checkTensorflow(env: NodeJS.ProcessEnv): Promise<[Check, Check]> {
+async function checkTensorflow(env: NodeJS.ProcessEnv): Promise<[Check, ...Check[]]> {
   const directory = engineDirectory(env);
-  const cards = listCards(env);
+  const gpus = listGpus(env);
   const reason = withoutEngine(env);
   if (reason !== null && !engineIsThere(env)) {
     const advice = 'jobs run on engine wasm, slower, unless they say trainers.engine: tensorflow';
     return [
       { part: enginePart, state: 'note', found: `none: ${reason}`, advice },
-      checkGpu({ device: null, withoutGpu: null, cards }),
+      checkGpu({ device: null, withoutGpu: null, gpus }),
     ];
   }
   if (!engineIsThere(env)) {
     return [
       { part: enginePart, state: 'note', found: `not fetched yet (it would be in ${directory})`, advice: fetchAdvice },
-      checkGpu({ device: null, withoutGpu: null, cards }),
+      checkGpu({ device: null, withoutGpu: null, gpus }),
     ];
   }
   return loadTensorflow(env, `remove ${directory}: ${fetchAdvice} again`);
 }
 
 /** Loads TensorFlow. `advice`: what to do where that fails. */
-async function loadTensorflow(env: NodeJS.ProcessEnv, advice: string): Promise<[Check, Check]> {
-  const cards = listCards(env);
+async function loadTensorflow(env: NodeJS.ProcessEnv, advice: string): Promise<[Check, ...Check[]]> {
+  const gpus = listGpus(env);
   try {
-    const { engineClass, oneDnn, withoutGpu } = await describeEngine('tensorflow', env);
+    const { engineClass, oneDnn, withoutGpu, findsCudaLibraries } = await describeEngine('tensorflow', env);
     const { version, cpuFeatures, device } = engineClass;
     const found = `${version}, oneDNN ${oneDnn ? 'on' : 'off'}, processor: ${cpuFeatures || 'no features known'}`;
-    return [{ part: enginePart, state: 'ok', found }, checkGpu({ device, withoutGpu, cards })];
+    return [
+      { part: enginePart, state: 'ok', found },
+      ...checkCudaLibraries(findsCudaLibraries, advice),
+      checkGpu({ device, withoutGpu, gpus }),
+    ];
   } catch (thrown) {
     return [
       missingEngine(`does not load: ${reasonOf(thrown)}`, advice),
-      checkGpu({ device: null, withoutGpu: null, cards }),
+      checkGpu({ device: null, withoutGpu: null, gpus }),
     ];
   }
 }

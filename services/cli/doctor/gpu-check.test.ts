@@ -1,45 +1,43 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { h100, scriptCards } from '../../../test/support/fixtures/scripted-cards.ts';
+import { h100, scriptGpus } from '../../../test/support/fixtures/scripted-gpus.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { listCards } from '../../setup/cards.mjs';
-import { checkGpu, gpuEngineRemedy } from './gpu-check.ts';
+import { listGpus } from '../../setup/gpus.mjs';
+import { checkCudaLibraries, checkGpu } from './gpu-check.ts';
 
 const missing = 'Cannot dlopen some GPU libraries';
-for (const [what, cards, device, withoutGpu, state, found] of [
-  ['no card', [], 'CPU', null, 'ok', /^none; jobs run on the processor/],
-  ['a card that only TensorFlow lists', [], 'GPU', null, 'ok', /^one, visible to TensorFlow$/],
-  ['a card', [h100], 'GPU', null, 'ok', /^NVIDIA H100, compute capability 9\.0, driver 570\.86\.15: visible to Tens/],
-  ['a card that TensorFlow was not built for', [h100], 'CPU', null, 'note', /: not visible.*the one for processors$/],
-  ['a card that it cannot use', [h100], 'CPU', missing, 'note', /: not visible to TensorFlow: Cannot dlopen some/],
-  ['a card without an engine', [h100], null, null, 'note', /15: whether TensorFlow sees it shows once/],
+for (const [what, gpus, device, withoutGpu, state, found] of [
+  ['no GPU', [], 'CPU', null, 'ok', /^none; jobs run on the CPU/],
+  ['a GPU that only TensorFlow lists', [], 'GPU', null, 'ok', /^one, visible to TensorFlow$/],
+  ['a GPU', [h100], 'GPU', null, 'ok', /^NVIDIA H100, compute capability 9\.0, driver 570\.86\.15: visible to Tens/],
+  ['a GPU that TensorFlow was not built for', [h100], 'CPU', null, 'note', /: not visible.*CPU build/],
+  ['a GPU that it cannot use', [h100], 'CPU', missing, 'note', /: not visible to TensorFlow: Cannot dlopen some/],
+  ['a GPU without an engine', [h100], null, null, 'note', /15: not checked/],
   ['too old a driver', [{ ...h100, driver: '470.1', capability: null }], 'CPU', null, 'note', /470\.1 is too old.*525/],
-  [
-    'Blackwell',
-    [h100, { ...h100, name: 'RTX 5090', capability: '12.0' }],
-    'GPU',
-    null,
-    'note',
-    /; RTX 5090.*no kernels/,
-  ],
-  ['Maxwell', [{ ...h100, capability: '5.2' }], 'CPU', null, 'note', /no kernels for its compute capability 5\.2/],
+  ['Blackwell', [h100, { ...h100, name: 'RTX 5090', capability: '12.0' }], 'GPU', null, 'note', /; RTX 5090.*575/],
+  ['Maxwell', [{ ...h100, capability: '5.2' }], 'CPU', null, 'note', /5\.2 is not supported/],
 ] as const) {
   it(`says what there is to say of ${what}`, async (context) => {
-    const PATH = await scriptCards(await temporaryFolder(context), cards);
-    const check = checkGpu({ device, withoutGpu, cards: listCards({ PATH }) });
+    const PATH = await scriptGpus(await temporaryFolder(context), gpus);
+    const check = checkGpu({ device, withoutGpu, gpus: listGpus({ PATH }) });
     assert.equal(check.state, state);
     assert.match(check.found, found);
   });
 }
 
-it('advises the engine for GPUs only where that is what is missing', () => {
-  const onProcessor = 'jobs with gpus: 0 run on the processor';
-  for (const [card, device, withoutGpu, advice] of [
-    [h100, 'CPU', null, `${onProcessor}; others need ${gpuEngineRemedy}`],
-    [h100, 'CPU', missing, onProcessor],
-    [h100, null, null, onProcessor],
-    [{ ...h100, capability: '5.2' }, 'CPU', null, onProcessor],
+it('announces the download only if the CUDA build is all that is missing', () => {
+  for (const [gpu, device, withoutGpu, downloads] of [
+    [h100, 'CPU', null, true],
+    [h100, 'CPU', missing, false],
+    [h100, null, null, false],
+    [{ ...h100, capability: '5.2' }, 'CPU', null, false],
   ] as const) {
-    assert.equal(checkGpu({ device, withoutGpu, cards: [{ ...card, uuid: 'GPU-0' }] }).advice, advice);
+    const { advice } = checkGpu({ device, withoutGpu, gpus: [{ ...gpu, uuid: 'GPU-0', memoryBytes: null }] });
+    assert.equal(advice?.includes('gpus: 1'), downloads);
   }
+});
+
+it('reports the library check of the CUDA build only', () => {
+  const states = [undefined, true, false].map((passed) => checkCudaLibraries(passed, '').map(({ state }) => state));
+  assert.deepEqual(states, [[], ['ok'], ['missing']]);
 });

@@ -1,44 +1,49 @@
-// Checks the NVIDIA cards of this machine: what they are, whether TensorFlow computes on them, and why not.
+// Checks this machine's NVIDIA GPUs and libraries, and explains why TensorFlow cannot use a GPU.
 
-import { type Card, cardProblem } from '../../setup/cards.mjs';
+import { type Gpu, gpuProblem } from '../../setup/gpus.mjs';
+import { tensorflowGpu } from '../../setup/pins.mjs';
 import type { Check } from './check.ts';
 
 const part = 'GPU';
-/** The engine that a machine with a GPU needs, where it has the one for processors; for the end of a sentence. */
-export const gpuEngineRemedy = 'the one for GPUs, which THAW_TENSORFLOW_GPU=1 has the next run fetch (2.5 GB to fetch)';
+const fetchAdvice = `the first job with gpus: 1 downloads TensorFlow with CUDA (${tensorflowGpu.fetched})`;
+const cpuAdvice = 'jobs with gpus: 0 run on the CPU';
 
 export interface GpuFindings {
-  /** The device that TensorFlow would use; null where it does not load. */
+  /** The device that TensorFlow would use; null if TensorFlow does not load. */
   readonly device: string | null;
-  /** TensorFlow's own reason for not using a GPU; null where it gives none. */
+  /** TensorFlow's reason for not using a GPU; null if it gives none. */
   readonly withoutGpu: string | null;
-  /** The cards that the driver lists. */
-  readonly cards: readonly Card[];
+  /** The GPUs that the driver lists. */
+  readonly gpus: readonly Gpu[];
 }
 
-export function checkGpu({ device, withoutGpu, cards }: GpuFindings): Check {
-  if (cards.length === 0) {
-    const found = device === 'GPU' ? 'one, visible to TensorFlow' : 'none; jobs run on the processor (gpus: 0)';
+export function checkGpu({ device, withoutGpu, gpus }: GpuFindings): Check {
+  if (gpus.length === 0) {
+    const found = device === 'GPU' ? 'one, visible to TensorFlow' : 'none; jobs run on the CPU (gpus: 0)';
     return { part, state: 'ok', found };
   }
-  const problems = cards.map(cardProblem).filter((problem) => problem !== null);
-  const found = cards.map(described).join('; ');
-  if (device === 'GPU' && problems.length === 0) return { part, state: 'ok', found: `${found}: visible to TensorFlow` };
-  const onProcessor = 'jobs with gpus: 0 run on the processor';
-  if (problems.length > 0) return { part, state: 'note', found, advice: onProcessor };
-  const isForProcessors = device === 'CPU' && withoutGpu === null;
-  const advice = isForProcessors ? `${onProcessor}; others need ${gpuEngineRemedy}` : onProcessor;
-  return { part, state: 'note', found: `${found}: ${unseen(device, withoutGpu)}`, advice };
+  const found = gpus.map(describe).join('; ');
+  if (gpus.some((gpu) => gpuProblem(gpu) !== null)) return { part, state: 'note', found, advice: cpuAdvice };
+  if (device === 'GPU') return { part, state: 'ok', found: `${found}: visible to TensorFlow` };
+  const advice = device === 'CPU' && withoutGpu === null ? fetchAdvice : cpuAdvice;
+  return { part, state: 'note', found: `${found}: ${whyUnused(device, withoutGpu)}`, advice };
 }
 
-function described(card: Card): string {
-  const { name, capability, driver } = card;
-  const problem = cardProblem(card);
-  const facts = `${name}, compute capability ${capability ?? 'unknown'}, driver ${driver}`;
+/** Reports TensorFlow's check of the NVIDIA libraries. `passed` is undefined for the CPU build, which has none. */
+export function checkCudaLibraries(passed: boolean | undefined, advice: string): Check[] {
+  if (passed === undefined) return [];
+  const part = 'NVIDIA libraries';
+  if (passed) return [{ part, state: 'ok', found: "all load and pass TensorFlow's library check" }];
+  return [{ part, state: 'missing', found: "TensorFlow's library check fails, so it would ignore every GPU", advice }];
+}
+
+function describe(gpu: Gpu): string {
+  const problem = gpuProblem(gpu);
+  const facts = `${gpu.name}, compute capability ${gpu.capability ?? 'unknown'}, driver ${gpu.driver}`;
   return problem === null ? facts : `${facts}: ${problem}`;
 }
 
-function unseen(device: string | null, withoutGpu: string | null): string {
-  if (device === null) return 'whether TensorFlow sees it shows once the engine loads';
-  return `not visible to TensorFlow: ${withoutGpu ?? 'the engine of set-up is the one for processors'}`;
+function whyUnused(device: string | null, withoutGpu: string | null): string {
+  if (device === null) return 'not checked, because TensorFlow is not loaded';
+  return `not visible to TensorFlow: ${withoutGpu ?? 'the CPU build is installed'}`;
 }

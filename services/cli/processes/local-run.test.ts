@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
-import { h100, scriptCards } from '../../../test/support/fixtures/scripted-cards.ts';
+import { h100, scriptGpus } from '../../../test/support/fixtures/scripted-gpus.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 import { freePorts } from '../../../test/support/free-ports.ts';
@@ -52,7 +52,7 @@ it('shows each trainer a card of its own', { skip: await skipWithoutEngine() }, 
   const thaw = await startThaw(['run', 'job.yaml'], {
     cwd: folder,
     env: {
-      PATH: await scriptCards(folder, [h100, h100]),
+      PATH: await scriptGpus(folder, [h100, h100]),
       CUDA_VISIBLE_DEVICES: undefined,
       THAW_CACHE: await cacheWithCuda(folder),
     },

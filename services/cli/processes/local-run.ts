@@ -24,7 +24,7 @@ import { operatorAccess } from './operator-access.ts';
 import { usableProcessors } from './processors.ts';
 import type { Stopping } from './signals.ts';
 import { startTrainers } from './start-trainers.ts';
-import { dealCards } from './trainer-cards.ts';
+import { assignGpus } from './trainer-gpus.ts';
 
 export interface LocalRunOptions {
   /** The job file; null: the one that the run was begun with, for a run that is taken up again. */
@@ -100,8 +100,8 @@ export interface Lost {
 export async function startLocalRun(options: LocalRunOptions, children: Child[]): Promise<LocalRun> {
   const { out, starting, warn, stopping, wire } = options;
   const env = withoutSourceSecrets(options.env); // only the coordinator reads sources
-  const cards = options.gpus > 0 ? dealCards(options.trainers, env) : null;
-  const places = cards?.length ?? Math.max(1, Math.floor(usableProcessors() / options.threads));
+  const gpuIds = options.gpus > 0 ? assignGpus(options.trainers, env) : null;
+  const places = gpuIds?.length ?? Math.max(1, Math.floor(usableProcessors() / options.threads));
   const files = resultFiles(out);
   const start = (child: ChildOptions): Child => {
     if (stopping.asked) throw new ThawError('Cancelled', `asked to stop before ${child.name} was started`);
@@ -114,9 +114,9 @@ export async function startLocalRun(options: LocalRunOptions, children: Child[])
   const busy = (doing: string): void => starting(`${reading}: ${doing}`);
   const first = startCoordinator(start, coordinatorEnv(options, places), { busy, warn });
   const { certificates } = wire;
-  const startTrainer = startTrainers({ ...options, start, env, places, cards, certificates, logs: files.logs });
+  const startTrainer = startTrainers({ ...options, start, env, places, gpuIds, certificates, logs: files.logs });
   await first.claimed;
-  await needParts(['natsServer', ...engineParts(options.engine)], options.env, starting);
+  await needParts(['natsServer', ...engineParts(options.engine, options.gpus)], options.env, starting);
   const token = await readToken(out);
   starting('starting nats-server');
   const logFile = path.join(files.logs, 'nats-server.log');

@@ -2,9 +2,10 @@
 
 import { installedImage } from '@thaw/common/environment/installed-image.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
+import type { EngineKind, ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { fetchMissing, type PartName } from '../../setup/parts.mjs';
 import { SetupError, timed } from '../../setup/run.mjs';
+import { assignGpus } from './trainer-gpus.ts';
 
 /**
  * Fetches the missing ones of these parts. `starting`: called with what is fetched, in place of a line on stderr.
@@ -28,6 +29,13 @@ export async function needParts(
   }
 }
 
-export function engineParts(engine: EngineKind | 'auto'): PartName[] {
+export function engineParts(engine: EngineKind | 'auto', gpus = 0): PartName[] {
+  if (gpus > 0) return ['tensorflowGpu'];
   return engine === 'tensorflow' || engine === 'auto' ? ['tensorflow'] : [];
+}
+
+/** Fetches the engine for computing a job on this machine. Throws EngineUnavailable first if the job's GPU is missing. */
+export async function needEngine({ engine, gpus }: ResolvedJob['trainers'], env: NodeJS.ProcessEnv): Promise<void> {
+  if (gpus > 0) assignGpus(1, env);
+  await needParts(engineParts(engine, gpus), env);
 }

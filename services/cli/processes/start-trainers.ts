@@ -11,7 +11,7 @@ import type { Child, ChildOptions } from './child.ts';
 import { withLargePages } from './large-pages.ts';
 import { engineParts } from './needed-parts.ts';
 import { freeNames, trainerIndex } from './restart-policy.ts';
-import { cardEnvironment, type dealCards } from './trainer-cards.ts';
+import { type assignGpus, gpuEnvironment } from './trainer-gpus.ts';
 
 export interface TrainerStart {
   readonly start: (options: ChildOptions) => Child;
@@ -21,8 +21,8 @@ export interface TrainerStart {
   readonly places: number;
   readonly threads: number;
   readonly engine: EngineKind | 'auto';
-  /** The cards of the trainers; null where they compute on the processor. */
-  readonly cards: ReturnType<typeof dealCards> | null;
+  /** The trainers' GPUs; null for a CPU job. */
+  readonly gpuIds: ReturnType<typeof assignGpus> | null;
   /** Folder of certificates; null: connections are not encrypted. */
   readonly certificates: string | null;
   /** Folder of the logs, which is not written to before a trainer has the coordinator's address. */
@@ -52,15 +52,15 @@ export function startTrainers(options: TrainerStart): (name: string, access: Coo
   };
 }
 
-function startTrainer(name: string, { start, env, cards, ...options }: TrainerStart): Child {
-  const loadsAhead = !cards && engineParts(options.engine).length > 0;
+function startTrainer(name: string, { start, env, gpuIds, ...options }: TrainerStart): Child {
+  const loadsAhead = !gpuIds && engineParts(options.engine).length > 0;
   return start({
     name,
     command: process.execPath,
     args: [...process.execArgv, fileURLToPath(programFile('trainer'))],
     env: withLargePages({
       ...env,
-      ...(cards && cardEnvironment(cards, trainerIndex(name))),
+      ...(gpuIds && gpuEnvironment(gpuIds, trainerIndex(name))),
       THAW_LAUNCHED: '1',
       THAW_COORDINATOR: '',
       THAW_THREADS_AHEAD: loadsAhead ? String(options.threads) : '',

@@ -106,6 +106,11 @@ export const errorCatalogue = {
     summary: 'A frozen tensor differs from the source: a defect, or broken memory.',
     remedy: 'Run again; if it comes back, test the memory and report it.',
   },
+  GpuOutOfMemory: {
+    retryable: false,
+    summary: 'The model and its activations do not fit in GPU memory.',
+    remedy: 'Lower `microBatch` and raise `data.shards`, train adapters, or free the GPU and resume the run.',
+  },
   OutOfMemory: {
     retryable: true,
     summary: 'A process would go over, or went over, its memory budget.',

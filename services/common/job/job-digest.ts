@@ -28,7 +28,8 @@ export function decisiveFields(job: ResolvedJob): Readonly<Record<string, unknow
     stages,
     threads: trainers.threads,
     engine: trainers.engine,
-    ...(trainers.products && { products: trainers.products }),
+    // TF32, like the device, belongs to the engine class.
+    ...(trainers.products === 'bfloat16' && { products: trainers.products }),
     weights: output.weights,
     metric: output.metric,
     // The field is there only where it is on, so that jobs from before it was known keep their digest.

@@ -2,20 +2,27 @@
 // the library, so it runs in a process of its own.
 
 import * as tf from '@tensorflow/tfjs-core';
+import { tensorflowLibrary } from '@thaw/common/environment/tensorflow-library.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import { createEngine } from '../engine/create-engine.ts';
+import { isCudaBuild, passesLibraryCheck } from '../engine/tensorflow/cuda-libraries.ts';
 import type { DescribedEngine } from './messages.ts';
 
 /** Describes the engine. Throws SetupMissing, or EngineUnavailable when it loads and computes nonsense. */
 export async function describeEngine(kind: EngineKind): Promise<DescribedEngine> {
   const described = await openOnAnyDevice(kind);
   const product = tf.tidy(() => tf.matMul(tf.tensor2d([[1, 2]]), tf.tensor2d([[3], [4]])).dataSync());
-  if (product[0] === 11) return described;
+  if (product[0] === 11) return { ...described, ...(kind === 'tensorflow' && cudaFindings()) };
   throw new ThawError(
     'EngineUnavailable',
     `engine "${kind}" multiplied [1, 2] by [3, 4] to ${product[0]}; expected 11`,
   );
+}
+
+function cudaFindings(): Pick<DescribedEngine, 'findsCudaLibraries'> {
+  const library = tensorflowLibrary();
+  return library !== null && isCudaBuild(library) ? { findsCudaLibraries: passesLibraryCheck(library) } : {};
 }
 
 /** Opens the engine with a GPU if it sees one, else without. */

@@ -23,6 +23,8 @@ export interface DescribedEngine {
   readonly engineClass: EngineClass;
   /** Why the engine sees no GPU, in its own words; null where it sees one, or has nothing to say. */
   readonly withoutGpu: string | null;
+  /** Result of TensorFlow's check of the NVIDIA libraries; absent except for its CUDA build. */
+  readonly findsCudaLibraries?: boolean;
 }
 
 export interface InferenceModel {

@@ -37,7 +37,6 @@ it('computes on the given card alone, the same bits each time, and takes no more
     CUDA_VISIBLE_DEVICES: 'GPU-1',
     CUDA_CACHE_PATH: '/cache/cuda',
     TF_DETERMINISTIC_OPS: '1',
-    NVIDIA_TF32_OVERRIDE: '0',
     CUBLAS_WORKSPACE_CONFIG: ':4096:8',
     TF_FORCE_GPU_ALLOW_GROWTH: 'true',
   });
@@ -57,4 +56,13 @@ it('leaves the kernels of the driver where the caller keeps them, and where ther
     callers.map(({ CUDA_CACHE_PATH }) => CUDA_CACHE_PATH),
     ['/own', undefined],
   );
+});
+
+it('turns TF32 off only for an explicit float32', () => {
+  const overrides = ([undefined, 'bfloat16', 'float32'] as const).map((products) => {
+    const env: NodeJS.ProcessEnv = { ...inherited };
+    setEnvironment(env, { threads: 1, gpus: 1, products });
+    return env.NVIDIA_TF32_OVERRIDE;
+  });
+  assert.deepEqual(overrides, [undefined, undefined, '0']);
 });

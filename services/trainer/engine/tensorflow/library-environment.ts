@@ -16,21 +16,27 @@ const harmless = /^(TF_CPP_|TF_GPU_ALLOCATOR$|ONEDNN_VERBOSE|CUBLAS_LOG|CUDNN_LO
  * Prepares `env`, the environment of the process that the library is then loaded into. With oneDNN, TensorFlow says so
  * on stderr, whatever the log level: the process that starts a trainer keeps that line to itself.
  */
-export function setEnvironment(env: NodeJS.ProcessEnv, { threads, gpus }: Omit<EngineOptions, 'kind'>): void {
+export function setEnvironment(env: NodeJS.ProcessEnv, { threads, gpus, products }: Omit<EngineOptions, 'kind'>): void {
   for (const name of Object.keys(env)) if (deciding.test(name) && !harmless.test(name)) delete env[name];
   Object.assign(env, {
     TF_NUM_INTRAOP_THREADS: String(threads),
     TF_NUM_INTEROP_THREADS: '1',
     TF_ENABLE_ONEDNN_OPTS: '1',
-    ...(gpus > 0 ? onCard(env) : { CUDA_VISIBLE_DEVICES: '-1' }),
+    ...(gpus > 0 ? gpuVariables(env, allowsTf32(products)) : { CUDA_VISIBLE_DEVICES: '-1' }),
   });
   env.TF_CPP_MIN_LOG_LEVEL ??= '2';
 }
 
-function onCard({ THAW_CACHE, CUDA_CACHE_PATH }: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+/** Whether float32 matmuls and convolutions may use TF32 on a GPU that supports it. Only an explicit float32 forbids it. */
+export function allowsTf32(products: EngineOptions['products']): boolean {
+  return products !== 'float32';
+}
+
+function gpuVariables({ THAW_CACHE, CUDA_CACHE_PATH }: NodeJS.ProcessEnv, tf32: boolean): NodeJS.ProcessEnv {
   return {
     TF_DETERMINISTIC_OPS: '1',
-    NVIDIA_TF32_OVERRIDE: '0',
+    // TensorFlow requests TF32 by default, and its C API has no switch for that.
+    ...(!tf32 && { NVIDIA_TF32_OVERRIDE: '0' }),
     // cuBLAS promises the same bits for a fixed workspace only.
     CUBLAS_WORKSPACE_CONFIG: ':4096:8',
     // Without this the first process takes nearly all memory of the card.

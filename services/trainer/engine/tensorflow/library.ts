@@ -2,6 +2,7 @@
 // compiled, and every Node version that koffi loads in will do.
 
 import { createRequire } from 'node:module';
+import { gpuMemoryError } from '../gpu-memory-error.ts';
 
 /** Address of a TF_Graph, TF_Operation, TF_Tensor and so on. */
 export type Pointer = bigint;
@@ -146,11 +147,13 @@ const signatures: Readonly<Record<keyof Functions, readonly [string, ...string[]
 const lazyAndForGood = 0x1001;
 
 /**
- * Keeps the library loaded until the process has ended: koffi unloads what it has loaded while TensorFlow's threads
- * still run in it.
+ * Loads a shared library for the lifetime of the process; koffi alone would unload it while TensorFlow's threads still
+ * run in it. Throws the dynamic loader's error.
  */
-function keepLoaded(koffi: typeof import('koffi'), file: string): void {
+export function loadPermanently(file: string): ReturnType<typeof import('koffi').load> {
+  const koffi = createRequire(import.meta.url)('koffi') as typeof import('koffi');
   koffi.load(null).func('dlopen', 'void *', ['const char *', 'int'])(file, lazyAndForGood);
+  return koffi.load(file);
 }
 
 /** Bytes of a sigset_t. */
@@ -186,8 +189,7 @@ export function loadWithKoffi(file: string): (declaration: string) => (...given:
 /** Loads TensorFlow's library. Throws where the file is not there, or is of another system. */
 export function loadLibrary(file: string): Library {
   const koffi = createRequire(import.meta.url)('koffi') as typeof import('koffi');
-  keepLoaded(koffi, file);
-  const library = koffi.load(file);
+  const library = loadPermanently(file);
   const nodeOutput = koffi.struct({ oper: pointer, index: 'int' });
   const typeOf = (name: string) => (name === output ? nodeOutput : name);
   const declared = Object.entries(signatures).map(([name, [result, ...parameters]]) => [
@@ -211,5 +213,6 @@ export function loadLibrary(file: string): Library {
 /** Throws the error that the last call has reported, if any. */
 export function requireSuccess(library: Library): void {
   if (library.TF_GetCode(library.status) === 0) return;
-  throw new Error(`TensorFlow: ${library.TF_Message(library.status)}`);
+  const message = library.TF_Message(library.status);
+  throw gpuMemoryError(message) ?? new Error(`TensorFlow: ${message}`);
 }

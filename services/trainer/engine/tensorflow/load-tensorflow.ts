@@ -9,12 +9,13 @@ import type { EngineClass, EngineOptions } from '../engine.ts';
 import { runtimeVersions } from '../runtime-versions.ts';
 import { TensorflowBackend } from './backend.ts';
 import { cpuFeatures } from './cpu-features.ts';
-import { describeCard } from './describe-card.ts';
+import { loadCudaLibraries } from './cuda-libraries.ts';
+import { describeGpu } from './describe-gpu.ts';
 import { hasGpu } from './graph.ts';
 import { withHalfProducts } from './half-products.ts';
 import { registerKernels } from './kernels.ts';
 import { type Library, loadLibrary, loadWithKoffi, requireSuccess } from './library.ts';
-import { setEnvironment } from './library-environment.ts';
+import { allowsTf32, setEnvironment } from './library-environment.ts';
 import { whyNoGpu } from './missing-gpu.ts';
 
 const backendName = 'tensorflow';
@@ -22,8 +23,8 @@ const backendName = 'tensorflow';
 /** Registers the backend. Throws SetupMissing, or EngineUnavailable where the machine lacks what the job wants. */
 export async function loadTensorflow({ threads, gpus, products }: EngineOptions): Promise<EngineClass> {
   invariant(ahead === undefined || (ahead === threads && gpus === 0), `TensorFlow was loaded for ${ahead} threads`);
-  setEnvironment(process.env, { threads, gpus });
-  const library = openLibrary();
+  setEnvironment(process.env, { threads, gpus, products });
+  const library = openLibrary(gpus);
   if (gpus === 0) letThreadsSleep(library);
   const isOnGpu = gpus > 0 && hasGpu(library);
   if (gpus > 0 && !isOnGpu) throw await noGpu(gpus);
@@ -39,7 +40,7 @@ export async function loadTensorflow({ threads, gpus, products }: EngineOptions)
     device: isOnGpu ? 'GPU' : 'CPU',
     cpuFeatures: cpuFeatures().join(' '),
     threads,
-    gpu: isOnGpu ? await describeCard(loadWithKoffi) : '',
+    gpu: isOnGpu ? await describeGpu(loadWithKoffi, { allowsTf32: allowsTf32(products) }) : '',
   };
   return products === 'bfloat16' ? withHalfProducts(engineClass) : engineClass;
 }
@@ -51,7 +52,7 @@ let ahead: number | undefined;
 export async function loadTensorflowAhead(threads: number): Promise<void> {
   setEnvironment(process.env, { threads, gpus: 0 });
   try {
-    openLibrary();
+    openLibrary(0);
   } catch {
     return; // it may still be on its way, or the job takes another engine
   }
@@ -75,10 +76,11 @@ function letThreadsSleep(library: Library): void {
 
 let opened: Library | undefined;
 
-function openLibrary(): Library {
+function openLibrary(gpus: number): Library {
   try {
     const file = tensorflowLibrary();
     if (file === null) throw new Error(withoutEngine(process.env) ?? 'its library is not there');
+    if (gpus > 0) loadCudaLibraries(file);
     opened ??= loadLibrary(file);
     return opened;
   } catch (cause) {
@@ -100,10 +102,10 @@ export function tensorflowBackend(): TensorflowBackend {
  */
 async function noGpu(gpus: number): Promise<ThawError> {
   const isLeftOut = process.env.CUDA_VISIBLE_DEVICES === '';
-  const reason = isLeftOut ? 'no card is left for this trainer' : await whyNoGpu(process.env);
+  const reason = isLeftOut ? 'no GPU is left for this trainer' : await whyNoGpu(process.env);
   return new ThawError(
     'EngineUnavailable',
-    `trainers.gpus is ${gpus}, but TensorFlow sees no GPU${reason ? ` (${reason})` : ''}; set gpus: 0 to train on the processor, or see \`thaw doctor\``,
+    `trainers.gpus is ${gpus}, but TensorFlow sees no GPU${reason ? ` (${reason})` : ''}; set gpus: 0 to train on the CPU, or see \`thaw doctor\``,
     { data: { reason: reason ?? undefined } },
   );
 }

@@ -41,12 +41,12 @@ function setForTest(context: TestContext, variables: NodeJS.ProcessEnv): void {
   });
 }
 
-it('does not fall back to the processor where no card is left for a trainer', { skip }, async (context) => {
+it('does not fall back to the processor where no GPU is left for a trainer', { skip }, async (context) => {
   setForTest(context, { CUDA_VISIBLE_DEVICES: '' });
   await assert.rejects(loadTensorflow({ kind: 'tensorflow', threads: 1, gpus: 1 }), {
     code: 'EngineUnavailable',
-    message: /^trainers\.gpus is 1, but TensorFlow sees no GPU \(no card is left for this trainer\); set gpus: 0/,
-    data: { reason: 'no card is left for this trainer' },
+    message: /^trainers\.gpus is 1, but TensorFlow sees no GPU \(no GPU is left for this trainer\); set gpus: 0/,
+    data: { reason: 'no GPU is left for this trainer' },
   });
 });
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describeCard, type LoadFunctions } from './describe-card.ts';
+import { describeGpu, type LoadFunctions } from './describe-gpu.ts';
 
 const attributes = new Map([
   [16, 114],
@@ -24,10 +24,20 @@ const load: LoadFunctions = (file) => (declaration) => {
   return (functions[name] ?? assert.fail(name)) as (...given: unknown[]) => unknown;
 };
 
-test('names what decides the bits of a card', async () => {
-  const driver = 'NVRM version: NVIDIA UNIX x86_64 Kernel Module  570.86.15  Thu Jan 23 2025\nGCC version: 12.2.0';
-  assert.equal(
-    await describeCard(load, Promise.resolve(driver)),
-    'NVIDIA H100 PCIe, compute capability 9.0, 114 multiprocessors, driver 570.86.15, cuBLAS 12.9.1, cuDNN 9.3.0',
-  );
+const withDriver = (version: string) =>
+  Promise.resolve(`NVRM version: NVIDIA UNIX x86_64 Kernel Module  ${version}  Thu Jan 23 2025\nGCC version: 12.2.0`);
+
+test('names everything that determines the results of a GPU', async () => {
+  const driverInfo = withDriver('570.86.15');
+  const h100 =
+    'NVIDIA H100 PCIe, compute capability 9.0, 114 multiprocessors, driver 570.86.15, cuBLAS 12.9.1, cuDNN 9.3.0';
+  assert.equal(await describeGpu(load, { allowsTf32: false, driverInfo }), h100);
+  assert.equal(await describeGpu(load, { allowsTf32: true, driverInfo }), `${h100}, TF32`);
+});
+
+test('refuses a driver that is too old for the GPU', async () => {
+  await assert.rejects(describeGpu(load, { allowsTf32: true, driverInfo: withDriver('550.54') }), {
+    code: 'EngineUnavailable',
+    message: /H100.*550\.54.*555/,
+  });
 });

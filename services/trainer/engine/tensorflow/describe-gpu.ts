@@ -1,8 +1,9 @@
-// Describes a graphics card by what decides the bits: NVIDIA promises the same ones for the same architecture, number
-// of multiprocessors and versions of its libraries, and the driver compiles kernels too. The libraries that TensorFlow
-// has loaded are asked.
+// Describes a GPU for the engine class. NVIDIA guarantees bitwise identical results only for the same architecture,
+// number of multiprocessors, library versions and math mode; the driver matters because it compiles kernels.
 
 import { readFile } from 'node:fs/promises';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { gpuProblem } from '../../../setup/gpus.mjs';
 
 /** Loads a library, and gives its functions by their C declarations. */
 export type LoadFunctions = (file: string) => (declaration: string) => (...given: unknown[]) => unknown;
@@ -14,30 +15,46 @@ const versionParts = [0, 1, 2];
 const nameBytes = 100;
 const driverFile = '/proc/driver/nvidia/version';
 
+/** The first major compute capability with TF32 (Ampere). */
+const tf32Capability = 8;
+
 /**
- * The card in words: `NVIDIA H100 PCIe, compute capability 9.0, 114 multiprocessors, driver 570.86.15, cuBLAS 12.9.1,
- * cuDNN 9.3.0`.
+ * Returns, for example, `NVIDIA H100 PCIe, compute capability 9.0, 114 multiprocessors, driver 570.86.15, cuBLAS 12.9.3,
+ * cuDNN 9.10.2, TF32`. Throws EngineUnavailable for an unsupported GPU or driver.
  */
-export async function describeCard(load: LoadFunctions, driver = driverText()): Promise<string> {
+export async function describeGpu(
+  load: LoadFunctions,
+  { allowsTf32, driverInfo = driverText() }: { readonly allowsTf32: boolean; readonly driverInfo?: Promise<string> },
+): Promise<string> {
   const cuda = load('libcuda.so.1');
   const number = (declaration: string, ...given: unknown[]): number => {
     const found = new Int32Array(1);
     cuda(declaration)(found, ...given);
     return found[0] as number;
   };
-  // The first card that this process may see is the one that TensorFlow computes on.
+  // The first GPU that this process may see is the one that TensorFlow computes on.
   const device = number('int cuDeviceGet(_Out_ int *device, int ordinal)', 0);
   const attribute = (which: number): number =>
     number('int cuDeviceGetAttribute(_Out_ int *value, int attribute, int device)', which, device);
   const name = Buffer.alloc(nameBytes);
   cuda('int cuDeviceGetName(_Out_ uint8_t *name, int bytes, int device)')(name, nameBytes, device);
+  const model = name.toString('utf8').replace(/\0.*$/s, '');
+  const capability = `${attribute(attributes.major)}.${attribute(attributes.minor)}`;
+  const driver = /(\d+\.\d+(\.\d+)?)/.exec(await driverInfo)?.[1] ?? 'unknown';
+  // Pods and `thaw join` start trainers without the check of `thaw run`.
+  const reason = gpuProblem({ driver, capability });
+  if (reason)
+    throw new ThawError('EngineUnavailable', `trainers.gpus is 1, but ${model} cannot be used: ${reason}`, {
+      data: { reason },
+    });
   return [
-    name.toString('utf8').replace(/\0.*$/s, ''),
-    `compute capability ${attribute(attributes.major)}.${attribute(attributes.minor)}`,
+    model,
+    `compute capability ${capability}`,
     `${attribute(attributes.multiprocessors)} multiprocessors`,
-    `driver ${/(\d+\.\d+(\.\d+)?)/.exec(await driver)?.[1] ?? 'unknown'}`,
+    `driver ${driver}`,
     `cuBLAS ${versionOf(load('libcublas.so.12')('int cublasGetProperty(int part, _Out_ int *value)'))}`,
     `cuDNN ${versionOf(load('libcudnn.so.9')('int cudnnGetProperty(int part, _Out_ int *value)'))}`,
+    ...(allowsTf32 && attribute(attributes.major) >= tf32Capability ? ['TF32'] : []),
   ].join(', ');
 }
 
