@@ -149,7 +149,7 @@ const drawsItself = new Set(['services/cli/results/progress-line.ts']);
 
 /** What npm scripts, launchers and users start. */
 const program =
-  /^(services\/([^/]+\/main|api\/index)|test\/(bench|sim|e2e\/chaos)\/main|test\/.+\.(parity|cluster)|test\/proof\/[^/]+\/[^/]+|scripts\/[^/]+)\.ts$/;
+  /^(services\/([^/]+\/main|api\/index)|test\/(bench|sim|gpu|e2e\/chaos)\/main|test\/.+\.(parity|cluster|gpu)|test\/proof\/[^/]+\/[^/]+|scripts\/[^/]+)\.ts$/;
 
 /** Files that nothing leads to, and code of Thaw that only its tests lead to. */
 export function deadFiles(sources: readonly Source[]): string[] {

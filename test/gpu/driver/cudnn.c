@@ -1,0 +1,107 @@
+// cuDNN 9. A descriptor of its backend API is a list of attributes that are kept as they are set. Every graph of
+// operations gets one engine, which is deterministic and needs no workspace: what the real library would refuse, or
+// how much workspace it would take, cannot be seen here.
+#include "null-gpu.h"
+
+// Numbers of a cudnnBackendAttributeName_t.
+enum {
+  HEURISTICS_GRAPH = 201, HEURISTICS_RESULTS = 202, CONFIG_ENGINE = 300, CONFIG_WORKSPACE = 303, PLAN_CONFIG = 401,
+  PLAN_WORKSPACE = 402, FORWARD_W = 703, FORWARD_Y = 705, DATA_W = 709, DATA_DY = 711, FILTER_DW = 715, FILTER_DY = 717,
+  GRAPH_OPERATIONS = 801, GRAPH_ENGINES = 802, TENSOR_TYPE = 901, TENSOR_DIMENSIONS = 902, ENGINE_GRAPH = 1300,
+  ENGINE_INDEX = 1301
+};
+// Numbers of a cudnnBackendAttributeType_t, and of a cudnnDataType_t.
+enum { HANDLE = 0, BOOLEAN = 2, INT64 = 3, DOUBLE = 5, POINTER = 6, DESCRIPTOR = 15, CHARACTER = 24 };
+enum { F32 = 0, F16 = 2, BF16 = 9 };
+
+enum { ATTRIBUTES_MAX = 16, VALUE_BYTES = 128 };
+typedef struct { int name; int64_t count; union { char bytes[VALUE_BYTES]; int64_t longs[VALUE_BYTES / 8]; int number; }; } Attribute;
+// What a descriptor computes: it is handed on from an operation to its graph, engine, configuration and plan.
+typedef struct { double flops; int type; } Work;
+typedef struct { int used; Attribute attributes[ATTRIBUTES_MAX]; Work work; } Descriptor;
+
+static size_t width_of(int type) {
+  if (type == BOOLEAN || type == CHARACTER) return 1;
+  return type == HANDLE || type == INT64 || type == DOUBLE || type == POINTER || type == DESCRIPTOR ? 8 : 4;
+}
+
+static Attribute *find(Descriptor *descriptor, int name) {
+  for (int at = 0; at < descriptor->used; at++)
+    if (descriptor->attributes[at].name == name) return descriptor->attributes + at;
+  return NULL;
+}
+
+// The numbers in a tensor, from one axis on.
+static double elements(Descriptor *tensor, int from) {
+  Attribute *dimensions = find(tensor, TENSOR_DIMENSIONS);
+  double product = 1;
+  for (int axis = from; axis < dimensions->count; axis++) product *= dimensions->longs[axis];
+  return product;
+}
+
+// Notes the work of an attribute that is set. A convolution, in each direction, takes 2 FLOPs for each number of its
+// output times each number of one filter.
+static void note_work(Descriptor *descriptor, int name, int64_t count, Descriptor *const *others) {
+  Work *work = &descriptor->work;
+  int is_filter = name == FORWARD_W || name == DATA_W || name == FILTER_DW;
+  if (is_filter || name == FORWARD_Y || name == DATA_DY || name == FILTER_DY) {
+    work->flops = (work->flops ? work->flops : 2) * elements(others[0], is_filter);
+    if (is_filter) work->type = find(others[0], TENSOR_TYPE)->number;
+  } else if (name == GRAPH_OPERATIONS || name == HEURISTICS_GRAPH || name == ENGINE_GRAPH || name == CONFIG_ENGINE ||
+             name == PLAN_CONFIG) {
+    for (int at = 0; at < count; at++)
+      if (others[at]->work.flops) *work = others[at]->work;
+  }
+}
+
+int cudnnBackendCreateDescriptor(int kind, Descriptor **made) { return *made = calloc(1, sizeof **made), OK; }
+int cudnnBackendDestroyDescriptor(Descriptor *descriptor) { return free(descriptor), OK; }
+
+int cudnnBackendSetAttribute(Descriptor *descriptor, int name, int type, int64_t count, const void *values) {
+  if (type == DESCRIPTOR) return note_work(descriptor, name, count, values), OK;
+  Attribute *attribute = find(descriptor, name);
+  if (!attribute && descriptor->used < ATTRIBUTES_MAX) attribute = descriptor->attributes + descriptor->used++;
+  if (!attribute || count * width_of(type) > VALUE_BYTES) return OK;
+  attribute->name = name, attribute->count = count;
+  return memcpy(attribute->bytes, values, count * width_of(type)), OK;
+}
+
+int cudnnBackendGetAttribute(Descriptor *descriptor, int name, int type, int64_t wanted, int64_t *count, void *values) {
+  Attribute *attribute = find(descriptor, name);
+  int is_filled = wanted > 0 && values;
+  int64_t found = 0; // no knobs, and no notes such as "not deterministic"
+  if (attribute) {
+    found = attribute->count;
+    if (is_filled) memcpy(values, attribute->bytes, (found < wanted ? found : wanted) * width_of(type));
+  } else if (name == HEURISTICS_RESULTS || name == CONFIG_ENGINE || name == PLAN_CONFIG || name == ENGINE_GRAPH) {
+    found = 1;
+    if (is_filled) (*(Descriptor **)values)->work = descriptor->work;
+  } else if (name == GRAPH_ENGINES || name == ENGINE_INDEX || name == PLAN_WORKSPACE || name == CONFIG_WORKSPACE) {
+    found = 1;
+    if (is_filled) *(int64_t *)values = name == GRAPH_ENGINES;
+  }
+  if (count) *count = found;
+  return OK;
+}
+
+int cudnnBackendExecute(void *handle, Descriptor *plan, void *arguments) {
+  int type = plan->work.type;
+  tally(type == F32 ? "flops conv f32" : type == BF16 ? "flops conv bf16" : type == F16 ? "flops conv f16" : "flops conv other",
+        plan->work.flops);
+  return OK;
+}
+
+int cudnnGetProperty(int part, int *value) { return *value = (int[]){9, 10, 2}[part], OK; }
+size_t cudnnGetVersion(void) { return 91002; }
+size_t cudnnGetCudartVersion(void) { return 12090; }
+const char *cudnnGetErrorString(int status) { return "refused by the null driver"; }
+int cudnnCreate(void **handle) { return new_handle(handle); }
+
+// The older API, which TensorFlow uses for pooling.
+int cudnnCreateTensorDescriptor(void **made) { return new_handle(made); }
+int cudnnCreateFilterDescriptor(void **made) { return new_handle(made); }
+int cudnnCreateConvolutionDescriptor(void **made) { return new_handle(made); }
+int cudnnCreatePoolingDescriptor(void **made) { return new_handle(made); }
+int cudnnCreateActivationDescriptor(void **made) { return new_handle(made); }
+int cudnnPoolingForward(void) { return tally("launch", 0), OK; }
+int cudnnPoolingBackward(void) { return tally("launch", 0), OK; }

@@ -1,0 +1,199 @@
+// Devices, contexts, streams, events and launches, for the driver API (cu...) and the runtime API (cuda...).
+// All work is done the moment it is asked for, so streams and events are always ready.
+#include "null-gpu.h"
+#include <limits.h>
+#include <unistd.h>
+
+enum { INVALID_VALUE = 1, INVALID_CONFIGURATION = 9, NO_DEVICE = 100, CUDA_VERSION = 12090 };
+enum { THREADS_PER_BLOCK = 1024, GRID_SIDE_MAX = 65535, DEVICES_MAX = 8 };
+
+// Devices ------------------------------------------------------------------------------------------------------------
+
+// Whether THAW_CACHE is a throwaway cache. With any other cache the driver has no device.
+static int has_throwaway_cache(void) {
+  char marker[PATH_MAX];
+  snprintf(marker, sizeof marker, "%s/null-gpu", setting("THAW_CACHE", "/dev/null"));
+  return access(marker, F_OK) == 0;
+}
+
+// Follows CUDA_VISIBLE_DEVICES: numbers or UUIDs, up to the first invalid one.
+static int device_count(void) {
+  if (!has_throwaway_cache()) return 0;
+  int gpus = atoi(setting("NULL_GPU_COUNT", "1")), count = 0;
+  const char *named = getenv("CUDA_VISIBLE_DEVICES");
+  if (!named) return gpus;
+  while (named && count < gpus) {
+    int is_number = *named >= '0' && *named <= '9' && atoi(named) < gpus;
+    if (!is_number && strncmp(named, "GPU-", 4) != 0) break;
+    count++;
+    named = strchr(named, ',');
+    if (named) named++;
+  }
+  return count;
+}
+
+size_t device_bytes(void) { return (size_t)atol(setting("NULL_GPU_MIB", "40960")) << 20; }
+// The name is fixed: it is part of the engine class, so no real job accepts a trainer or cache entry of this driver.
+static const char *device_name(void) { return "Null GPU"; }
+
+// By the number of a CUdevice_attribute. The values are an A100's.
+static int attribute(int which) {
+  int major = 0, minor = 0;
+  if (which == 75 || which == 76) sscanf(setting("NULL_GPU_CAPABILITY", "8.0"), "%d.%d", &major, &minor);
+  switch (which) {
+    case 1: case 2: case 3: return THREADS_PER_BLOCK; // in all, along x, along y
+    case 4: return 64;                                // along z
+    case 5: return INT32_MAX;                         // blocks along x
+    case 6: case 7: return GRID_SIDE_MAX;             // along y, along z
+    case 8: return 48 << 10;                          // shared memory of a block
+    case 9: return 64 << 10;                          // constant memory
+    case 10: return 32;                               // warp
+    case 12: case 82: return 65536;                   // registers of a block, of a multiprocessor
+    case 13: return 1410000;                          // kHz
+    case 16: return 108;                              // multiprocessors
+    case 36: return 1215000;                          // kHz of the memory
+    case 37: return 5120;                             // bits of the memory's bus
+    case 38: return 40 << 20;                         // L2 cache
+    case 39: return 2048;                             // threads of a multiprocessor
+    case 41: return 1;                                // unified addressing
+    case 75: return major;
+    case 76: return minor;
+    case 81: return 164 << 10;                        // shared memory of a multiprocessor
+    case 97: return 163 << 10;                        // of a block that asks for more
+    case 106: return 32;                              // blocks of a multiprocessor
+    default: return 0;
+  }
+}
+
+int cuInit(unsigned flags) { return device_count() > 0 ? OK : NO_DEVICE; }
+int cuDriverGetVersion(int *version) { return *version = CUDA_VERSION, OK; }
+int cuDeviceGetCount(int *count) { return *count = device_count(), OK; }
+int cuDeviceGet(int *device, int ordinal) { return *device = ordinal, OK; }
+int cuDeviceGetName(char *name, int bytes, int device) { return snprintf(name, bytes, "%s", device_name()), OK; }
+int cuDeviceGetAttribute(int *value, int which, int device) { return *value = attribute(which), OK; }
+int cuDeviceTotalMem_v2(size_t *bytes, int device) { return *bytes = device_bytes(), OK; }
+int cuDeviceGetPCIBusId(char *id, int bytes, int device) { return snprintf(id, bytes, "0000:f%d:00.0", device), OK; }
+int cuDeviceCanAccessPeer(int *can, int device, int peer) { return *can = 0, OK; }
+int cuGetErrorName(int error, const char **text) { return *text = "NULL_GPU_ERROR", OK; }
+int cuGetErrorString(int error, const char **text) { return *text = "refused by the null driver", OK; }
+
+int cudaDriverGetVersion(int *version) { return cuDriverGetVersion(version); }
+int cudaRuntimeGetVersion(int *version) { return cuDriverGetVersion(version); }
+int cudaGetDeviceCount(int *count) { return (*count = device_count()) > 0 ? OK : NO_DEVICE; }
+int cudaDeviceGetAttribute(int *value, int which, int device) { return cuDeviceGetAttribute(value, which, device); }
+const char *cudaGetErrorName(int error) { return "nullGpuError"; }
+const char *cudaGetErrorString(int error) { return "refused by the null driver"; }
+
+// NVML has to start, or TensorFlow sees no GPU. It need not know anything.
+enum { NVML_NOT_SUPPORTED = 3 };
+int nvmlDeviceGetHandleByPciBusId_v2(void) { return NVML_NOT_SUPPORTED; }
+const char *nvmlErrorString(int error) { return "not known to the null driver"; }
+
+// Fills CUDA 12's cudaDeviceProp. Machines are little-endian, so an int also sets a cleared size_t.
+int cudaGetDeviceProperties_v2(char *properties, int device) {
+  enum { BYTES = 1032, NAME_BYTES = 256, MEMORY_AT = 288 };
+  static const struct { int at, attribute; } fields[] = {
+      {296, 8},  {304, 12}, {308, 10}, {320, 1},  {324, 2},  {328, 3},  {332, 4},  {336, 5},  {340, 6},  {344, 7},
+      {348, 13}, {360, 75}, {364, 76}, {388, 16}, {608, 36}, {612, 37}, {616, 38}, {624, 39}, {640, 81}, {648, 82},
+      {696, 97}};
+  memset(properties, 0, BYTES);
+  snprintf(properties, NAME_BYTES, "%s", device_name());
+  *(size_t *)(properties + MEMORY_AT) = device_bytes();
+  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+    *(int *)(properties + fields[i].at) = attribute(fields[i].attribute);
+  return OK;
+}
+
+// Contexts: each device has one --------------------------------------------------------------------------------------
+
+static char contexts[DEVICES_MAX];
+static __thread char *current;
+
+int cuDevicePrimaryCtxRetain(void **context, int device) { return *context = contexts + device, OK; }
+int cuDevicePrimaryCtxGetState(int device, unsigned *flags, int *is_active) { return *flags = *is_active = 0, OK; }
+int cuCtxSetCurrent(void *context) { return current = context, OK; }
+int cuCtxGetCurrent(void **context) { return *context = current, OK; }
+int cuCtxGetDevice(int *device) { return *device = current ? current - contexts : 0, OK; }
+int cuCtxGetStreamPriorityRange(int *least, int *greatest) { return *least = 0, *greatest = -5, OK; }
+int cudaSetDevice(int device) { return current = contexts + device, OK; }
+int cudaGetDevice(int *device) { return cuCtxGetDevice(device); }
+
+// Streams and events -------------------------------------------------------------------------------------------------
+
+int cuStreamCreate(void **stream, unsigned flags) { return new_handle(stream); }
+int cuStreamCreateWithPriority(void **stream, unsigned flags, int priority) { return new_handle(stream); }
+int cuStreamGetCtx(void *stream, void **context) { return cuCtxGetCurrent(context); }
+int cuStreamIsCapturing(void *stream, int *status) { return *status = 0, OK; }
+int cuEventCreate(void **event, unsigned flags) { return new_handle(event); }
+int cuEventElapsedTime(float *milliseconds, void *start, void *end) { return *milliseconds = 1, OK; }
+int cuLaunchHostFunc(void *stream, void (*call)(void *), void *data) { return call(data), OK; }
+
+int cuStreamSynchronize(void *stream) { return tally("sync", 0), OK; }
+int cuEventSynchronize(void *event) { return tally("sync", 0), OK; }
+int cuCtxSynchronize(void) { return tally("sync", 0), OK; }
+int cudaStreamSynchronize(void *stream) { return tally("sync", 0), OK; }
+int cudaDeviceSynchronize(void) { return tally("sync", 0), OK; }
+
+// Kernels ------------------------------------------------------------------------------------------------------------
+
+typedef struct { unsigned x, y, z; } Dim3;
+
+// Counts a launch. Returns whether a real GPU would take its shape.
+static int launch(Dim3 grid, Dim3 block) {
+  uint64_t threads = (uint64_t)block.x * block.y * block.z;
+  int is_valid = grid.x && grid.y && grid.z && grid.x <= INT32_MAX && grid.y <= GRID_SIDE_MAX &&
+                 grid.z <= GRID_SIDE_MAX && threads && threads <= THREADS_PER_BLOCK;
+  tally(is_valid ? "launch" : "refused launch", 0);
+  return is_valid;
+}
+
+int cuModuleLoadData(void **module, const void *image) { return tally("module", 0), new_handle(module); }
+int cuModuleLoadFatBinary(void **module, const void *image) { return cuModuleLoadData(module, image); }
+int cuModuleLoadDataEx(void **module, const void *image) { return cuModuleLoadData(module, image); }
+int cuModuleGetFunction(void **function, void *module, const char *name) { return new_handle(function); }
+int cuFuncGetAttribute(int *value, int which, void *function) { return *value = which ? 0 : THREADS_PER_BLOCK, OK; }
+int cudaGetFuncBySymbol(void **function, void *symbol) { return *function = symbol, OK; }
+
+int cuLaunchKernel(void *function, unsigned gx, unsigned gy, unsigned gz, unsigned bx, unsigned by, unsigned bz) {
+  return launch((Dim3){gx, gy, gz}, (Dim3){bx, by, bz}) ? OK : INVALID_VALUE;
+}
+int cuLaunchKernelEx(const Dim3 *shape) { return launch(shape[0], shape[1]) ? OK : INVALID_VALUE; }
+int cudaLaunchKernel(void *function, Dim3 grid, Dim3 block) { return launch(grid, block) ? OK : INVALID_CONFIGURATION; }
+
+// What a compiler makes of kernel<<<grid, block, bytes, stream>>>(...).
+static __thread struct { Dim3 grid, block; size_t bytes; void *stream; } pushed;
+
+int __cudaPushCallConfiguration(Dim3 grid, Dim3 block, size_t bytes, void *stream) {
+  pushed.grid = grid, pushed.block = block, pushed.bytes = bytes, pushed.stream = stream;
+  return OK;
+}
+int __cudaPopCallConfiguration(Dim3 *grid, Dim3 *block, size_t *bytes, void **stream) {
+  *grid = pushed.grid, *block = pushed.block, *bytes = pushed.bytes, *stream = pushed.stream;
+  return OK;
+}
+void *__cudaRegisterFatBinary(void *image) { return image; }
+void __cudaRegisterFatBinaryEnd(void) {}
+void __cudaRegisterFunction(void) {}
+void __cudaRegisterVar(void) {}
+void __cudaUnregisterFatBinary(void) {}
+
+// Fills the start of a cudaFuncAttributes, by which CUB chooses among its implementations.
+int cudaFuncGetAttributes(void *attributes, const void *function) {
+  int version = 10 * attribute(75) + attribute(76);
+  struct { size_t shared, constant, local; int threads, registers, ptx, binary, cache, dynamic_shared; } start = {
+      0, 0, 0, THREADS_PER_BLOCK, 32, version, version, 0, attribute(8)};
+  return memcpy(attributes, &start, sizeof start), OK;
+}
+
+int cuOccupancyMaxActiveBlocksPerMultiprocessor(int *blocks, void *function, int threads) {
+  return *blocks = threads < 64 ? 32 : 2048 / threads, OK;
+}
+int cuOccupancyMaxActiveBlocksPerMultiprocessorWithFlags(int *blocks, void *function, int threads) {
+  return cuOccupancyMaxActiveBlocksPerMultiprocessor(blocks, function, threads);
+}
+int cudaOccupancyMaxActiveBlocksPerMultiprocessorWithFlags(int *blocks, void *function, int threads) {
+  return cuOccupancyMaxActiveBlocksPerMultiprocessor(blocks, function, threads);
+}
+int cudaOccupancyMaxActiveBlocksPerMultiprocessor(int *blocks, void *function, int threads) {
+  return cuOccupancyMaxActiveBlocksPerMultiprocessor(blocks, function, threads);
+}
