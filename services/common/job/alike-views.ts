@@ -9,7 +9,6 @@ import type { ResolvedJob } from './resolved-job.ts';
 interface VariedJob extends Pick<ResolvedJob, 'task'> {
   readonly data: Pick<ResolvedJob['data'], 'augment' | 'views'>;
   readonly train: Pick<ResolvedJob['train'], 'seed'>;
-  readonly trainers: Pick<ResolvedJob['trainers'], 'gpus'>;
 }
 
 export interface AlikeViews {
@@ -40,8 +39,6 @@ export function differentViews(job: Omit<VariedJob, 'train'>): number {
   return Math.min(views, outcomesOf(job)?.count ?? views);
 }
 
-/** On a graphics card features depend on the block that a sample is computed in, so that there each view is one of its own. */
-function outcomesOf({ task, data, trainers }: Omit<VariedJob, 'train'>): FewOutcomes | null {
-  const outcomes = modalityOf(task).fewOutcomes?.(data.augment) ?? null;
-  return outcomes && trainers.gpus === 0 ? outcomes : null;
+function outcomesOf({ task, data }: Omit<VariedJob, 'train'>): FewOutcomes | null {
+  return modalityOf(task).fewOutcomes?.(data.augment) ?? null;
 }

@@ -1,7 +1,7 @@
 // What the features of a stage are computed with, and the ways to compute them.
 
 import type { ProgressBoard } from '../comms/progress-board.ts';
-import type { Companions } from './companions.ts';
+import type { BlockLayout } from './block-positions.ts';
 import type { FeatureChoice, FeatureCounts } from './feature-counts.ts';
 import type { FeatureStore } from './feature-store.ts';
 import type { LoadBlock } from './input-level.ts';
@@ -22,7 +22,7 @@ export interface Way {
   run(input: Uint8Array): StoredNumbers[];
 }
 
-export interface FeatureSourceOptions {
+export interface FeatureSourceOptions extends BlockLayout {
   /**
    * The level of the stage's boundary. Null where the prefix computes nothing: its rows are made from the samples each
    * time and never held.
@@ -36,11 +36,8 @@ export interface FeatureSourceOptions {
   readonly loadBlock: LoadBlock;
   /** Samples that this process has read anyway, by which it proves rows of others first. */
   readonly readBefore?: readonly SampleRef[];
-  /** Which samples are computed together; none where a sample's features depend on the sample alone. */
-  readonly companions?: Companions | null | undefined;
   readonly store: FeatureStore;
   readonly counts: FeatureCounts;
-  readonly blockSize: number;
   readonly board: ProgressBoard;
   /** Called between blocks; throws when the work at hand was superseded. */
   readonly checkpoint: () => Promise<void>;

@@ -4,12 +4,11 @@
 // padded with zeros whose rows are thrown away.
 
 import { setImmediate as turn } from 'node:timers/promises';
-import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { ProgressBoard } from '../comms/progress-board.ts';
 import { blockAhead } from './block-ahead.ts';
+import { packBlocks, runAtPositions } from './block-positions.ts';
 import { blocksToFill, type ToFill } from './blocks-to-fill.ts';
-import type { Companions } from './companions.ts';
 import { findRowsOfOthers } from './disk/rows-of-others.ts';
 import { addComputed } from './feature-counts.ts';
 import type { FeatureSourceOptions, Way } from './feature-options.ts';
@@ -17,7 +16,7 @@ import { followingMax, type InputBlock, inputLevelName } from './input-level.ts'
 import { type Entry, type Level, type Row, refKey, type SampleRef } from './level.ts';
 import { addTiming, costsOf, rowSeconds, type Timing } from './level-costs.ts';
 import { fitOf } from './store-fit.ts';
-import { floatBytesOf, type StoredNumbers } from './stored-numbers.ts';
+import { floatBytesOf } from './stored-numbers.ts';
 
 export interface FeatureRows {
   /** Boundary features, [rows, boundaryFloats]; absent rows are zero. */
@@ -81,11 +80,10 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
    * Computes one block along one way. Returns rows of the boundary, and puts rows of later boundaries into the store.
    */
   const runBlock = (way: Way, block: readonly SampleRef[], { input, present }: InputBlock): Entry[] => {
-    const [own, ...passed] = way.run(input).map((features) => entriesOf(block, present, features, blockSize));
-    for (const [i, entries] of passed.entries()) {
-      const passes = way.passes[i] as Level;
-      store.write(passes, notHeld(passes, entries, options));
-    }
+    const [own, ...passed] = runAtPositions(way.run, block, input, options).map((features) =>
+      entriesOf(block, present, features, blockSize),
+    );
+    for (const [i, entries] of passed.entries()) store.write(way.passes[i] as Level, entries);
     if (level) addComputed(counts, way.from?.name ?? inputLevelName, present.filter(Boolean).length);
     options.board.tick(block.length);
     return own as Entry[];
@@ -97,18 +95,21 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
     const blocksToRun = plannedBlocks(refs, options);
     const toDecode = blocksToRun.flatMap(({ way, wanted }) => (way.from ? [] : wanted));
     let decoded = 0;
-    for (const { way, wanted } of blocksToRun) {
+    for (const [index, { way, wanted }] of blocksToRun.entries()) {
       const started = performance.now();
       if (way.from) {
         const { block, input, lost } = await heldBlock(way.from, wanted, options);
         damaged.push(...lost);
-        // Companions have their bits only in their whole block, which comes again with the damaged sample.
-        if (options.companions ? lost.length === 0 : block.length > 0) keep(runBlock(way, block, input));
+        if (block.length > 0) keep(runBlock(way, block, input));
       } else {
         decoded += wanted.length;
         const following = decoded < toDecode.length ? toDecode.slice(decoded, decoded + followingMax) : upcoming;
         const input = await waitedFor(blocks.take(wanted, following), options.board);
-        blocks.start(following.slice(0, blockSize), following.slice(blockSize));
+        const next = blocksToRun[index + 1]?.wanted ?? packBlocks(upcoming, options)[0] ?? [];
+        blocks.start(
+          next,
+          following.filter((ref) => !next.includes(ref)),
+        );
         // Computing stops this thread, so what reads the next block has to hear of it before.
         await turn();
         keep(runBlock(way, wanted, input));
@@ -128,15 +129,13 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
   };
 
   const fill = async (refs: readonly SampleRef[], isForOthers: boolean, later: readonly SampleRef[]): Promise<void> => {
-    const { inputLevel, ways, board, companions } = options;
-    const beside = level && !companions ? later.slice(0, blockSize) : [];
+    const { inputLevel, ways, board, positionOf } = options;
+    const beside = level && !positionOf ? later.slice(0, blockSize) : [];
     const all = [...refs, ...beside];
     await findRowsOfOthers(all, options);
     const passes = ways.at(-1)?.passes ?? [];
     const demanded = [...(level ? [level] : []), ...passes, ...(inputLevel ? [inputLevel] : [])];
-    // The companions of a sample are stored with it, and would take the room of samples that come after it.
-    const stored = level && companions ? wholeBlocks(refs, companions, options).flatMap(({ wanted }) => wanted) : all;
-    const demands = demanded.map((wanted) => ({ level: wanted, refs: stored }));
+    const demands = demanded.map((wanted) => ({ level: wanted, refs: all }));
     store.allot(demands, isForOthers);
     const filled = level ?? inputLevel;
     if (!filled) return;
@@ -164,7 +163,7 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
       const absent = await absentOf(refs);
       const asked = new Set(absent.map(refKey));
       const keep = (entries: readonly Entry[]): void => {
-        if (level) store.write(level, notHeld(level, entries, options));
+        if (level) store.write(level, entries);
         for (const [ref, row] of entries) {
           if (!asked.has(refKey(ref)) || (level && store.tierOf(level, ref) === 'memory')) continue;
           counts.misses += level ? 1 : 0;
@@ -211,24 +210,15 @@ async function computeToStore(
   options: FeatureSourceOptions,
 ): Promise<void> {
   const keep = (entries: readonly Entry[]): void => {
-    const added = notHeld(level, entries, options);
-    options.store.write(level, added);
-    costsOf(options.counts.costs, level).filled += added.length;
+    options.store.write(level, entries);
+    costsOf(options.counts.costs, level).filled += entries.length;
   };
-  if (options.companions) return compute(refs, keep);
+  // Fixed positions fill blocks only if many samples are packed at once.
+  if (options.positionOf) return compute(refs, keep);
   for (const [{ from }, group] of byWay(refs, options)) {
     const blocks = blocksToFill({ level, refs: group, spare: from ? [] : spare }, options);
     for await (const { block, following } of blocks) await compute(block, keep, following);
   }
-}
-
-/** Leaves out entries that are held already: companions of a missing sample are computed again with it. */
-function notHeld(
-  level: Level,
-  entries: readonly Entry[],
-  { companions, store }: FeatureSourceOptions,
-): readonly Entry[] {
-  return companions ? entries.filter(([ref]) => store.tierOf(level, ref) === null) : entries;
 }
 
 /** Copies rows between memory, this machine's disk and the shared place, to wherever they are missing. */
@@ -274,30 +264,9 @@ interface PlannedBlock {
 
 /** The blocks to compute, with ways in their order and samples in theirs. */
 function plannedBlocks(refs: readonly SampleRef[], options: FeatureSourceOptions): PlannedBlock[] {
-  const { blockSize, companions } = options;
-  if (companions) return wholeBlocks(refs, companions, options);
   return [...byWay(refs, options)].flatMap(([way, group]) =>
-    Array.from({ length: Math.ceil(group.length / blockSize) }, (_, i) => ({
-      way,
-      wanted: group.slice(i * blockSize, (i + 1) * blockSize),
-    })),
+    packBlocks(group, options).map((wanted) => ({ way, wanted })),
   );
-}
-
-/**
- * The blocks to compute where samples have companions. Each takes the first way whose start is held for the whole
- * block.
- */
-function wholeBlocks(refs: readonly SampleRef[], companions: Companions, { ways, store }: WayChoice): PlannedBlock[] {
-  const planned = new Set<string>();
-  return refs.flatMap((ref) => {
-    if (planned.has(refKey(ref))) return [];
-    const wanted = companions.of(ref);
-    for (const one of wanted) planned.add(refKey(one));
-    const way = ways.find(({ from }) => from === null || wanted.every((one) => store.tierOf(from, one) !== null));
-    invariant(way !== undefined, 'the last way to features starts from the samples');
-    return [{ way, wanted }];
-  });
 }
 
 async function waitedFor<T>(samples: Promise<T>, board: ProgressBoard): Promise<T> {
@@ -341,10 +310,9 @@ async function heldBlock(
 function entriesOf(
   block: readonly SampleRef[],
   present: readonly boolean[],
-  features: StoredNumbers,
+  bytes: Uint8Array,
   blockSize: number,
 ): Entry[] {
-  const bytes = viewBytes(features);
   const rowBytes = bytes.length / blockSize;
   return block.map((ref, place) => [
     ref,

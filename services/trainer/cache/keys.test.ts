@@ -60,12 +60,10 @@ test('features are found again only where all that decides their bits is the sam
   const partition = { prefix: ['a'], boundary: ['a'] } as unknown as Parameters<typeof prefixKey>[1];
   const digests = (b: string) => (name: string) => (name === 'b/kernel' ? b : 'x');
   const key = prefixKey(facts, partition, digests('y'));
-  assert.equal(prefixKey({ ...facts, companions: undefined }, partition, digests('trained')), key);
   const others = [
     prefixKey({ ...facts, blockSize: 16 }, partition, digests('y')),
     prefixKey({ ...facts, rules: '2' }, partition, digests('y')),
     prefixKey({ ...facts, preprocessing: { width: 4 } }, partition, digests('y')),
-    prefixKey({ ...facts, companions: 'c' }, partition, digests('y')),
     prefixKey(facts, partition, () => 'trained'),
     prefixKey({ ...facts, engineClass: { ...facts.engineClass, threads: 2 } }, partition, digests('y')),
     prefixKey(facts, { ...partition, boundary: ['input', 'a'] }, digests('y')),
@@ -76,7 +74,7 @@ test('features are found again only where all that decides their bits is the sam
       },
     ),
   ];
-  assert.equal(new Set([key, ...others]).size, 12);
+  assert.equal(new Set([key, ...others]).size, 11);
   assert.notEqual(inputKey('r', { cpuFeatures: '' }), inputKey('s', { cpuFeatures: '' }));
   assert.notEqual(inputKey('r', { cpuFeatures: 'avx2' } as never), inputKey('r', { cpuFeatures: 'avx512' } as never));
 });

@@ -15,13 +15,11 @@ export interface PrefixFacts {
   readonly blockSize: number;
   /** Version of the rules by which samples are read. */
   readonly rules: string;
-  /** Key of the samples that are computed together; left out where that does not matter. */
-  readonly companions?: string | undefined;
 }
 
 /** The key of features at a boundary, hex sha256. `digestOf`: the digest of a weight's current value. */
 export function prefixKey(
-  { graph, preprocessing, engineClass, blockSize, rules, companions }: PrefixFacts,
+  { graph, preprocessing, engineClass, blockSize, rules }: PrefixFacts,
   { prefix, boundary }: Partition,
   digestOf: (weight: string) => string,
 ): string {
@@ -32,8 +30,7 @@ export function prefixKey(
       const values = weights.map(({ name, shape }) => [name, shape, digestOf(name)]);
       return { path, kind, config, inputs, outputShape, values };
     });
-  const engine = { engineClass, blockSize, ...(companions !== undefined && { companions }) };
-  return hexDigest({ numericsVersion, layers, boundary, preprocessing, ...engine, rules });
+  return hexDigest({ numericsVersion, layers, boundary, preprocessing, engineClass, blockSize, rules });
 }
 
 /** The key of samples as they are read, before a network takes them. `reader`: the key of the reader. */

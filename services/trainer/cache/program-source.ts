@@ -3,7 +3,7 @@
 
 import type { ProgressBoard } from '../comms/progress-board.ts';
 import type { StageProgram } from '../engine/engine.ts';
-import type { Companions } from './companions.ts';
+import type { BlockLayout } from './block-positions.ts';
 import { type FeatureCounts, noFeatureCounts } from './feature-counts.ts';
 import { type FeatureSource, featureSource } from './feature-source.ts';
 import { featureStore } from './feature-store.ts';
@@ -12,16 +12,14 @@ import type { Level } from './level.ts';
 import { memoryRows } from './memory-rows.ts';
 import type { StoreFit } from './store-fit.ts';
 
-export interface ProgramSourceOptions {
+export interface ProgramSourceOptions extends BlockLayout {
   readonly program: Pick<StageProgram, 'partition' | 'features'>;
   readonly memoryBytes: number;
-  readonly blockSize: number;
   readonly loadBlock: LoadBlock;
   readonly board: ProgressBoard;
   readonly checkpoint: () => Promise<void>;
   readonly counts?: FeatureCounts;
   readonly onFull?: (fit: StoreFit) => void;
-  readonly companions?: Companions;
 }
 
 export function programSource({ program, memoryBytes, counts, ...options }: ProgramSourceOptions): FeatureSource {

@@ -12,7 +12,7 @@ export const sampleKeyBytes = 16;
 /** Gives a sample's key: 32 hex digits, or null for a sample that the manifest only names. */
 export type SampleKeyOf = (ref: SampleRef) => string | null;
 
-interface Sampled {
+export interface Sampled {
   readonly manifest: Pick<DataManifest, 'sets'>;
   readonly data: Pick<ResolvedJob['data'], 'augment'>;
   readonly seed: number;
@@ -21,11 +21,11 @@ interface Sampled {
 /**
  * Makes the keys of a job's samples. Without augmentation a sample has the same key in every set and for every seed.
  */
-export function sampleKeys({ manifest, data: { augment }, seed }: Sampled): SampleKeyOf {
+export function sampleKeys({ manifest, data: { augment }, seed }: Sampled, identify = identityOf): SampleKeyOf {
   const known = new Map<string, string>();
   return (ref) => {
     const columns = columnsOf(manifest, ref.set);
-    const content = identityOf(columns, ref.index);
+    const content = identify(columns, ref.index);
     if (content === undefined) return null;
     const isVaried = ref.set === 'train' && augment.length > 0;
     const stretch = ref.window?.stretch ?? stretchOf(columns, ref.index);

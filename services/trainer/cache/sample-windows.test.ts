@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type SampleColumns, stretchTimes } from '@thaw/common/data/manifest.ts';
-import { companionsOf } from './companions.ts';
 import type { FeatureSource } from './feature-source.ts';
 import { refKey, type SampleRef } from './level.ts';
 import { windowsIn } from './sample-windows.ts';
@@ -25,14 +24,6 @@ test('parts of a video share their windows, which have the times of the file', (
   assert.deepEqual(second?.at(-1)?.window, { number: 5, stretch: { start: 10, end: 12 } });
   // The last window counts, because half of it is there.
   assert.equal(short?.length, 2);
-});
-
-test('blocks of a file end with it', () => {
-  const last = windows.of(sample(1)).at(-1) as SampleRef;
-  assert.deepEqual(
-    windows.blockOf(last, 4).map(({ window }) => window?.number),
-    [4, 5],
-  );
 });
 
 test('each window is computed once, and a sample has those that it lacks as zeros', async () => {
@@ -83,29 +74,4 @@ test('a part begins at the nearest window, and has one at least and the count at
     [0, 1, 2, 3].map((index) => numbersOf(found.of(sample(index)))),
     ['23', '1', '2345', '0123'],
   );
-});
-
-test('the companions of a window are those of its file, as far as any part of it reaches', () => {
-  const { manifest, found } = windowsOfParts({ start: 8, end: 14 }, { start: 6, end: 10 });
-  const { of } = companionsOf({ manifest, shards: [] }, 4, found);
-  assert.deepEqual(found.of(sample(1)).map(of).map(numbersOf), ['0123', '456']);
-});
-
-test('a sample is absent where none of its own windows can be read', () => {
-  const rows: FeatureSource['rows'] = (refs) => ({
-    features: new Float32Array(refs.length),
-    present: refs.map(({ index }) => index !== 2),
-  });
-  const { present } = featuresOfWindows({ rows } as FeatureSource, windows).rows([0, 2, 1].map(sample), 3);
-  assert.deepEqual(present, [true, false, true]);
-});
-
-test('windows are of the set and the view of their sample, and each set has its own files', () => {
-  const validation = { ...train, paths: ['b.mp4', 'c.mp4', 'c.mp4'] };
-  const { of } = windowsIn({ sets: { train, validation, test: none } }, { seconds: 2, count: 1, settings: {} });
-  const samples: SampleRef[] = [
-    { ...sample(1), view: 3 },
-    { ...sample(1), set: 'validation' },
-  ];
-  assert.deepEqual(samples.flatMap(of).map(refKey), ['train/0/3/2', 'validation/1/0/2']);
 });

@@ -10,36 +10,20 @@ export interface SampleWindows {
   readonly count: number;
   /** Names the windows of a sample, in their order. */
   of(sample: SampleRef): readonly SampleRef[];
-  /** The windows of a file that are computed together with this one, itself included, where blocks have `size` rows. */
-  blockOf(window: SampleRef, size: number): readonly SampleRef[];
-}
-
-/** The windows of one file: the row that names them all, and how many there are. */
-interface WindowedFile {
-  readonly row: number;
-  windows: number;
 }
 
 export function windowsIn(manifest: Pick<DataManifest, 'sets'>, { seconds, count }: Windowing): SampleWindows {
-  const known = new Map<SetName, ReadonlyMap<string, WindowedFile>>();
+  const known = new Map<SetName, ReadonlyMap<string, number>>();
   const spanOf = (set: SetName, index: number) => {
     const { start, end = start + count * seconds } = stretchOf(columnsOf(manifest, set), index) ?? { start: 0 };
     return { first: Math.round(start / seconds), length: lengthOf((end - start) / seconds, count) };
   };
-  const filesOf = (set: SetName): ReadonlyMap<string, WindowedFile> => {
-    const files = new Map<string, WindowedFile>();
-    for (const [row, path] of [...columnsOf(manifest, set).paths].entries()) {
-      const { first, length } = spanOf(set, row);
-      const file = files.get(path) ?? { row, windows: 0 };
-      file.windows = Math.max(file.windows, first + length);
-      files.set(path, file);
-    }
-    return files;
-  };
-  const fileOf = ({ set, index }: SampleRef): WindowedFile => {
-    const files = known.get(set) ?? filesOf(set);
-    known.set(set, files);
-    return files.get(columnsOf(manifest, set).paths.at(index) as string) as WindowedFile;
+  /** The first row of the sample's file, which names all of the file's windows. */
+  const firstRowOf = ({ set, index }: SampleRef): number => {
+    const { paths } = columnsOf(manifest, set);
+    const rows = known.get(set) ?? new Map([...paths].map((path, row) => [path, row] as const).reverse());
+    known.set(set, rows);
+    return rows.get(paths.at(index) as string) as number;
   };
   const windowsFrom = ({ set, view }: SampleRef, row: number, { first, length }: ReturnType<typeof spanOf>) =>
     Array.from({ length }, (_, i): SampleRef => {
@@ -49,13 +33,7 @@ export function windowsIn(manifest: Pick<DataManifest, 'sets'>, { seconds, count
     });
   return {
     count,
-    of: (sample) => windowsFrom(sample, fileOf(sample).row, spanOf(sample.set, sample.index)),
-    blockOf(window, size) {
-      const { row, windows } = fileOf(window);
-      const number = window.window?.number ?? 0;
-      const first = number - (number % size);
-      return windowsFrom(window, row, { first, length: Math.min(size, windows - first) });
-    },
+    of: (sample) => windowsFrom(sample, firstRowOf(sample), spanOf(sample.set, sample.index)),
   };
 }
 

@@ -2,9 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { featureSource } from './feature-source.ts';
 import type { StoreFit } from './store-fit.ts';
-import { aMachine, early, inFours, late, refs } from './testing/two-boundaries.ts';
+import { aMachine, early, late, positionOf, refs } from './testing/two-boundaries.ts';
 
 test('a row is computed from the deepest boundary that is held, and a pass keeps what it comes by', async (context) => {
   const { atEarly, atLate, loaded, counts } = (await aMachine(context)).aTrainer({ bad: 1 });
@@ -43,14 +42,14 @@ test('a sample whose earlier boundary is damaged is decoded again, and its neigh
   assert.deepEqual(Object.fromEntries(counts.computed), { pixels: 4, early: 2 });
 });
 
-test('companions keep their places in a block where the earlier boundary of one is damaged', async (context) => {
+test('samples keep their positions in a block where the earlier boundary of one is damaged', async (context) => {
   const { aTrainer, damage } = await aMachine(context);
-  const { atEarly, atLate, loaded } = aTrainer({ memoryBytes: 0, companions: inFours, drift: (place) => place / 16 });
+  const { atEarly, atLate, loaded } = aTrainer({ memoryBytes: 0, positionOf, drift: (place) => place / 16 });
   const all = [0, 1, 2, 3, 4, 5, 6, 7];
   await atEarly.fill(...all);
   await damage(early, 4);
   assert.deepEqual(await atLate.epoch(...all), [20.5, 22.625, 24.75, 26.875, 28.5, 30.625, 32.75, 34.875]);
-  assert.deepEqual(loaded, ['0,1,2,3', '4,5,6,7', '4,5,6,7']);
+  assert.deepEqual(loaded, ['0,1,2,3', '4,5,6,7', '4']);
 });
 
 test('a stage that begins at the samples decodes them once, block by block, and shows how far it is', async (context) => {
@@ -117,8 +116,8 @@ for (const [where, circumstances, expected] of [
   ['memory and disk', { memoryBytes: 8 }, { memoryHits: 2, diskHits: 3, misses: 0 }],
   ['memory alone', { memoryBytes: 8, diskBytes: 0 }, { memoryHits: 2, diskHits: 0, misses: 3 }],
   [
-    'no room, and companions',
-    { memoryBytes: 0, diskBytes: 0, companions: inFours },
+    'no room, and fixed positions',
+    { memoryBytes: 0, diskBytes: 0, positionOf },
     { memoryHits: 0, diskHits: 0, misses: 5 },
   ],
 ] as const) {
@@ -135,13 +134,6 @@ test('a row that a step computes is kept where there is room, and is no miss the
   store.allot([{ level: early, refs: refs(0, 1) }]);
   for (let step = 0; step < 2; step++) await atEarly.source.prepare(refs(0, 1));
   assert.deepEqual([loaded, counts.memoryHits, counts.misses], [['0,1'], 2, 0]);
-});
-
-test('companions that are held already do not count as filled again', async (context) => {
-  const { atEarly, counts } = (await aMachine(context)).aTrainer();
-  await atEarly.fill(0, 1);
-  await featureSource({ ...atEarly.options, companions: inFours }).fill(refs(2));
-  assert.equal(counts.costs.get(early.key)?.filled, 4);
 });
 
 test('reading and computing are timed apart, and a row from a boundary costs the way to that too', async (context) => {

@@ -2,8 +2,7 @@
 // the same bits, and take longer to compute than to read. One block is proved for each level, folder and process; its
 // times also give the gain that is reported. Rows of the same program and machine need none (pack-writer.ts).
 
-import { viewBytes } from '@thaw/common/data/view-bytes.ts';
-import type { Companions } from '../companions.ts';
+import { type BlockLayout, packBlocks, runAtPositions } from '../block-positions.ts';
 import type { FeatureChoice, FeatureCounts } from '../feature-counts.ts';
 import type { DiskRows, FeatureStore } from '../feature-store.ts';
 import { inputLevelName, type LoadBlock } from '../input-level.ts';
@@ -11,13 +10,11 @@ import { type Level, refKey, type SampleRef } from '../level.ts';
 import { addTiming, costsOf } from '../level-costs.ts';
 import type { StoredNumbers } from '../stored-numbers.ts';
 
-export interface ProofOptions {
+export interface ProofOptions extends BlockLayout {
   readonly store: FeatureStore;
   /** The folder whose rows are proved. */
   readonly folder: DiskRows;
   readonly counts: FeatureCounts;
-  readonly blockSize: number;
-  readonly companions?: Companions | null | undefined;
   /** Samples that this process has read anyway, and need not fetch for the proof. */
   readonly readBefore?: readonly SampleRef[];
   readonly loadBlock: LoadBlock;
@@ -55,7 +52,7 @@ export async function proveLevel(level: Level, refs: readonly SampleRef[], optio
   if (block.length === 0) return;
   const started = performance.now();
   const { input, present } = await options.loadBlock(block);
-  const [own, ...passed] = options.fromInput(input).map(viewBytes);
+  const [own, ...passed] = runAtPositions(options.fromInput, block, input, options);
   const seconds = (performance.now() - started) / 1000;
   addTiming(costsOf(counts.costs, boundary).fromInput, seconds, block.length);
   counts.proved += present.filter(Boolean).length;
@@ -73,28 +70,24 @@ export async function proveLevel(level: Level, refs: readonly SampleRef[], optio
 function blockToProve(
   refs: readonly SampleRef[],
   isUnproven: (ref: SampleRef) => boolean,
-  { companions, blockSize, readBefore = [] }: Pick<ProofOptions, 'companions' | 'blockSize' | 'readBefore'>,
+  { readBefore = [], ...layout }: Pick<ProofOptions, keyof BlockLayout | 'readBefore'>,
 ): readonly SampleRef[] {
-  if (!companions) {
-    const wanted = refs.filter(isUnproven).slice(0, blockSize + readBefore.length);
-    const known = wanted.length > 0 ? readBefore.filter(isUnproven) : [];
-    const each = new Map([...known, ...wanted].map((ref) => [refKey(ref), ref]));
-    return [...each.values()].slice(0, blockSize);
-  }
-  const first = refs.find((ref) => isUnproven(ref) && companions.of(ref).every(isUnproven));
-  return first ? companions.of(first) : [];
+  const wanted = refs.filter(isUnproven).slice(0, layout.blockSize + readBefore.length);
+  const known = wanted.length > 0 ? readBefore.filter(isUnproven) : [];
+  const each = new Map([...known, ...wanted].map((ref) => [refKey(ref), ref]));
+  return packBlocks([...each.values()], layout)[0] ?? [];
 }
 
 type InputProofOptions = Pick<
   ProofOptions,
-  'store' | 'folder' | 'counts' | 'blockSize' | 'loadBlock' | 'readBefore' | 'say'
+  'store' | 'folder' | 'counts' | keyof BlockLayout | 'loadBlock' | 'readBefore' | 'say'
 >;
 
 /** Proves stored samples as proveLevel() proves features: by reading a block of them again. */
 export async function proveInput(level: Level, refs: readonly SampleRef[], options: InputProofOptions): Promise<void> {
   const { store, folder } = options;
   const isUnproven = (ref: SampleRef): boolean => store.tierOf(level, ref) === null && folder.hasUnproven(level, ref);
-  const block = blockToProve(refs, isUnproven, { ...options, companions: null });
+  const block = blockToProve(refs, isUnproven, options);
   if (block.length === 0) return;
   const started = performance.now();
   const { input: rows, present } = await options.loadBlock(block);
@@ -108,7 +101,7 @@ export async function proveInput(level: Level, refs: readonly SampleRef[], optio
 async function compare(
   level: Level,
   { block, present, rows, seconds }: Computed,
-  { folder, counts, blockSize, fromLevel, say }: InputProofOptions & Pick<ProofOptions, 'fromLevel'>,
+  { folder, counts, blockSize, positionOf, fromLevel, say }: InputProofOptions & Pick<ProofOptions, 'fromLevel'>,
 ): Promise<void> {
   const started = performance.now();
   const stored = new Uint8Array(blockSize * level.rowBytes);
@@ -118,7 +111,9 @@ async function compare(
     return row !== undefined && present[place] === true;
   });
   const readSeconds = (performance.now() - started) / 1000;
-  const found = fromLevel(stored);
+  const [found] = runAtPositions((input) => [fromLevel(input)], block, stored, { blockSize, positionOf }) as [
+    Uint8Array,
+  ];
   const rowBytes = rows.length / blockSize;
   const same = wasRead.every((read, place) => {
     const range = [place * rowBytes, (place + 1) * rowBytes] as const;

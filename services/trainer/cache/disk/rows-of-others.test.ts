@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { blocksToFill } from '../blocks-to-fill.ts';
 import type { FeatureSourceOptions } from '../feature-options.ts';
-import { aMachine, early, inFours, refs } from '../testing/two-boundaries.ts';
+import { aMachine, early, positionOf, refs } from '../testing/two-boundaries.ts';
 import { choiceText } from './proof.ts';
 
 const read = { reads: true, otherBits: false, readSeconds: 0, computeSeconds: 2 };
@@ -59,14 +59,13 @@ test('a damaged row, and a sample that is bad here, say nothing against the othe
   assert.deepEqual([counts.choices, counts.proved], [[{ level: 'early', ...read }], 3]);
 });
 
-test('companions are proved by a block that is there whole', async (context) => {
+test('rows of others are checked at their fixed positions', async (context) => {
   const { aTrainer } = await aMachine(context);
-  await aTrainer().atEarly.fill(1, 2, 3, 4, 5, 6, 7, 9);
-  const { atEarly, loaded, counts } = aTrainer({ companions: inFours });
-  await atEarly.fill(9);
-  assert.deepEqual(counts.choices, []);
-  await atEarly.fill(1, 6);
-  assert.deepEqual([loaded, counts.choices], [['8,9,10,11', '4,5,6,7'], [{ level: 'early', ...read }]]);
+  const onGpu = { positionOf, drift: (position: number) => position / 16 };
+  await aTrainer(onGpu).atEarly.fill(1, 2, 3, 6);
+  const { atLate, loaded } = aTrainer(onGpu);
+  assert.deepEqual(await atLate.epoch(6, 2, 1), [32.75, 24.75, 22.625]);
+  assert.deepEqual(loaded, ['6,1']);
 });
 
 test('the same program needs no proof of its rows, nor of those that it has passed', async (context) => {

@@ -5,7 +5,6 @@ import { readFile, writeFile } from 'node:fs/promises';
 import type { TestContext } from 'node:test';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { newBoardBuffer, progressBoard } from '../../comms/progress-board.ts';
-import type { Companions } from '../companions.ts';
 import { diskRows } from '../disk/disk-rows.ts';
 import { levelDirectory, packsOf } from '../disk/pack-folder.ts';
 import { rowClaims } from '../disk/row-claims.ts';
@@ -28,14 +27,10 @@ export const refs = (...indices: number[]): SampleRef[] => indices.map((index) =
 
 export const indicesIn = (some: readonly SampleRef[]): string => some.map(({ index }) => index).join();
 
-/** Samples 0 to 3 are computed together, 4 to 7, and so on. */
-export const inFours: Companions = {
-  key: 'in fours',
-  of: ({ index }) => refs(...[0, 1, 2, 3].map((place) => index - (index % blockSize) + place)),
-};
+export const positionOf = ({ index }: SampleRef): number => index % blockSize;
 
 interface Circumstances
-  extends Partial<Pick<FeatureSourceOptions, 'companions' | 'onFull' | 'onChoice' | 'readBefore' | 'checkpoint'>> {
+  extends Partial<Pick<FeatureSourceOptions, 'positionOf' | 'onFull' | 'onChoice' | 'readBefore' | 'checkpoint'>> {
   readonly memoryBytes?: number;
   readonly diskBytes?: number;
   readonly writer?: string;

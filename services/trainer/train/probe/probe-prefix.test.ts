@@ -13,9 +13,9 @@ function behind(...layers: readonly string[]): Partition {
   return { prefix: ['input', ...layers], suffix: [], boundary: layers.slice(-1), boundaryFloats: 1 };
 }
 
-function proved(featureOf: (block: Uint8Array, row: number) => number, hasFixedBlocks: boolean): number[] {
+function proved(featureOf: (block: Uint8Array, row: number) => number, hasFixedPositions: boolean): number[] {
   const model = { graph: { layers: [] } } as unknown as EngineModel;
-  const featuresOf = prefixFeatures({ model, partitions: [], input, hasFixedBlocks, tick: () => undefined });
+  const featuresOf = prefixFeatures({ model, partitions: [], input, hasFixedPositions, tick: () => undefined });
   const features = (block: Uint8Array) => Float32Array.from(block, (_, row) => featureOf(block, row));
   return [...featuresOf({ partition: behind('a'), features })];
 }
@@ -23,21 +23,28 @@ function proved(featureOf: (block: Uint8Array, row: number) => number, hasFixedB
 const dependencies: Readonly<Record<string, (block: Uint8Array, row: number) => number>> = {
   'its place in the block': (_, row) => row,
   'its neighbours': (block) => block.reduce((sum, byte) => sum + byte),
-  'its place in the block and its neighbours': (block) => Number(block[1] === 0),
+  'its place in the block and its neighbours': (block) => Number(block[1] === 0 && block[0] !== 1),
 };
 
 for (const [what, featureOf] of Object.entries(dependencies)) {
-  test(`features of a sample may depend on ${what} only where blocks are fixed`, () => {
+  test(`features of a sample must not depend on ${what}`, () => {
     const message = new RegExp(`\\(a sample's features depend on ${what}\\)`);
     assert.throws(() => proved(featureOf, false), { code: 'EngineUnavailable', message });
-    assert.deepEqual(
-      proved(featureOf, true),
-      Array.from(input, (_, row) => featureOf(input, row)),
-    );
   });
 }
 
-test('a fixed block has to come out the same again', () => {
+test('with fixed positions, features may depend on the position but on no other sample', () => {
+  assert.deepEqual(
+    proved((_, row) => row, true),
+    [...input.keys()],
+  );
+  for (const distance of [1, blockSize / 2]) {
+    const mixed = (block: Uint8Array, row: number) => block[row ^ distance] as number;
+    assert.throws(() => proved(mixed, true), { code: 'EngineUnavailable', message: /neighbours/ });
+  }
+});
+
+test('a block has to come out the same again', () => {
   let rows = 0;
   assert.throws(() => proved(() => rows++, true), { message: /\(a prefix block differs between two runs\)/ });
 });
@@ -50,14 +57,14 @@ test('one pass serves the boundaries on the way to the deepest, and none of anot
   };
   const model = { graph: { layers: [] }, canPass: () => true, prefixProgram } as unknown as EngineModel;
   const partitions = [behind('a'), behind('x'), behind('a', 'b', 'c'), behind('a', 'b')];
-  prefixFeatures({ model, partitions, input, hasFixedBlocks: false, tick: () => undefined });
+  prefixFeatures({ model, partitions, input, hasFixedPositions: false, tick: () => undefined });
   assert.deepEqual(passes, ['c,b,a']);
 });
 
 test('a boundary is proved once, with a sign of life after each block', ({ mock }) => {
   const [tick, features] = [mock.fn(), mock.fn((block: Uint8Array) => Float32Array.from(block))];
   const model = { graph: { layers: [] } } as unknown as EngineModel;
-  const featuresOf = prefixFeatures({ model, partitions: [], input, hasFixedBlocks: false, tick });
+  const featuresOf = prefixFeatures({ model, partitions: [], input, hasFixedPositions: false, tick });
   assert.equal(featuresOf({ partition: behind('a'), features }), featuresOf({ partition: behind('a'), features }));
   assert.deepEqual([features.mock.callCount(), tick.mock.callCount()], [2, 2]);
 });

@@ -17,8 +17,8 @@ export interface PrefixFeaturesOptions {
   /** Where each stage of the schedule cuts the network. */
   readonly partitions: readonly Partition[];
   readonly input: Uint8Array;
-  /** Whether blocks always hold the same samples, so that a sample's features may depend on them. */
-  readonly hasFixedBlocks: boolean;
+  /** Whether each sample has a fixed position in a block, so that its features may depend on that position. */
+  readonly hasFixedPositions: boolean;
   readonly tick: () => void;
 }
 
@@ -26,10 +26,10 @@ type PrefixOf = Pick<StageProgram, 'partition' | 'features'>;
 
 /** Features of the block at a program's boundary. Each boundary is computed when it is first asked for, or before. */
 export function prefixFeatures(options: PrefixFeaturesOptions) {
-  const { model, partitions, input, hasFixedBlocks, tick } = options;
+  const { model, partitions, input, hasFixedPositions, tick } = options;
   const blockSize = blockSizeOf(model.graph);
   const stable = (prefix: Prefix) =>
-    stableFeatures(prefix, { input, blockSize }, hasFixedBlocks ? sameAgain : rearranged);
+    stableFeatures(prefix, { input, blockSize }, hasFixedPositions ? otherNeighbours : rearranged);
   const known = new Map<string, Float32Array>();
   const keyOf = ({ boundary }: Partition): string => boundary.join();
   const ticked = (prefix: Prefix): Prefix => {
@@ -80,6 +80,8 @@ interface Arrangement {
   readonly dependsOn: string;
   /** How much of the block is filled, from 0 to 1. */
   readonly part: number;
+  /** Only every n-th of those rows is used; 1 by default. */
+  readonly stride?: number;
   readonly placeInBlock: (row: number, blockSize: number) => number;
 }
 
@@ -95,13 +97,19 @@ const rearranged: Arrangement = {
   placeInBlock: (row, blockSize) => blockSize - 2 - 2 * row,
 };
 
+/** Every other sample of the first half keeps its position, so both near and distant neighbours change. */
+const otherNeighbours: Arrangement = {
+  dependsOn: 'its neighbours',
+  part: 1 / 2,
+  stride: 2,
+  placeInBlock: (row) => row,
+};
+
 /** Each change by itself, to tell which one matters. */
 const changes: readonly Arrangement[] = [
   { dependsOn: 'its place in the block', part: 1, placeInBlock: (row, blockSize) => blockSize - 1 - row },
-  { dependsOn: 'its neighbours', part: 1 / 2, placeInBlock: (row) => row },
+  otherNeighbours,
 ];
-
-const sameAgain: Arrangement = { dependsOn: 'what ran before', part: 1, placeInBlock: (row) => row };
 
 /**
  * Computes a block's features, and throws EngineUnavailable where they depend on its arrangement. A pass costs most of
@@ -122,12 +130,12 @@ function stableFeatures(prefix: Prefix, block: Block, other: Arrangement): reado
 function isStable(
   prefix: Prefix,
   { input, blockSize, features }: Block & { readonly features: readonly Float32Array[] },
-  { part, placeInBlock }: Arrangement,
+  { part, stride = 1, placeInBlock }: Arrangement,
 ): boolean {
-  const rows = part * blockSize;
+  const rows = Array.from({ length: Math.ceil((part * blockSize) / stride) }, (_, i) => i * stride);
   const rowBytes = input.length / blockSize;
   const arranged = new Uint8Array(input.length);
-  for (let row = 0; row < rows; row++) {
+  for (const row of rows) {
     arranged.set(input.subarray(row * rowBytes, (row + 1) * rowBytes), placeInBlock(row, blockSize) * rowBytes);
   }
   const found = prefix(arranged);
@@ -135,8 +143,6 @@ function isStable(
     const others = found[i] as Float32Array;
     const floats = ofBoundary.length / blockSize;
     const rowOf = (all: Float32Array, row: number) => all.subarray(row * floats, (row + 1) * floats);
-    return Array.from({ length: rows }, (_, row) => row).every((row) =>
-      sameBytes(rowOf(ofBoundary, row), rowOf(others, placeInBlock(row, blockSize))),
-    );
+    return rows.every((row) => sameBytes(rowOf(ofBoundary, row), rowOf(others, placeInBlock(row, blockSize))));
   });
 }

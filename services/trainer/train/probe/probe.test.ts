@@ -409,7 +409,7 @@ test('a proof is looked up by its samples, their labels, the network and the way
   });
   const keys = [
     await keyOf({}),
-    await keyOf({}, { hasFixedBlocks: true }),
+    await keyOf({}, { hasFixedPositions: true }),
     await keyOf({}, { loadBlock: async () => ({ input: Uint8Array.of(1), present: [] }) }),
     await keyOf(withTrain({ ids: Array(samples).fill('other') })),
     await keyOf(withTrain({ labels: Array(samples).fill(0) })),

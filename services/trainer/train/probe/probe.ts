@@ -33,8 +33,8 @@ export interface ProbeOptions {
   readonly model: EngineModel;
   readonly context: JobContext;
   readonly loadBlock: (refs: readonly SampleRef[]) => Promise<InputBlock>;
-  /** Whether a sample's features may depend on the block that they are computed in, as in some engines. */
-  readonly hasFixedBlocks?: boolean;
+  /** Whether a sample's features may depend on its position in a block, as on a GPU. */
+  readonly hasFixedPositions?: boolean;
   /** What this machine has proved before with the same reader of samples; absent where all is proved anew. */
   readonly kept?: Pick<KeptFindings, 'keyOf' | 'find' | 'keep'> | null;
   /** Called after each block, which may take a minute on a slow machine. */
@@ -103,10 +103,10 @@ interface Unproved {
 
 /** Makes a function that proves a stage's program, and returns its digest. */
 function prover(
-  { model, context, hasFixedBlocks = false, tick }: ProbeOptions,
+  { model, context, hasFixedPositions = false, tick }: ProbeOptions,
   { refs, input, partitions }: Unproved,
 ): (shape: StageShape) => string {
-  const featuresOf = prefixFeatures({ model, partitions, input, hasFixedBlocks, tick });
+  const featuresOf = prefixFeatures({ model, partitions, input, hasFixedPositions, tick });
   return ({ trainable, microBatch, statistics }) => {
     const hash = createHash('sha256').update(input);
     if (statistics.adapted.length > 0) hash.update(measuredBlock(model, statistics.adapted, input));
@@ -134,14 +134,14 @@ function prover(
  */
 async function proofKeys(
   kept: Pick<KeptFindings, 'keyOf'>,
-  { context, hasFixedBlocks = false }: ProbeOptions,
+  { context, hasFixedPositions = false }: ProbeOptions,
   { refs, readInput }: { readonly refs: readonly SampleRef[]; readonly readInput: () => Promise<Uint8Array> },
 ): Promise<(name: string) => string> {
   const { job, graph, source, manifest, askedMax } = context;
   const contents = refs.map(sampleKeys({ manifest, data: job.data, seed: job.train.seed }));
   const weightOf = weightDigests(source);
   const facts = {
-    ...{ hasFixedBlocks, graph, task: job.task, seed: job.train.seed, loss: job.train.loss },
+    ...{ hasFixedPositions, graph, task: job.task, seed: job.train.seed, loss: job.train.loss },
     // The longest reply of the whole data decides over how many places a loss is summed, and so its last bit.
     ...(askedMax && { askedMax }),
     // The program makes the network's input of the samples as they were read.

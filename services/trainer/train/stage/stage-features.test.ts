@@ -17,7 +17,12 @@ import { type FeatureOptions, stageFeatures } from './stage-features.ts';
 
 const weights = drawnWeights(smallGraph());
 /** What stages train, by the layer that their features come from. */
-const behind = { block1_relu: ['head/**', 'last(2)'], block2_add: ['head/**', 'last(1)'], pool: ['head/**'] };
+const behind = {
+  input: ['**'],
+  block1_relu: ['head/**', 'last(2)'],
+  block2_add: ['head/**', 'last(1)'],
+  pool: ['head/**'],
+};
 type Boundary = keyof typeof behind;
 const sample: SampleRef = { set: 'train', index: 1, view: 0 };
 
@@ -53,8 +58,15 @@ async function through(boundaries: readonly Boundary[], given: Given = {}) {
   };
   const factory = stageFeatures({
     context: {
-      job: { task: 'imageClassification', model: { preprocessing: {} }, train: { seed: 1 }, trainers: {}, ...job },
-      manifest: { sets: { train: { paths: ['a', 'b', 'c'] } } },
+      job: {
+        task: 'imageClassification',
+        model: { preprocessing: {} },
+        data: { augment: [] },
+        train: { seed: 1 },
+        trainers: {},
+        ...job,
+      },
+      manifest: { sets: { train: { ids: ['a', 'b', 'c'], paths: ['a', 'b', 'c'] } } },
       ...{ graph, shards },
     },
     model: {
@@ -143,10 +155,10 @@ test('features that are stored in 16 bits are rounded, and the finer ones before
   );
 });
 
-test('on a graphics card a sample is computed with its whole block', async () => {
-  const loadedOn = async (device: string) =>
-    new Set((await through(['pool'], { device })).loaded.map(({ index }) => index));
-  assert.deepEqual([await loadedOn('CPU'), await loadedOn('GPU')], [new Set([1]), new Set([0, 1, 2])]);
+test('on a GPU only the requested sample is read, with or without frozen layers', async () => {
+  for (const boundary of ['pool', 'input'] as const) {
+    assert.deepEqual(new Set((await through([boundary], { device: 'GPU' })).loaded), new Set([sample]));
+  }
 });
 
 test('a video is computed window by window, under a key that does not depend on their number', async () => {
@@ -165,7 +177,7 @@ const keyed: readonly (readonly [what: string, one: Given, other: Given, changed
   ['another engine', {}, { device: 'CPU' }, ['head/pool']],
   ['another reader', {}, { readerKey: 'other' }, ['pixels']],
   ['other shards on a processor', {}, { shards: twoShards }, []],
-  ['other shards on a graphics card', { device: 'GPU' }, { device: 'GPU', shards: twoShards }, ['head/pool']],
+  ['other shards on a GPU', { device: 'GPU' }, { device: 'GPU', shards: twoShards }, []],
 ];
 
 for (const [what, one, other, changed] of keyed) {

@@ -20,7 +20,7 @@ import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import { precisionOf, rowBytesOf } from '@thaw/common/model/stored-features.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import { companionsOf, hasFixedBlocks } from '../../cache/companions.ts';
+import { hasFixedPositions, samplePositions } from '../../cache/block-positions.ts';
 import { choiceText } from '../../cache/disk/proof.ts';
 import type { FeatureCounts } from '../../cache/feature-counts.ts';
 import type { FeatureSourceOptions, Way } from '../../cache/feature-options.ts';
@@ -97,7 +97,9 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
     name: inputLevelName,
     rowBytes: reader.rowBytes,
   };
-  const companions = hasFixedBlocks(engineClass) ? companionsOf(context, blockSize, windows) : null;
+  const positionOf = hasFixedPositions(engineClass)
+    ? samplePositions({ manifest: context.manifest, data: job.data, seed: job.train.seed }, blockSize)
+    : undefined;
   const loadBlock = cachedInput({ ...options, level: input, blockSize });
   const readBefore = probeSamples(context);
 
@@ -108,8 +110,7 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
     const names = network.layers.filter(({ path }) => inPrefix.has(path)).flatMap(({ weights }) => weights);
     const digest = weightDigests(model.readWeights(names.map(({ name }) => name)));
     return partitions.map((partition) => {
-      const engine = { engineClass, blockSize, companions: companions?.key };
-      const facts = { graph: network, preprocessing, rules, ...engine };
+      const facts = { graph: network, preprocessing, rules, engineClass, blockSize };
       const key = prefixKey(facts, partition, digest);
       const level = { key, name: partition.boundary.join(' + '), rowBytes: rowBytesOf(network, partition) };
       return { partition, level: precisionOf(network, partition) === 'float16' ? { ...level, isHalf: true } : level };
@@ -131,14 +132,16 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
       const [old] = oldTask && context.oldGraph ? levelsAt(context.oldGraph, [oldTask.partition]) : [];
       store.retain([...levels, ...(old ? [old] : [])].map(({ level }) => level).concat(input));
       const opened = waysTo(program, { model, levels, toCome: [...boundariesToCome(cuts, index), ...ofOthers] });
+      const level = levels.find(({ partition }) => sameBoundary(partition, program.partition))?.level ?? null;
       const source = featureSource({
         ...options,
         ...callbacks,
         readBefore,
         blockSize,
-        companions,
+        // Without frozen layers nothing is computed, so positions do not matter.
+        positionOf: level ? positionOf : undefined,
         loadBlock,
-        level: levels.find(({ partition }) => sameBoundary(partition, program.partition))?.level ?? null,
+        level,
         boundaryFloats: program.partition.boundaryFloats,
         ways: opened.ways,
         inputLevel: inputServesAgain(cuts, index) ? input : null,
@@ -150,7 +153,7 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
           ...options,
           ...callbacks,
           blockSize,
-          companions,
+          positionOf: old && positionOf,
           loadBlock,
           level: old?.level ?? null,
           boundaryFloats: one.partition.boundaryFloats,

@@ -6,8 +6,8 @@ import { rowsNewIn, trainRefs } from './train-refs.ts';
 const ids = Array.from({ length: 40 }, (_, i) => `${i}.png`);
 const rows = Uint32Array.from(ids.keys());
 
-function aJob(augment: readonly object[], gpus = 0) {
-  const job = { task: 'imageClassification', data: { augment, views: 8 }, train: { seed: 3 }, trainers: { gpus } };
+function aJob(augment: readonly object[]) {
+  const job = { task: 'imageClassification', data: { augment, views: 8 }, train: { seed: 3 } };
   return { job, manifest: { sets: { train: { ids } } } } as unknown as Parameters<typeof trainRefs>[0];
 }
 
@@ -28,13 +28,12 @@ test('of views that are only flipped a sample has two, each named by the first o
   assert.equal(differentViews(data.job), 2);
 });
 
-test('on a graphics card, or with another variation, every view is one of its own', () => {
-  for (const data of [aJob(flipped, 1), aJob([...flipped, { kind: 'brightness', amount: 0.1 }])]) {
-    assert.deepEqual(
-      trainRefs(data)(rows.subarray(0, 2), 5),
-      [0, 1].map((index) => ({ set: 'train', index, view: 5 })),
-    );
-    assert.equal(rowsNewIn(data)(rows, 5).length, 40);
-    assert.equal(differentViews(data.job), 8);
-  }
+test('with another augmentation every view is one of its own', () => {
+  const data = aJob([...flipped, { kind: 'brightness', amount: 0.1 }]);
+  assert.deepEqual(
+    trainRefs(data)(rows.subarray(0, 2), 5),
+    [0, 1].map((index) => ({ set: 'train', index, view: 5 })),
+  );
+  assert.equal(rowsNewIn(data)(rows, 5).length, 40);
+  assert.equal(differentViews(data.job), 8);
 });

@@ -16,7 +16,6 @@ interface Given {
   readonly data?: object;
   /** Samples in a file. */
   readonly stretches?: number;
-  readonly hasFixedBlocks?: boolean;
   readonly sampleBytes?: number;
   readonly runtime?: object;
 }
@@ -61,7 +60,7 @@ function workOf(self: number, members: number, given: Given): Filling {
 
 /** What the first pass gives to the member. */
 function dealt(self: number, members: number, given: Given = {}): string[] {
-  return dealtRefs(workOf(self, members, given), given.hasFixedBlocks ?? false).map(refKey);
+  return dealtRefs(workOf(self, members, given)).map(refKey);
 }
 
 test('each sample is dealt to one member, in each of its views', () => {
@@ -110,20 +109,6 @@ test('all stretches and views of a file are computed by one member, soon after e
       assert.ok(span <= 3 * blockSize, `${file}: ${span} samples from its first to its last`);
     }
   }
-});
-
-test('blocks that always hold the same samples are dealt as a whole', () => {
-  const members = [0, 1, 2];
-  const blockOf = (ref: string): string => {
-    const [set, index] = ref.split('/');
-    return `${set} ${Math.floor(Number(index) / 100)} ${Math.floor((Number(index) % 100) / blockSize)}`;
-  };
-  const parts = members.map((self) => dealt(self, members.length, { hasFixedBlocks: true }));
-  const ofTraining = parts.map((part) => new Set(part.filter((ref) => ref.startsWith('train')).map(blockOf)));
-  const held = ofTraining.flatMap((blocks) => [...blocks]);
-  assert.ok(held.length < new Set(held).size + members.length, `${held.length} blocks are computed`);
-  const all = parts.flatMap((part) => [...new Set(part.map(blockOf))]);
-  assert.ok(all.length < new Set(all).size + members.length, `${all.length} with those that validate`);
 });
 
 test('as many samples are seen in one view after the other as make a block, or 32 MiB', () => {

@@ -5,7 +5,6 @@
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { columnsOf, fileNameOf } from '@thaw/common/data/manifest.ts';
 import { assumedBytes, type SamplePlace } from '@thaw/common/data/sample-file.ts';
-import { blocksOf } from '../../cache/companions.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import { usualLimits } from '../../data/fetched-samples.ts';
 import { probeSamples } from '../probe/probe.ts';
@@ -18,14 +17,11 @@ import { epochBatches } from './epoch-batches.ts';
 /** Bytes of files that are read for one view after the other. All of them stay in memory meanwhile. */
 const turnBytes = usualLimits.windowBytes / 2;
 
-/**
- * The samples that the first pass deals to this member, in the order in which it computes them. `hasFixedBlocks`:
- * whether blocks always hold the same samples, so that a block is computed by one trainer, and not a file.
- */
-export function dealtRefs(work: Filling, hasFixedBlocks: boolean): SampleRef[] {
+/** The samples that the first pass assigns to this member, in the order in which it computes them. */
+export function dealtRefs(work: Filling): SampleRef[] {
   const { context, generation, self } = work;
   const places = samplesRead(work);
-  const togetherOf = hasFixedBlocks ? blockNames(context) : fileNames(context);
+  const togetherOf = fileNames(context);
   const members = generation.members.map(({ incarnation }) => incarnation);
   const views = viewsToCome(work);
   const passes = Uint32Array.from(places, ({ set }) => (set === 'train' ? views.length : 1));
@@ -65,15 +61,6 @@ type NameOf = (place: SamplePlace) => string;
 
 function fileNames({ manifest }: JobContext): NameOf {
   return ({ set, index }) => fileNameOf(columnsOf(manifest, set), index);
-}
-
-function blockNames({ graph, manifest, shards }: JobContext): NameOf {
-  const blockSize = blockSizeOf(graph);
-  const blockOf = new Uint32Array(manifest.sets.train.ids.length);
-  for (const [number, block] of shards.flatMap((shard) => blocksOf(shard, blockSize)).entries()) {
-    for (const index of block) blockOf[index] = number;
-  }
-  return ({ set, index }) => `${set} ${set === 'train' ? blockOf[index] : Math.floor(index / blockSize)}`;
 }
 
 /** Puts samples of one name behind the first of them. */

@@ -5,7 +5,7 @@ import { alikeViews, differentViews } from '../../../job/alike-views.ts';
 import { augmentationOf } from './augmentation.ts';
 import { drawView } from './draw-view.ts';
 
-const job = { task: 'imageClassification', train: { seed: 5 }, trainers: { gpus: 0 } } as const;
+const job = { task: 'imageClassification', train: { seed: 5 } } as const;
 const [across, upright] = [
   augmentationOf({ flip: { axis: 'horizontal' } }),
   augmentationOf({ flip: { axis: 'vertical' } }),
@@ -37,6 +37,4 @@ test('of flips along one axis there are two views, along both four, and of anyth
   assert.deepEqual([views([across]), views([across, upright]), views([across], 1)], [2, 4, 1]);
   assert.equal(views([across, augmentationOf({ rotate: { degrees: 5 } })]), 8);
   assert.equal(views([], 1), 1);
-  const onCards = { ...job, trainers: { gpus: 1 }, data: { augment: [across], views: 8 } };
-  assert.deepEqual([differentViews(onCards), alikeViews(onCards)], [8, null], 'where features depend on the block');
 });

@@ -1,0 +1,66 @@
+// Gives each sample a fixed position in the blocks that frozen layers run on. A GPU kernel may sum different rows of a
+// batch in different orders, so a sample's features can depend on its position. They do not depend on the other samples,
+// which the probe checks. A sample therefore has bitwise identical features in any block, on any trainer.
+
+import { viewBytes } from '@thaw/common/data/view-bytes.ts';
+import type { EngineClass } from '../engine/engine.ts';
+import type { SampleRef } from './level.ts';
+import { type Sampled, sampleKeys } from './sample-key.ts';
+
+export interface BlockLayout {
+  readonly blockSize: number;
+  /** A sample's fixed position in a block; absent if any position gives the same features. */
+  readonly positionOf?: ((ref: SampleRef) => number) | undefined;
+}
+
+/** Blocks that are filled at the same time. More leave fewer gaps, but move samples further from their given order. */
+const openBlocksMax = 32;
+
+/** Whether an engine needs fixed positions. On a CPU the probe checks that the position does not matter. */
+export function hasFixedPositions({ device }: Pick<EngineClass, 'device'>): boolean {
+  return device === 'GPU';
+}
+
+/**
+ * Samples with equal cache keys get equal positions, so duplicates and other jobs agree about every cached row. Where a
+ * cache key contains a modification time, the id replaces it: copying a dataset must not change the result.
+ */
+export function samplePositions(samples: Sampled, blockSize: number): (ref: SampleRef) => number {
+  const keyOf = sampleKeys(samples, ({ ids, contents, looks }, row) => (contents && !looks ? contents : ids).at(row));
+  return (ref) => Number.parseInt((keyOf(ref) as string).slice(0, 8), 16) % blockSize;
+}
+
+/** Splits samples into blocks in which no two have the same position. Each sample takes the first block with room. */
+export function packBlocks(refs: readonly SampleRef[], { blockSize, positionOf }: BlockLayout): SampleRef[][] {
+  const blocks: SampleRef[][] = [];
+  const firstFree = new Uint32Array(blockSize);
+  for (const [index, ref] of refs.entries()) {
+    const position = positionOf?.(ref) ?? index % blockSize;
+    const block = Math.max(firstFree[position] as number, blocks.length - openBlocksMax);
+    firstFree[position] = block + 1;
+    blocks[block] ??= [];
+    blocks[block].push(ref);
+  }
+  return blocks;
+}
+
+/**
+ * Runs a block of packBlocks() with each sample at its position. `input` and every output have blockSize rows, of which
+ * the first belong to `block`, in its order.
+ */
+export function runAtPositions(
+  run: (input: Uint8Array) => readonly ArrayBufferView[],
+  block: readonly SampleRef[],
+  input: Uint8Array,
+  { blockSize, positionOf }: BlockLayout,
+): Uint8Array[] {
+  if (!positionOf) return run(input).map(viewBytes);
+  const [packed, positions] = [[...block.keys()], block.map(positionOf)];
+  const move = (rows: Uint8Array, from: readonly number[], to: readonly number[]): Uint8Array => {
+    const [moved, bytes] = [new Uint8Array(rows.length), rows.length / blockSize];
+    for (const [i, row] of from.entries())
+      moved.set(rows.subarray(row * bytes, (row + 1) * bytes), (to[i] as number) * bytes);
+    return moved;
+  };
+  return run(move(input, packed, positions)).map((output) => move(viewBytes(output), positions, packed));
+}
