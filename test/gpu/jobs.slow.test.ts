@@ -1,0 +1,101 @@
+import assert from 'node:assert/strict';
+import { readFile, rm } from 'node:fs/promises';
+import path from 'node:path';
+import { it } from 'node:test';
+import { parse } from 'yaml';
+import { oneOf } from '../support/endless-run.ts';
+import { eventsOf, killAll, runThaw, startThaw, until } from '../support/thaw-process.ts';
+import { aGpuJob, assertRanOnGpu, runArgs, trainOnGpu } from './train-workload.ts';
+import { taskWorkload, transformerWorkloads } from './workloads.ts';
+
+const images = taskWorkload('imageClassification');
+
+it('trains a CNN on Blackwell, with TF32 by default', async (context) => {
+  const { gpu, counters } = await trainOnGpu(await aGpuJob(context, images, { NULL_GPU_CAPABILITY: '12.0' }));
+  assert.match(gpu, /compute capability 12\.0,.* TF32$/);
+  assert.ok(counters['flops gemm tf32'] && counters['flops conv f32']);
+});
+
+it('trains a video transformer without TF32 if the job asks for float32', async (context) => {
+  const job = await aGpuJob(context, transformerWorkloads.vjepa2);
+  const { gpu, counters } = await trainOnGpu(job, '--set', 'trainers.products=float32');
+  assert.doesNotMatch(gpu, /TF32/);
+  assert.ok(counters['flops gemm f32'] && !counters['flops gemm tf32']);
+});
+
+it('trains a language model in bfloat16, and generates with it', async (context) => {
+  const job = await aGpuJob(context, transformerWorkloads.llama);
+  const { counters } = await trainOnGpu(job, '--set', 'trainers.products=bfloat16');
+  assert.ok(counters['flops gemm bf16']);
+});
+
+it('trains on two GPUs, replaces a killed trainer, and resumes a killed run', async (context) => {
+  const stages = [{ name: 'endless', trainable: ['head/**'], epochs: 100_000 }];
+  const job = await aGpuJob(context, { ...images, stages }, { NULL_GPU_COUNT: '2' });
+  const start = async (...args: string[]) => {
+    const thaw = await startThaw([...args, '--trainers', '2'], job);
+    const count = (wanted: string) => eventsOf(thaw.stdout()).filter(({ kind }) => kind === wanted).length;
+    const trainsWith = async (trainers: number) => {
+      await until(thaw, () => count('trainerReady') >= trainers);
+      const epochs = count('epochEvaluated');
+      await until(thaw, () => count('epochEvaluated') > epochs + 1);
+    };
+    return { thaw, trainsWith };
+  };
+  const first = await start(...runArgs);
+  try {
+    await first.trainsWith(2);
+    process.kill(await oneOf(first.thaw, 'trainer'), 'SIGKILL');
+    await first.trainsWith(3);
+  } finally {
+    await killAll(first.thaw);
+  }
+  const resumed = await start('run', '--resume', 'out', '--json');
+  await resumed.trainsWith(2).finally(() => killAll(resumed.thaw));
+  const { devices } = await assertRanOnGpu(job, await runThaw(['run', '--resume', 'out', '--finish', '--json'], job));
+  assert.deepEqual(
+    devices.map((uuid) => uuid.at(-1)),
+    ['0', '1'],
+  );
+});
+
+it('fails with GpuOutOfMemory on a 2 GB GPU, and resumes when there is memory', async (context) => {
+  const stages = [{ name: 'all', trainable: ['**'], steps: 1, microBatch: 64 }];
+  const fields = { source: 'builtin:vgg16', weights: { none: {} } };
+  const job = await aGpuJob(context, { ...images, model: { ...images.model, fields }, stages });
+  const full = await runThaw(runArgs, { ...job, env: { ...job.env, NULL_GPU_MIB: '2048' } });
+  assert.equal(full.status, 1);
+  assert.match(full.said, /GpuOutOfMemory.*train\.microBatch.*data\.shards.*model\.adapters/);
+  const resumed = await runThaw(['run', '--resume', 'out'], job);
+  assert.equal(resumed.status, 0, resumed.said);
+});
+
+it('refuses a GPU or a driver that is too old, with the reason', async (context) => {
+  const job = await aGpuJob(context, images);
+  for (const [settings, reason] of [
+    [{ NULL_GPU_CAPABILITY: '5.2' }, /EngineUnavailable.*5\.2.*6\.0/],
+    [{ NULL_GPU_CAPABILITY: '10.0', NULL_GPU_DRIVER: '570.86' }, /EngineUnavailable.*570\.86.*575/],
+  ] as const) {
+    assert.match((await runThaw(runArgs, { ...job, env: { ...job.env, ...settings } })).said, reason);
+  }
+});
+
+it('init writes gpus: 1 if there is a usable GPU, unless --gpus says otherwise', async (context) => {
+  const job = await aGpuJob(context, images);
+  const file = path.join(job.cwd, 'images.yaml');
+  for (const [args, settings, trainers] of [
+    [[], {}, { gpus: 1 }],
+    [['--gpus', '0'], {}, { gpus: 0 }],
+    [[], { NULL_GPU_CAPABILITY: '5.2' }, undefined],
+  ] as const) {
+    await runThaw(['init', 'images', ...args], { ...job, env: { ...job.env, ...settings } });
+    assert.deepEqual(parse(await readFile(file, 'utf8')).trainers, trainers);
+    await rm(file);
+  }
+});
+
+it('the null driver has no device for a cache that is not a throwaway one', async (context) => {
+  const job = await aGpuJob(context, images);
+  await rm(path.join(job.env.THAW_CACHE as string, 'null-gpu'));
+  assert.match((await runThaw(runArgs, job)).said, /EngineUnavailable.*cuInit/);
+});

@@ -1,0 +1,56 @@
+// The full GPU matrix of `npm run test:gpu`: every task, model family and GPU generation. CI runs jobs.slow.test.ts.
+
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { taskNames } from '@thaw/common/task-names.ts';
+import { aGpuJob, trainOnGpu } from './train-workload.ts';
+import { imageWorkloads, taskWorkload, transformerWorkloads } from './workloads.ts';
+
+const concurrency = 2;
+
+describe('tasks', { concurrency }, () => {
+  for (const task of taskNames) {
+    it(task, async (context) => void (await trainOnGpu(await aGpuJob(context, taskWorkload(task)))));
+  }
+});
+
+describe('model families', { concurrency }, () => {
+  for (const [name, workload] of Object.entries({ ...transformerWorkloads, ...imageWorkloads })) {
+    it(name, async (context) => void (await trainOnGpu(await aGpuJob(context, workload))));
+  }
+});
+
+describe('bfloat16', { concurrency }, () => {
+  for (const [task, counter] of [
+    ['videoClassification', 'flops conv bf16'],
+    ['chat', 'flops gemm bf16'],
+  ] as const) {
+    it(`${task} in bfloat16`, async (context) => {
+      const { counters } = await trainOnGpu(
+        await aGpuJob(context, taskWorkload(task)),
+        '--set',
+        'trainers.products=bfloat16',
+      );
+      assert.ok(counters[counter], Object.keys(counters).join());
+    });
+  }
+});
+
+describe('GPU generations, each with its oldest driver', { concurrency }, () => {
+  const drivers = {
+    '6.0': '525.60',
+    '7.5': '525.60',
+    '8.0': '525.60',
+    '9.0': '555.42',
+    '10.0': '575.51',
+    '12.0': '575.51',
+  };
+  for (const [capability, driver] of Object.entries(drivers)) {
+    it(`compute capability ${capability}`, async (context) => {
+      const settings = { NULL_GPU_CAPABILITY: capability, NULL_GPU_DRIVER: driver };
+      const { gpu } = await trainOnGpu(await aGpuJob(context, taskWorkload('keypointDetection'), settings));
+      assert.ok(gpu.includes(`compute capability ${capability},`), gpu);
+      assert.equal(gpu.endsWith('TF32'), Number(capability) >= 8);
+    });
+  }
+});

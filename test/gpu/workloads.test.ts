@@ -1,0 +1,14 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { torchFamilies } from '@thaw/networks/torch/families.ts';
+import { families } from '@thaw/networks/transformers/families.ts';
+import { imageConfigs, transformerWorkloads } from './workloads.ts';
+
+it('the GPU matrix has a workload for every model family', () => {
+  assert.deepEqual(Object.keys(transformerWorkloads).sort(), families.map(({ type }) => type).sort());
+  const names = new Set(Object.values(imageConfigs).flatMap((config) => Object.values(config)));
+  const missing = torchFamilies
+    .map(({ timm, transformers = [] }) => [...Object.keys(timm), ...transformers.map(({ type }) => type)])
+    .filter((family) => !family.some((name) => names.has(name)));
+  assert.deepEqual(missing, []);
+});
