@@ -15,6 +15,7 @@ import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
 import { elementsOf, parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { type ClipCost, clipCosts } from '@thaw/plan/clip-costs.ts';
+import { gpuMemoryBytes } from '@thaw/plan/gpu-memory.ts';
 import { nextBlocks } from '@thaw/plan/next-blocks.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
 import { testViewRows } from '@thaw/plan/test-view-rows.ts';
@@ -73,6 +74,8 @@ export interface PlanSummary {
   readonly nextBlocks?: readonly string[];
   /** What each trainer takes; on a cluster its pod requests it. */
   readonly trainer: TrainerNeeds;
+  /** Estimated peak GPU memory of a trainer over all stages; absent for a CPU job. */
+  readonly gpuMemoryBytes?: number;
   /** What the user must not overlook, one sentence each. */
   readonly warnings: readonly string[];
   readonly stages: readonly StageSummary[];
@@ -119,6 +122,8 @@ export interface StageSummary {
   readonly storedBefore: boolean;
   /** Estimate of the most memory one trainer takes when only trainers.min are there, as it hosts most shards then. */
   readonly trainerBytesAtMin: number;
+  /** Estimated peak GPU memory of a trainer; absent for a CPU job. */
+  readonly gpuMemoryBytes?: number;
 }
 
 const floatBytes = 4;
@@ -152,6 +157,7 @@ export function planSummary(prepared: PreparedJob, pace?: number): PlanSummary {
     ...(clips.length > 0 && { clips }),
     ...(next && { nextBlocks: next }),
     trainer: trainerNeeds(prepared),
+    ...(job.trainers.gpus > 0 && { gpuMemoryBytes: Math.max(...stages.map((stage) => stage.gpuMemoryBytes ?? 0)) }),
     warnings: plan.warnings ?? [],
     stages,
     ways: waysToTrain(prepared, pace),
@@ -211,6 +217,7 @@ function stageSummary(prepared: PreparedJob, planned: PreparedStage): StageSumma
       job.stages.indexOf(stage),
     ),
     trainerBytesAtMin: stageBytes(prepared, planned).memoryBytes,
+    ...(job.trainers.gpus > 0 && { gpuMemoryBytes: gpuMemoryBytes(prepared, planned) }),
   };
 }
 

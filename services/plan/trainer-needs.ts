@@ -115,7 +115,7 @@ export function stageBytes(
  * The network with as many answers as a text has asked places: one for each token of a vocabulary is the largest of
  * all.
  */
-function withAskedPlaces({ graph, askedMax }: Pick<PreparedJob, 'graph' | 'askedMax'>): Graph {
+export function withAskedPlaces({ graph, askedMax }: Pick<PreparedJob, 'graph' | 'askedMax'>): Graph {
   if (askedMax === undefined) return graph;
   const answering = new Set([graph.output, ...(outputLayer(graph)?.inputs ?? [])]);
   const layers = graph.layers.map((layer) =>

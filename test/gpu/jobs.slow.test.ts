@@ -63,7 +63,9 @@ it('fails with GpuOutOfMemory on a 2 GB GPU, and resumes when there is memory', 
   const stages = [{ name: 'all', trainable: ['**'], steps: 1, microBatch: 64 }];
   const fields = { source: 'builtin:vgg16', weights: { none: {} } };
   const job = await aGpuJob(context, { ...images, model: { ...images.model, fields }, stages });
-  const full = await runThaw(runArgs, { ...job, env: { ...job.env, NULL_GPU_MIB: '2048' } });
+  const small = { ...job, env: { ...job.env, NULL_GPU_MIB: '2048' } };
+  assert.match((await runThaw(['plan', 'job.yaml'], small)).stdout, /^GPU .* GB.*\nwarning: .*Null GPU.*microBatch/m);
+  const full = await runThaw(runArgs, small);
   assert.equal(full.status, 1);
   assert.match(full.said, /GpuOutOfMemory.*train\.microBatch.*data\.shards.*model\.adapters/);
   const resumed = await runThaw(['run', '--resume', 'out'], job);

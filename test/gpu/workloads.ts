@@ -41,7 +41,7 @@ export async function writeWorkload(
   const job = {
     task,
     model: model.fields,
-    data: { ...data.fields, shards: 2 },
+    data: { shards: 2, ...data.fields },
     train: { microBatch: 2, schedule: { stages } },
     trainers: { gpus: 1, replicas: 1 },
     output: { formats: ['safetensors'] },

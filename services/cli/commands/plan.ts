@@ -12,7 +12,9 @@ import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { paceOf } from '@thaw/plan/usual-times.ts';
 import { measureJob } from '@thaw/trainer/inference/inference-process.ts';
 import { Command } from 'commander';
+import type { Gpu } from '../../setup/gpus.mjs';
 import { needEngine } from '../processes/needed-parts.ts';
+import { availableGpu } from '../processes/trainer-gpus.ts';
 import { scaleLines, scaleSummary } from '../results/scale-text.ts';
 import { wayLines } from '../results/way-lines.ts';
 import { planSweep } from '../sweep/plan-sweep.ts';
@@ -60,8 +62,9 @@ export function planCommand(world: World): Command {
       const times = options.measure ? await measured(world, prepared) : null;
       const plan = planSummary(prepared, times ? paceOf(prepared, times) : undefined);
       const scale = times && scaleSummary(plan, times, prepared.plan.trainersMax);
+      const gpu = plan.gpuMemoryBytes === undefined ? null : availableGpu(world.env);
       const json = { ...plan, ...(scale && { scale }) };
-      const text = `${printedPlan(plan, nounOf(prepared.job.task))}${scale ? `${scaleLines(scale).join('\n')}\n` : ''}`;
+      const text = `${printedPlan(plan, nounOf(prepared.job.task), gpu)}${scale ? `${scaleLines(scale).join('\n')}\n` : ''}`;
       writeText(world.stdout, options.json ? `${JSON.stringify(json, null, 2)}\n` : text);
     });
   return addFieldOptions(command);
@@ -78,8 +81,8 @@ async function measured(world: World, prepared: PreparedJob): Promise<MeasuredTi
 
 const listedLayersMax = 6;
 
-/** The plan as text. `noun`: what a sample is called. */
-export function printedPlan(plan: PlanSummary, noun: string): string {
+/** The plan as text. `noun`: what a sample is called. `gpu`: the GPU of this machine. */
+export function printedPlan(plan: PlanSummary, noun: string, gpu: Gpu | null = null): string {
   const { model, data, trainers, warnings } = plan;
   const { train, validation, test } = data.samples;
   const each = data.pace ? ` ${noun}s of ${groupedText(data.pace.ofSample)} ${data.pace.unit}` : '';
@@ -95,6 +98,7 @@ export function printedPlan(plan: PlanSummary, noun: string): string {
     ...nextBlocksRow(plan),
     ...oldTaskRow(plan),
     `trainers ${trainers}, each with ${needsText(plan.trainer)}`,
+    ...gpuRows(plan, gpu),
     ...(plan.seconds === null
       ? []
       : [`time    about ${secondsText(plan.seconds)}, less where stages end early or were trained before`]),
@@ -108,6 +112,17 @@ export function printedPlan(plan: PlanSummary, noun: string): string {
 
 function needsText({ processors, memoryBytes, scratchBytes }: PlanSummary['trainer']): string {
   return `${plural(processors, 'processor')}, ${bytesText(memoryBytes)} of memory and ${bytesText(scratchBytes)} of disk`;
+}
+
+/** Allowance for the CUDA context, cuDNN's workspace and fragmentation, which the estimate does not include. */
+const gpuReserveBytes = 1e9;
+
+function gpuRows({ gpuMemoryBytes: bytes }: PlanSummary, gpu: Gpu | null): string[] {
+  if (bytes === undefined) return [];
+  const row = `GPU     about ${bytesText(bytes)} of memory for tensors; allow ${bytesText(gpuReserveBytes)} more for CUDA`;
+  if (!gpu?.memoryBytes || bytes + gpuReserveBytes <= gpu.memoryBytes) return [row];
+  const remedy = 'lower train.microBatch and raise data.shards, unfreeze fewer layers, or use adapters';
+  return [row, `warning: the ${gpu.name} of this machine has only ${bytesText(gpu.memoryBytes)}; ${remedy}`];
 }
 
 const decodingCost = 'decoding comes on top, and for large frames may take longest; --measure says how long';
@@ -186,6 +201,7 @@ function printedStage(stage: StageSummary, { index, trainers, noun }: Planned): 
       `${stage.ranked ? 'at most ' : ''}${bytesText(stage.gradientBytes)} a step; between machines ${bytesText(stage.brokerBytesPerStep)} at ${plural(trainers, 'trainer')}`,
     ),
     row('memory', `about ${bytesText(stage.trainerBytesAtMin)} in one trainer at trainers.min`),
+    ...(stage.gpuMemoryBytes === undefined ? [] : [row('GPU memory', `about ${bytesText(stage.gpuMemoryBytes)}`)]),
     ...[...more, ...shownLayers].map((layer, i) => row(i === 0 ? 'layers' : '', layer)),
   ];
 }
