@@ -133,6 +133,7 @@ export interface WorkloadFacts {
   readonly isActive: boolean;
   /** True when the Workload has the queue, the priority and the trainers that the job asks for at this moment. */
   readonly isAsAsked: boolean;
+  /** True while the Workload's PodsReady condition is true. */
   readonly hasStarted: boolean;
   /** False when an admission check has tied the trainers to this Workload, so that others cannot add to its room. */
   readonly canGrow: boolean;

@@ -46,13 +46,14 @@ const add = (trainers: number): QueueStep => ({ kind: 'add', trainers });
 const shrink = (name: string, trainers: number): QueueStep => ({ kind: 'shrink', name, trainers });
 const to = (kind: 'start' | 'giveBack' | 'withdraw' | 'decline', name = 'more-1'): QueueStep => ({ kind, name });
 const suspended = { job: aJob({ suspend: true }) };
-const pending = Array.from({ length: 4 }, () => aPod('trainer', { isReady: false, isRunning: false }));
+const pending = Array.from({ length: 2 }, () => aPod('trainer', { isReady: false, isRunning: false }));
 
 describe('the room of a job', () => {
   const cases: readonly [what: string, situation: Situation, step: QueueStep | null][] = [
     ['stays while it fits', { replicas: 2 }, null],
     ['is asked to grow by what is missing', { replicas: 5 }, add(3)],
     ['is not asked to grow before the job trains', { replicas: 5, first: { hasStarted: false } }, 'start'],
+    ['is not asked to grow while the job is prepared', { replicas: 5, working: 0 }, null],
     ['is asked for once', { replicas: 4, more: [waiting] }, null],
     [
       'is not asked to grow for a suspended job',
@@ -76,7 +77,7 @@ describe('the room of a job', () => {
     ['is kept while pods are in it', { replicas: 1, working: 4, more: [{}] }, null],
     [
       'is not in use by pods that only wait',
-      { replicas: 4, more: [{ hasStarted: false }], facts: { pods: pending } },
+      { replicas: 4, more: [{ hasStarted: false }], facts: { pods: [...someFacts().pods, ...pending] } },
       null,
     ],
     ['loses an addition that is just what it has too much', { replicas: 2, more: [{}] }, to('withdraw')],

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { aJob, conditionText, type SomeFacts, someFacts } from '../testing/some-facts.ts';
+import { aJob, aPod, conditionText, type SomeFacts, someFacts } from '../testing/some-facts.ts';
 import type { QueueFacts, WorkloadFacts } from './facts.ts';
-import type { QueueStep } from './queue.ts';
+import { type QueueStep, queueStep } from './queue.ts';
 import { type Decision, reconcile } from './reconcile.ts';
 
 const problem = { reason: 'WaitingForQuota', message: 'waits in the queue team: insufficient unused quota for cpu' };
@@ -69,6 +69,20 @@ describe('a job that waits in a queue', () => {
 });
 
 describe('a Workload', () => {
+  const services = [aPod('broker'), aPod('coordinator', { isReady: false })];
+  const preparing = { pods: services, says: null, replicas: { trainer: 0 } };
+  const gathering = (...running: boolean[]): SomeFacts => ({
+    pods: [...services, ...running.map((isRunning) => aPod('trainer', { isReady: false, isRunning }))],
+    says: { state: 'Gathering', trainersReady: 0 },
+  });
+  const needsTwo = aJob({ trainers: { ...aJob().spec.trainers, min: 2 } });
+  const unready = inQueue({ state: 'admitted' });
+
+  it('is not ready while the job waits for an upload', () => {
+    const coordinator = { said: null, isReachable: false, waitsFor: { reason: 'NotUploaded', message: '' } };
+    assert.equal(queueStep({ ...someFacts({ ...preparing, queue: unready }), coordinator }, null), null);
+  });
+
   const cases: readonly [what: string, queue: QueueFacts, facts: SomeFacts, step: QueueStep | null][] = [
     ['is made for a job that names a queue', inQueue(null), noPods, 'ask'],
     ['is made once the pods are gone that had begun without one', inQueue(null), {}, null],
@@ -80,7 +94,12 @@ describe('a Workload', () => {
     ['stays as it is once there is room', inQueue({ state: 'reserved', isAsAsked: false }), noPods, null],
     ['says that its job trains', inQueue({ state: 'admitted' }), {}, 'start'],
     ['says so once', inQueue(admitted), {}, null],
-    ['does not say so before a trainer is ready', inQueue({ state: 'admitted' }), { says: { trainersReady: 0 } }, null],
+    ['is not ready without a coordinator', unready, { ...preparing, pods: [aPod('broker')] }, null],
+    ['is not ready without a broker', unready, { ...preparing, pods: [aPod('coordinator')] }, null],
+    ['is ready while the coordinator prepares the data', unready, preparing, 'start'],
+    ['stalls while no trainer is scheduled', inQueue(admitted), gathering(false, false), 'stall'],
+    ['stalls below trainers.min', inQueue(admitted), { ...gathering(true, false), job: needsTwo }, 'stall'],
+    ['is ready again while trainers load the model', unready, gathering(true, false), 'start'],
     ['does not say so after the end', inQueue({ state: 'admitted' }), { says: { state: 'Succeeded' } }, null],
     ['keeps its room until the last pod is gone', inQueue({ state: 'evicted' }), {}, null],
     ['goes back into the queue then', inQueue({ state: 'evicted' }), noPods, 'giveBack'],

@@ -1,13 +1,14 @@
 // Jobs that wait in a queue of Kueue: whether a job may have pods, for how many trainers there is room, and what its
 // Workload has to say next. Room is given back only when no pod is left in it.
 
-import type { Facts, Problem } from './facts.ts';
+import type { PodRole } from '@thaw/common/cluster/names.ts';
+import { type Facts, type Problem, podsOf } from './facts.ts';
 import type { Outcome } from './outcome.ts';
 import { isHeld } from './pausing.ts';
 import { type RoomStep, roomOf, roomStep } from './queue-room.ts';
 
-/** What is done to the Workload: make it, change it, say that the job trains, requeue it, remove it, or finish it. */
-export type WorkloadStep = 'ask' | 'renew' | 'start' | 'giveBack' | 'withdraw' | 'finish';
+/** What is done to the Workload: create it, update it, set or clear PodsReady, requeue it, remove it, or finish it. */
+export type WorkloadStep = 'ask' | 'renew' | 'start' | 'stall' | 'giveBack' | 'withdraw' | 'finish';
 
 export type QueueStep = WorkloadStep | RoomStep;
 
@@ -16,7 +17,7 @@ export function queueStep(facts: Facts, outcome: Outcome | null): QueueStep | nu
 }
 
 function workloadStep(facts: Facts, outcome: Outcome | null): WorkloadStep | null {
-  const { queue, coordinator } = facts;
+  const { queue } = facts;
   if (queue === null) return null;
   const { name, workload } = queue;
   const isEmpty = hasNoPods(facts);
@@ -24,12 +25,25 @@ function workloadStep(facts: Facts, outcome: Outcome | null): WorkloadStep | nul
   if (name === null) return 'withdraw';
   const { state, isActive, isAsAsked, hasStarted } = workload;
   if (state === 'finished') return outcome || !isEmpty ? null : 'withdraw';
-  if (state === 'admitted' && !hasStarted && !outcome && (coordinator.said?.trainersReady ?? 0) > 0) return 'start';
+  const shouldRun = !outcome && !isStopped(facts);
+  if (shouldRun && hasStarted !== hasRequiredPods(facts)) return hasStarted ? 'stall' : 'start';
   if (!isEmpty) return null;
   if (outcome) return 'finish';
   if (state === 'evicted') return 'giveBack';
   if (isHeld(facts)) return isActive ? 'withdraw' : null;
   return state === 'waiting' && !isAsAsked ? 'renew' : null;
+}
+
+/**
+ * The value of PodsReady. Kueue evicts a job for which it stays false, so it must not wait for downloads or data
+ * preparation, which can take hours. Trainers are created only after those; it is false again until enough of them run,
+ * so that a job whose trainers cannot be scheduled still loses its quota.
+ */
+function hasRequiredPods(facts: Facts): boolean {
+  if (facts.coordinator.waitsFor?.reason === 'NotUploaded') return false;
+  const running = (role: PodRole): number => podsOf(facts, role).filter(({ isRunning }) => isRunning).length;
+  const trainers = Math.min(facts.job.spec.trainers.min, facts.deployments.get('trainer')?.replicas ?? 0);
+  return running('broker') > 0 && running('coordinator') > 0 && running('trainer') >= trainers;
 }
 
 /** Whether the job is suspended, pauses, or has not been let in by Kueue. */

@@ -136,9 +136,14 @@ export function shrunk(workload: Workload, trainers: number): Workload {
   return { ...workload, status: { ...workload.status, reclaimablePods } };
 }
 
-/** Reports that the job trains. Kueue may evict jobs that do not begin in time. */
+/** Reports that the job's pods run. Kueue may evict jobs that do not start in time. */
 export function started(workload: Workload, now: Date): Workload {
-  return stated(workload, now, [condition('PodsReady', true, 'Started', 'the job trains')]);
+  return stated(workload, now, [condition('PodsReady', true, 'Started', 'the required pods are running')]);
+}
+
+/** Reports that a started job is waiting for pods, which starts Kueue's `recoveryTimeout`. */
+export function stalled(workload: Workload, now: Date): Workload {
+  return stated(workload, now, [condition('PodsReady', false, 'WaitForRecovery', 'the job is waiting for pods')]);
 }
 
 export function finished(workload: Workload, now: Date, end: { isComplete: boolean; message: string }): Workload {

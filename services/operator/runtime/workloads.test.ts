@@ -91,7 +91,8 @@ it('a job asks for room for all its pods, with its priority, and asks anew when 
 it('Kueue hears when a job starts, needs less room, gives it back, and how it ends', async (context) => {
   const { step, admit } = aKueue(context);
   await admit();
-  assert.equal(said((await step('start'))[0], 'PodsReady'), 'True Started: the job trains');
+  assert.equal(said((await step('start'))[0], 'PodsReady'), 'True Started: the required pods are running');
+  assert.match(said((await step('stall'))[0], 'PodsReady'), /^False WaitForRecovery/);
   const [shrunk] = await step({ kind: 'shrink', name: 'digits-0a1b2', trainers: 0 });
   assert.deepEqual(shrunk?.status?.reclaimablePods, [{ name: 'trainer', count: 2 }]);
   const [empty] = await step('giveBack');

@@ -15,7 +15,16 @@ import { queueFacts } from '../core/workload-facts.ts';
 import type { Deployment } from '../objects/kubernetes.ts';
 import { flavorsOf, placedTemplate, type ResourceFlavor } from '../objects/placement.ts';
 import type { Settings } from '../objects/settings.ts';
-import { additionTo, finished, givenBack, shrunk, started, type Workload, workloadOf } from '../objects/workload.ts';
+import {
+  additionTo,
+  finished,
+  givenBack,
+  shrunk,
+  stalled,
+  started,
+  type Workload,
+  workloadOf,
+} from '../objects/workload.ts';
 
 export interface Workloads {
   /** What Kueue has decided for the job; null where it has no say. Throws ApiRefusal. */
@@ -97,6 +106,8 @@ async function changeWorkload(
   switch (step) {
     case 'renew':
       return mirror.put(await api.patch<Workload>(pathTo(workload), { spec: (await make(job)).spec }));
+    case 'stall':
+      return tell(context, stalled(workload, now));
     case 'finish': {
       const isComplete = conditionOf(job, 'Complete')?.status === 'True';
       const message = conditionOf(job, isComplete ? 'Complete' : 'Failed')?.message ?? 'the job is over';
