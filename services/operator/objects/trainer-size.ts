@@ -16,14 +16,14 @@ export interface TrainerSize {
 /** Shares of the user's memory and disk limits that features may fill; the rest is for the trainer's own work. */
 const memoryShare = 0.25;
 const diskShare = 0.5;
-const gpuName = 'nvidia.com/gpu';
+export const gpuName = 'nvidia.com/gpu';
 
 /** Memory request until the coordinator has estimated one. */
 const memoryDefault = '2Gi';
 
 /** Size of a trainer's pod. `needs` is null until the coordinator has read the job. */
 export function trainerSize({ spec }: FineTuneJob, needs: TrainerNeeds__Output | null): TrainerSize {
-  const { gpus, threads, resources = {} } = spec.trainers;
+  const { gpus, threads, resources = {}, template } = spec.trainers;
   const { requests = {}, limits = {} } = resources;
   const asked = {
     cpu: needs?.processors ?? threads,
@@ -37,13 +37,23 @@ export function trainerSize({ spec }: FineTuneJob, needs: TrainerNeeds__Output |
   const hasOther = Object.keys({ ...requests, ...limits }).some(
     (name) => /^nvidia\.com\//.test(name) && name !== gpuName,
   );
+  const needsLimit = gpus > 0 && !hasOther && !hasClaims(template);
   return {
-    resources: { requests: Object.fromEntries(left), ...(gpus > 0 && !hasOther && { limits: { [gpuName]: gpus } }) },
+    resources: { requests: Object.fromEntries(left), ...(needsLimit && { limits: { [gpuName]: gpus } }) },
     environment: {
       ...inBytes('THAW_FEATURE_BYTES', featureBytes(bytesInQuantity(limits.memory ?? requests.memory), needs)),
       ...inBytes('THAW_DISK_BYTES', disk && disk * diskShare),
     },
   };
+}
+
+/** Whether the trainer's container gets devices by Dynamic Resource Allocation. The template is not validated. */
+function hasClaims(template: FineTuneJob['spec']['trainers']['template']): boolean {
+  const { containers } = (template?.spec ?? {}) as { readonly containers?: unknown };
+  return (
+    Array.isArray(containers) &&
+    containers.some((container) => container?.name === 'trainer' && container.resources?.claims?.length > 0)
+  );
 }
 
 /** Memory for features, which give way to what the job cannot do without. */

@@ -14,17 +14,20 @@ import { deployment } from './deployment.ts';
 import type { Deployment } from './kubernetes.ts';
 import { type EnvironmentVariable, scratch, secretFiles, secretValue, type Volume } from './pod-template.ts';
 import type { Settings } from './settings.ts';
-import { type TrainerSize, trainerSize } from './trainer-size.ts';
+import { gpuName, type TrainerSize, trainerSize } from './trainer-size.ts';
 
 const certificatesFolder = '/certs';
 const cacheFolder = '/cache';
 /** Seconds for storing the state, and for another trainer to take over, when a node is drained. */
 const graceSecondsDefault = 30;
+/** For the usual taint of GPU nodes. Only some clusters add this toleration themselves, and only for a GPU limit. */
+const gpuToleration = { key: gpuName, operator: 'Exists', effect: 'NoSchedule' } as const;
 
 export function trainerObjects(
   job: FineTuneJob,
   { trainerImage, workspaceAccess, podUsers }: Settings,
 ): readonly Deployment[] {
+  const { gpus, tolerations = [] } = job.spec.trainers;
   const size = trainerSize(job, null);
   const shared = sharedFeatures(job);
   const isOnOneNode = shared.length > 0 && claimOf(job) === defaultClaim && workspaceAccess === 'ReadWriteOnce';
@@ -59,7 +62,7 @@ export function trainerObjects(
       ...(isOnOneNode && { affinity: besideWorkspace(claimOf(job)) }),
       annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' },
     },
-    job.spec.trainers,
+    { ...job.spec.trainers, tolerations: gpus > 0 ? [gpuToleration, ...tolerations] : tolerations },
   );
   return [pods];
 }
