@@ -96,7 +96,10 @@ test('trainers get the libraries of the engine, stripped once, and no broker', {
   const env = await aCache(context);
   const { calls } = await programsOnPath(context, { strip: 'printf "less of %s" "$(basename "$4")" > "$3"' });
   const [first, second] = ['tensorflow/libtensorflow_cc.so.2', 'tensorflow/libtensorflow_framework.so.2'];
+  const [ptxas, libdevice] = ['nvidia/cuda_nvcc/bin/ptxas', 'nvidia/cuda_nvcc/nvvm/libdevice/libdevice.10.bc'];
   await writeFiles(engineDirectory(env), {
+    [ptxas]: '',
+    [libdevice]: '',
     [`${first}.stripped`]: 'from before',
     'nvidia/a.so.1': '',
     'nvidia/a.h': '',
@@ -106,13 +109,14 @@ test('trainers get the libraries of the engine, stripped once, and no broker', {
   const inEngine = (name: string): string => `engine/engine/${name}`;
   assert.deepEqual((await filesBelow(folder)).sort(), [
     ...['Containerfile', 'check-base.cjs'],
-    ...['nvidia/a.so.1', first, second].map(inEngine),
+    ...['nvidia/a.so.1', ptxas, libdevice, first, second].map(inEngine),
     'video/bin/ffmpeg',
   ]);
   const read = (name: string) => readFile(path.join(folder, name), 'utf8');
   assert.equal(await read(inEngine(first)), 'from before');
   assert.equal(await read(inEngine(second)), 'less of libtensorflow_framework.so.2');
   assert.equal((await calls()).length, 1);
+  assert.match(await read('Containerfile'), /^RUN .*check-base.*libcudnn\.so/m);
   assert.match(await read('Containerfile'), /COPY video\/ .*\nCOPY engine\/ .*\nCOPY packages\//);
 });
 

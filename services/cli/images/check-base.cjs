@@ -12,12 +12,29 @@ function loadForGood(file) {
   koffi.load(file); // says what is wrong
 }
 
+/** Checks that the NVIDIA libraries load and that ptxas runs. Neither needs a driver. @param {string[]} libraries */
+function cudaProblems(libraries) {
+  if (libraries.length === 0) return [];
+  const nvidia = path.join(__dirname, 'engine', 'nvidia');
+  for (const name of libraries) {
+    try {
+      loadForGood(path.join(nvidia, name));
+    } catch (error) {
+      const needed = 'the NVIDIA libraries need glibc, libstdc++ and libz.so.1 (Debian: zlib1g)';
+      return [`${path.basename(name)} does not load: ${error.message.split('\n')[0]}; ${needed}`];
+    }
+  }
+  const { status } = spawnSync(path.join(nvidia, 'cuda_nvcc', 'bin', 'ptxas'), ['--version']);
+  return status === 0 ? [] : ['ptxas, which compiles GPU kernels, does not run'];
+}
+
 const version = process.versions.node;
 const [major, minor] = version.split('.').map(Number);
 const problems = [];
 if (major < 20 || (major === 20 && minor < 19)) {
   problems.push(`it has Node ${version}; Thaw needs 20.19 or newer`);
 } else {
+  problems.push(...cudaProblems(process.argv.slice(2)));
   const loads = {
     'node_modules/sharp': () => require('sharp'),
     'node_modules/koffi': () => require('koffi'),

@@ -10,16 +10,16 @@ const user = '65532:65532';
 
 /**
  * The Containerfile of the parts. `layers`: folders of the context. The stage `checked` only checks whether the base
- * fits.
+ * fits. `cudaLibraries`: the NVIDIA libraries that it has to load, in order.
  */
-export function partsContainerfile(layers: readonly string[]): string {
+export function partsContainerfile(layers: readonly string[], cudaLibraries: readonly string[] = []): string {
   return `ARG BASE
 FROM \${BASE} AS parts
 ${layers.map((layer) => `COPY ${layer}/ ${imageRoot}/`).join('\n')}
 
 FROM parts AS checked
 COPY check-base.cjs ${imageRoot}/
-RUN ["node", "${imageRoot}/check-base.cjs"]
+RUN ${JSON.stringify(['node', `${imageRoot}/check-base.cjs`, ...cudaLibraries])}
 
 FROM parts
 COPY --from=checked ${imageRoot}/base.json ${imageRoot}/
@@ -27,11 +27,27 @@ COPY --chown=${user} cache/ /cache/
 `;
 }
 
-export function imageContainerfile({ command }: ImageContents): string {
+/** GKE mounts the driver here, and leaves the search paths to the image. */
+const driverFolder = '/usr/local/nvidia';
+const driverVariables = [
+  `PATH=$PATH:${driverFolder}/bin`,
+  // An empty entry would add the working directory to the search path.
+  `LD_LIBRARY_PATH=\${LD_LIBRARY_PATH:+$LD_LIBRARY_PATH:}${driverFolder}/lib64`,
+  // The NVIDIA container runtime mounts libcuda for `compute`, and NVML and nvidia-smi for `utility`.
+  'NVIDIA_DRIVER_CAPABILITIES=compute,utility',
+];
+/**
+ * The device plugin and `docker run --gpus` override this. CUDA base images set `all`, which exposes every GPU of a node
+ * to pods that requested none.
+ */
+const noDevices = 'NVIDIA_VISIBLE_DEVICES=void';
+
+export function imageContainerfile({ command, hasTensorflow }: ImageContents): string {
   return `ARG BASE
 FROM \${BASE}
 COPY programs/ ${imageRoot}/
 ENV PATH=${imageRoot}/bin:$PATH HOME=/tmp THAW_CACHE=/cache
+ENV ${[noDevices, ...(hasTensorflow ? driverVariables : [])].join(' ')}
 USER ${user}
 WORKDIR /workspace
 ENTRYPOINT []

@@ -6,14 +6,17 @@ import path from 'node:path';
 
 /** Matches files that programs load, and licences. Types, sources of native parts and manuals are left out. */
 const isLoaded = /(\.(c?js|json|node|wasm|proto)|\.so(\.\d+)*)$|^licen[cs]e/i;
+/** Matches the files with which TensorFlow compiles GPU kernels at run time. */
+const isCudaCompiler = /^(ptxas|libdevice\.\d+\.bc)$/;
 
 /** Copies the files of a package that programs load. */
 export async function copyLoaded(from: string, to: string): Promise<void> {
   for (const entry of await readdir(from, { withFileTypes: true })) {
     const [source, target] = [path.join(from, entry.name), path.join(to, entry.name)];
+    const isNeeded = isLoaded.test(entry.name) || isCudaCompiler.test(entry.name);
     // Packages below this one are copied by themselves.
     if (entry.isDirectory() && entry.name !== 'node_modules') await copyLoaded(source, target);
-    else if (!entry.isDirectory() && isLoaded.test(entry.name)) await copyOne(source, target);
+    else if (!entry.isDirectory() && isNeeded) await copyOne(source, target);
   }
 }
 

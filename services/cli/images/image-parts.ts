@@ -14,6 +14,7 @@ import { packSnapshot } from '@thaw/fetching/hub/pack-snapshot.ts';
 import { exampleNetwork } from '@thaw/fetching/packages/shipped.ts';
 import { hubModelFiles } from '@thaw/networks/hub/hub-model.ts';
 import { nsfwMobileNet } from '@thaw/networks/sources/example-model.ts';
+import { cudaLibraryPaths } from '@thaw/trainer/engine/tensorflow/cuda-libraries.ts';
 import { withoutEngine } from '../../setup/engine.mjs';
 import {
   cacheDirectory,
@@ -30,20 +31,28 @@ import type { ImageContents } from './image-list.ts';
 import { packageClosure } from './package-closure.ts';
 
 /** Version of the layout. It is raised when the same parts are laid out in another way. */
-const layoutVersion = 5;
+const layoutVersion = 6;
 const baseCheck = fileURLToPath(new URL('./check-base.cjs', import.meta.url));
 
 /** Identifies the parts of an image by sixteen digits, which change with them. */
 export async function partsKey(image: ImageContents, env: NodeJS.ProcessEnv): Promise<string> {
   const packages = packageClosure(repositoryRoot, image.packages).map(({ place, version }) => `${place}@${version}`);
   const found = [layoutVersion, image.name, packages, natsServer(image, env), cachedFfmpeg(env), engineOf(image, env)];
-  const key = createHash('sha256')
-    .update(JSON.stringify(found))
-    .update(partsContainerfile(layersOf(image, env)));
+  const key = createHash('sha256').update(JSON.stringify(found)).update(containerfileOf(image, env));
   return key
     .update(await readFile(baseCheck))
     .digest('hex')
     .slice(0, 16);
+}
+
+function containerfileOf(image: ImageContents, env: NodeJS.ProcessEnv): string {
+  return partsContainerfile(layersOf(image, env), hasCuda(image, env) ? cudaLibraryPaths : []);
+}
+
+/** Whether the image gets TensorFlow's CUDA build and the NVIDIA libraries. */
+export function hasCuda(image: ImageContents, env: NodeJS.ProcessEnv): boolean {
+  const engine = engineOf(image, env);
+  return engine !== null && existsSync(path.join(engine, 'nvidia'));
 }
 
 /** Folders of the context that become a layer each. */
@@ -60,7 +69,7 @@ export async function writeParts(image: ImageContents, env: NodeJS.ProcessEnv, c
   if (engine !== null) await writeEngine(engine, path.join(context, 'engine', 'engine'));
   await writePackages(image, env, path.join(context, 'packages'));
   await copyOne(baseCheck, path.join(context, 'check-base.cjs'));
-  await writeFile(path.join(context, 'Containerfile'), partsContainerfile(layers));
+  await writeFile(path.join(context, 'Containerfile'), containerfileOf(image, env));
 }
 
 /** The engine's folder; null for an image without TensorFlow, or a machine without it. */

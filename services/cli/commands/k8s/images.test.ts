@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { chmod, readFile } from 'node:fs/promises';
+import { chmod, readFile, truncate } from 'node:fs/promises';
 import path from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { parse } from 'yaml';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { cachedFfmpeg, repositoryRoot } from '../../../setup/locations.mjs';
+import { withoutEngine } from '../../../setup/engine.mjs';
+import { cachedFfmpeg, chosenTensorflow, engineDirectory, repositoryRoot } from '../../../setup/locations.mjs';
 import { shellPrograms } from '../../../setup/testing/shell-programs.ts';
 import { capturedWorld } from '../../testing/captured-world.ts';
 import { replace } from '../../testing/scripted-processes.ts';
@@ -81,4 +82,43 @@ it('builds both images on the base and under the tag that are given, and names t
   );
   assert.ok(called.includes('podman image inspect --format {{.Id}} node:24'));
   assert.match(world.complaints(), /^building thaw with podman …\nbuilt localhost\/thaw:v1 in \d{1,3}\.\d s\n/);
+});
+
+const skip = withoutEngine({ THAW_TENSORFLOW_GPU: '1' }) ?? false;
+
+for (const [flags, installed, expected] of [
+  [['--gpu'], '0', 'CUDA'],
+  [['--no-gpu'], '1', 'CPU'],
+  [[], '0', 'CPU'],
+  [[], '1', 'CUDA'],
+] as const) {
+  it(`builds a ${expected} image with [${flags}] and THAW_TENSORFLOW_GPU=${installed}`, { skip }, async (context) => {
+    const { folder } = await shellPrograms(context, { podman: '', 'nats-server': 'echo v2.15.1' });
+    const env = { PATH: folder, THAW_CACHE: folder, THAW_TENSORFLOW_GPU: installed };
+    await writeFiles('/', { [cachedFfmpeg(env)]: '' });
+    for (const gpu of ['0', '1']) await writeSparseEngine({ ...env, THAW_TENSORFLOW_GPU: gpu });
+    replace(context, fs, 'cpSync', () => undefined);
+    const world = { ...capturedWorld({ cwd: folder, cacheDirectory: folder }), env };
+    await imagesCommand(world).parseAsync(['build', ...flags], { from: 'user' });
+    assert.equal(/building thaw-trainer \((\w+)/.exec(world.complaints())?.[1], expected);
+  });
+}
+
+/** Writes empty libraries of the pinned sizes, so that set-up downloads nothing. */
+async function writeSparseEngine(env: NodeJS.ProcessEnv): Promise<void> {
+  const engine = engineDirectory(env);
+  if (env.THAW_TENSORFLOW_GPU === '1') await writeFiles(engine, { 'nvidia/a.so': '' });
+  for (const [name, bytes] of Object.entries(chosenTensorflow(env).wheels['linux-x64']?.libraryBytes ?? {})) {
+    await writeFiles(engine, { [`tensorflow/${name}`]: '' });
+    await truncate(path.join(engine, 'tensorflow', name), bytes);
+  }
+}
+
+it('refuses --gpu on a machine without TensorFlow', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), env: { PATH: cwd, THAW_WITHOUT_TENSORFLOW: '1' } };
+  await assert.rejects(imagesCommand(world).parseAsync(['build', '--gpu'], { from: 'user' }), {
+    code: 'SetupMissing',
+    message: /^--gpu needs/,
+  });
 });

@@ -2,11 +2,14 @@
 // them to where a cluster gets them from.
 
 import path from 'node:path';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { withoutEngine } from '../../../setup/engine.mjs';
 import { repositoryRoot } from '../../../setup/locations.mjs';
 import { buildImage } from '../../images/build-image.ts';
 import { type BuilderName, builderNames, findBuilder } from '../../images/builder.ts';
 import { type ImageName, images } from '../../images/image-list.ts';
+import { hasCuda } from '../../images/image-parts.ts';
 import { type PushedImage, writeOverlay } from '../../images/registry-overlay.ts';
 import { needParts } from '../../processes/needed-parts.ts';
 import { writeText } from '../../view/write-text.ts';
@@ -24,6 +27,12 @@ interface ImageOptions {
   readonly json: boolean;
 }
 
+interface BuildOptions extends ImageOptions {
+  readonly base: string;
+  /** Undefined selects the TensorFlow build that this machine uses. */
+  readonly gpu?: boolean;
+}
+
 export function imagesCommand(world: World): Command {
   const command = new Command('images').description('build the container images of this Thaw, and push them');
   const add = (name: string, what: string): Command => {
@@ -36,8 +45,10 @@ export function imagesCommand(world: World): Command {
     return added;
   };
   add('build', 'build localhost/thaw and localhost/thaw-trainer from what is installed here')
-    .option('--base <image>', 'an image with Node.js 20.19 or newer, glibc and libstdc++', baseDefault)
-    .action((options: ImageOptions & { readonly base: string }) => build(world, options));
+    .option('--base <image>', 'an image with Node.js 20.19 or newer, glibc, libstdc++ and, for GPUs, zlib', baseDefault)
+    .option('--gpu', 'include CUDA in the trainer image, for jobs with gpus: 1; this machine needs no GPU')
+    .option('--no-gpu', 'leave CUDA out, even if it is installed here')
+    .action((options: BuildOptions) => build(world, options));
   add('push', 'push them, and write the kustomize overlay that names them')
     .argument('<registry>', 'HOST[:PORT][/PATH] that the cluster reaches too', registryOf)
     .option('--overlay <folder>', 'where kustomization.yaml is written; else deploy/k8s/overlays/registry')
@@ -47,20 +58,31 @@ export function imagesCommand(world: World): Command {
   return command;
 }
 
-async function build(world: World, options: ImageOptions & { readonly base: string }): Promise<void> {
-  const { env, stderr, stdout } = world;
+async function build(world: World, options: BuildOptions): Promise<void> {
+  const { stderr, stdout } = world;
+  const env = buildEnvironment(world.env, options.gpu);
   const { base, tag, json } = options;
   const builder = await findBuilder(options.with, env);
   await needParts(['tensorflow', 'natsServer', 'ffmpeg'], env);
   const built: string[] = [];
   for (const image of images) {
     const started = performance.now();
-    writeText(stderr, `building ${image.name} with ${builder.name} …\n`);
+    const variant = hasCuda(image, env) ? ' (CUDA)' : ' (CPU only; --gpu adds CUDA)';
+    writeText(stderr, `building ${image.name}${image.hasTensorflow ? variant : ''} with ${builder.name} …\n`);
     const name = await buildImage(image, builder, { base, tag, env });
     writeText(stderr, `built ${name} in ${((performance.now() - started) / 1000).toFixed(1)} s\n`);
     built.push(name);
   }
   writeText(stdout, json ? `${JSON.stringify({ images: built }, null, 2)}\n` : `${built.join('\n')}\n`);
+}
+
+/** Selects the TensorFlow build. Throws SetupMissing if this platform has no CUDA build. */
+function buildEnvironment(env: NodeJS.ProcessEnv, gpu: boolean | undefined): NodeJS.ProcessEnv {
+  if (gpu === undefined) return env;
+  const selected = { ...env, THAW_TENSORFLOW_GPU: gpu ? '1' : '0' };
+  const reason = gpu ? withoutEngine(selected) : null;
+  if (reason !== null) throw new ThawError('SetupMissing', `--gpu needs TensorFlow with CUDA, but ${reason}`);
+  return selected;
 }
 
 async function push(
