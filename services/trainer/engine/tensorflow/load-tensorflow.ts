@@ -2,6 +2,8 @@
 // before the library starts, because it decides the bits.
 
 import * as tf from '@tensorflow/tfjs-core';
+import { installedImage } from '@thaw/common/environment/installed-image.ts';
+import { missingGpuAdvice } from '@thaw/common/environment/missing-gpu-advice.ts';
 import { tensorflowLibrary } from '@thaw/common/environment/tensorflow-library.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { withoutEngine } from '../../../setup/engine.mjs';
@@ -9,7 +11,7 @@ import type { EngineClass, EngineOptions } from '../engine.ts';
 import { runtimeVersions } from '../runtime-versions.ts';
 import { TensorflowBackend } from './backend.ts';
 import { cpuFeatures } from './cpu-features.ts';
-import { loadCudaLibraries } from './cuda-libraries.ts';
+import { isCudaBuild, loadCudaLibraries } from './cuda-libraries.ts';
 import { describeGpu } from './describe-gpu.ts';
 import { hasGpu } from './graph.ts';
 import { withHalfProducts } from './half-products.ts';
@@ -103,9 +105,12 @@ export function tensorflowBackend(): TensorflowBackend {
 async function noGpu(gpus: number): Promise<ThawError> {
   const isLeftOut = process.env.CUDA_VISIBLE_DEVICES === '';
   const reason = isLeftOut ? 'no GPU is left for this trainer' : await whyNoGpu(process.env);
+  const library = tensorflowLibrary();
+  const hasCuda = library !== null && isCudaBuild(library);
+  const advice = missingGpuAdvice({ isImage: !isLeftOut && installedImage() !== null, hasCuda });
   return new ThawError(
     'EngineUnavailable',
-    `trainers.gpus is ${gpus}, but TensorFlow sees no GPU${reason ? ` (${reason})` : ''}; set gpus: 0 to train on the CPU, or see \`thaw doctor\``,
+    `trainers.gpus is ${gpus}, but TensorFlow sees no GPU${reason ? ` (${reason})` : ''}; ${advice}`,
     { data: { reason: reason ?? undefined } },
   );
 }
