@@ -232,6 +232,32 @@ export const jobDashboard = dashboardOfJob(
     ).max(1),
   )
 
+  .withRow(question('How busy are the GPUs?'))
+  .withPanel(
+    curves(
+      {
+        title: 'GPU utilization',
+        unit: 'percentunit',
+        description: 'Fraction of time in which a kernel ran. Empty for CPU jobs and MIG instances.',
+      },
+      { '{{trainer}}': of('thaw_trainer_gpu_utilization_ratio') },
+    ).max(1),
+  )
+  .withPanel(
+    curves(
+      {
+        title: 'GPU memory',
+        unit: 'bytes',
+        description:
+          'Includes other processes on the GPU. TensorFlow keeps memory once it has allocated it. Empty for CPU jobs.',
+      },
+      {
+        '{{trainer}}': of('thaw_trainer_gpu_memory_used_bytes'),
+        capacity: `min(${of('thaw_trainer_gpu_memory_total_bytes')})`,
+      },
+    ),
+  )
+
   .withRow(question('Did a trainer die, and why?'))
   .withPanel(
     curves(

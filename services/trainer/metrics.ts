@@ -4,6 +4,7 @@ import { readCounters, readGauges, readLabelledCounter } from '@thaw/common/metr
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import type { Observation } from './comms/messages.ts';
 import { type BoardField, type ProgressBoard, phases } from './comms/progress-board.ts';
+import type { GpuMonitor } from './nvml.ts';
 
 export interface TrainerMetrics {
   observe(observation: Observation): void;
@@ -20,8 +21,15 @@ export interface TrainerMetrics {
 
 const stepBuckets = [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30];
 
-export function trainerMetrics(registry: Registry, board: ProgressBoard): TrainerMetrics {
+/** `openGpu` is called only once the engine runs on a GPU, so CPU jobs load no NVIDIA library. */
+export function trainerMetrics(
+  registry: Registry,
+  board: ProgressBoard,
+  openGpu: () => GpuMonitor | null = () => null,
+): TrainerMetrics {
   boardMetrics(registry, board);
+  let gpu: GpuMonitor | null = null;
+  gpuMetrics(registry, () => gpu);
   const registers = [registry];
   const steps = stepMetrics(registers);
   const features = featureMetrics(registers);
@@ -57,6 +65,9 @@ export function trainerMetrics(registry: Registry, board: ProgressBoard): Traine
           snapshots.seconds.inc(observation.pauseSeconds);
           snapshots.taken.inc();
           snapshots.bytes.set(observation.bytes);
+          return;
+        case 'gpuOpened':
+          gpu = openGpu();
           return;
         case 'engine':
           engine.tensors.set(observation.tensors);
@@ -221,6 +232,26 @@ function engineMetrics(registers: Registry[]) {
       registers,
     }),
   };
+}
+
+/** Gauges that query the GPU when metrics are scraped. They are absent if there is no value. */
+function gpuMetrics(registry: Registry, gpu: () => GpuMonitor | null): void {
+  const gauge = readGauges(registry);
+  gauge(
+    'thaw_trainer_gpu_memory_used_bytes',
+    "Memory in use on this trainer's GPU, by all processes and the driver.",
+    () => gpu()?.memory()?.usedBytes ?? null,
+  );
+  gauge(
+    'thaw_trainer_gpu_memory_total_bytes',
+    "Total memory of this trainer's GPU.",
+    () => gpu()?.memory()?.totalBytes ?? null,
+  );
+  gauge(
+    'thaw_trainer_gpu_utilization_ratio',
+    "Fraction of NVML's last sample period in which a kernel ran on this trainer's GPU, 0..1; absent under MIG.",
+    () => gpu()?.utilization() ?? null,
+  );
 }
 
 /** Gauges that are read off the progress board when metrics are scraped. */

@@ -122,6 +122,8 @@ export type Observation =
   | { readonly kind: 'badSample'; readonly set: string }
   /** A snapshot was taken: how long training stood still for it, and its size. */
   | { readonly kind: 'snapshot'; readonly pauseSeconds: number; readonly bytes: number }
+  /** The engine has started on a GPU, which can be monitored from now on. */
+  | { readonly kind: 'gpuOpened' }
   | { readonly kind: 'engine'; readonly tensors: number; readonly bytes: number };
 
 export const stepParts = ['data', 'features', 'compute', 'exchange', 'apply'] as const;

@@ -13,6 +13,7 @@ import { thawProto } from '@thaw/proto/load.ts';
 import { startCollectiveHost } from '../collective/host.ts';
 import { loadMemoryFiles } from '../collective/memory-file.ts';
 import { trainerMetrics } from '../metrics.ts';
+import { openGpuMonitor } from '../nvml.ts';
 import { type BlobExchange, openBlobExchange } from './blobs/blob-exchange.ts';
 import { featureBucket } from './feature-bucket.ts';
 import { heartbeat, heartbeatMilliseconds } from './heartbeat.ts';
@@ -36,7 +37,9 @@ const log = createLogger({ name: `${options.name}/comms`, file: options.logFile,
 const board = progressBoard(options.board);
 const fence = new Int32Array(options.fence);
 const registry = createRegistry({ trainer: options.name });
-const metrics = trainerMetrics(registry, board);
+const metrics = trainerMetrics(registry, board, () =>
+  openGpuMonitor((reason) => log.warn({ reason }, 'GPU metrics are unavailable')),
+);
 const blobs = connectBlobs(options.coordinator, options);
 const samples = connectSamples(options.coordinator, options);
 const readSamples = sampleFetcher(samples, {

@@ -9,7 +9,11 @@ import { server } from '../../watch/prometheus.ts';
 
 type Reasons = Readonly<Record<string, string>>;
 
-const ofClassifier: Reasons = { 'job/Errors': 'a classifier has no figure of which less is better, but its loss' };
+const ofCpuClassifier: Reasons = {
+  'job/Errors': 'a classifier has no figure of which less is better, but its loss',
+  'job/GPU utilization': 'the job runs on the CPU',
+  'job/GPU memory': 'the job runs on the CPU',
+};
 const nobodyGone: Reasons = {
   'job/Who is gone': 'no trainer has gone',
   'job/Trainers changed': 'the first trainers still train',
@@ -26,7 +30,7 @@ const expectations = {
     files: ['job', 'internals', 'fleet'],
     isLive: true,
     mayBeEmpty: {
-      ...ofClassifier,
+      ...ofCpuClassifier,
       ...nobodyGone,
       ...untested,
       ...noResult,
@@ -40,14 +44,14 @@ const expectations = {
   training: {
     files: ['job', 'internals', 'fleet'],
     isLive: true,
-    mayBeEmpty: { ...ofClassifier, ...nobodyGone, ...untested, ...noResult, ...noPass },
+    mayBeEmpty: { ...ofCpuClassifier, ...nobodyGone, ...untested, ...noResult, ...noPass },
   },
   'fewer trainers': {
     files: ['job', 'internals'],
     isLive: true,
-    mayBeEmpty: { ...ofClassifier, ...untested, ...noPass },
+    mayBeEmpty: { ...ofCpuClassifier, ...untested, ...noPass },
   },
-  end: { files: ['job', 'internals', 'fleet'], isLive: false, mayBeEmpty: ofClassifier },
+  end: { files: ['job', 'internals', 'fleet'], isLive: false, mayBeEmpty: ofCpuClassifier },
   sweep: {
     files: ['sweep', 'fleet'],
     isLive: true,
@@ -57,7 +61,7 @@ const expectations = {
   'stopped trial': {
     files: ['job'],
     isLive: false,
-    mayBeEmpty: { ...ofClassifier, ...nobodyGone, ...untested, ...shortPass },
+    mayBeEmpty: { ...ofCpuClassifier, ...nobodyGone, ...untested, ...shortPass },
   },
 } satisfies Record<string, { files: readonly string[]; isLive: boolean; mayBeEmpty: Reasons }>;
 
