@@ -61,13 +61,13 @@ async function checkTensorflow(env: NodeJS.ProcessEnv): Promise<[Check, ...Check
 async function loadTensorflow(env: NodeJS.ProcessEnv, advice: string): Promise<[Check, ...Check[]]> {
   const gpus = listGpus(env);
   try {
-    const { engineClass, oneDnn, withoutGpu, findsCudaLibraries } = await describeEngine('tensorflow', env);
+    const { engineClass, oneDnn, findsCudaLibraries, ...gpuFindings } = await describeEngine('tensorflow', env);
     const { version, cpuFeatures, device } = engineClass;
     const found = `${version}, oneDNN ${oneDnn ? 'on' : 'off'}, processor: ${cpuFeatures || 'no features known'}`;
     return [
       { part: enginePart, state: 'ok', found },
       ...checkCudaLibraries(findsCudaLibraries, advice),
-      checkGpu({ device, withoutGpu, gpus }),
+      checkGpu({ ...gpuFindings, device, gpus }),
     ];
   } catch (thrown) {
     return [

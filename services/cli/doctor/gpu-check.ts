@@ -15,9 +15,14 @@ export interface GpuFindings {
   readonly withoutGpu: string | null;
   /** The GPUs that the driver lists. */
   readonly gpus: readonly Gpu[];
+  readonly wrongGpuResult?: string;
 }
 
-export function checkGpu({ device, withoutGpu, gpus }: GpuFindings): Check {
+export function checkGpu({ device, withoutGpu, gpus, wrongGpuResult }: GpuFindings): Check {
+  if (wrongGpuResult) {
+    const advice = 'train with --gpus 0; thaw doctor --gpu writes a report';
+    return { part, state: 'missing', found: `computes wrong results: ${wrongGpuResult}`, advice };
+  }
   if (gpus.length === 0) {
     const found = device === 'GPU' ? 'one, visible to TensorFlow' : 'none; jobs run on the CPU (gpus: 0)';
     return { part, state: 'ok', found };

@@ -9,15 +9,14 @@ import { createEngine } from '../engine/create-engine.ts';
 import { isCudaBuild, passesLibraryCheck } from '../engine/tensorflow/cuda-libraries.ts';
 import type { DescribedEngine } from './messages.ts';
 
-/** Describes the engine. Throws SetupMissing, or EngineUnavailable when it loads and computes nonsense. */
+/** Describes the engine. Throws SetupMissing, or EngineUnavailable if it computes a wrong result on the CPU. */
 export async function describeEngine(kind: EngineKind): Promise<DescribedEngine> {
-  const described = await openOnAnyDevice(kind);
+  const described = { ...(await openOnAnyDevice(kind)), ...(kind === 'tensorflow' && cudaFindings()) };
   const product = tf.tidy(() => tf.matMul(tf.tensor2d([[1, 2]]), tf.tensor2d([[3], [4]])).dataSync());
-  if (product[0] === 11) return { ...described, ...(kind === 'tensorflow' && cudaFindings()) };
-  throw new ThawError(
-    'EngineUnavailable',
-    `engine "${kind}" multiplied [1, 2] by [3, 4] to ${product[0]}; expected 11`,
-  );
+  if (product[0] === 11) return described;
+  const wrong = `multiplied [1, 2] by [3, 4] to ${product[0]}; expected 11`;
+  if (described.engineClass.device === 'GPU') return { ...described, wrongGpuResult: wrong };
+  throw new ThawError('EngineUnavailable', `engine "${kind}" ${wrong}`);
 }
 
 function cudaFindings(): Pick<DescribedEngine, 'findsCudaLibraries'> {

@@ -25,6 +25,8 @@ export interface DescribedEngine {
   readonly withoutGpu: string | null;
   /** Result of TensorFlow's check of the NVIDIA libraries; absent except for its CUDA build. */
   readonly findsCudaLibraries?: boolean;
+  /** Describes the GPU's wrong result of a test matmul; absent if it was right. */
+  readonly wrongGpuResult?: string;
 }
 
 export interface InferenceModel {
