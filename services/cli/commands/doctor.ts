@@ -1,5 +1,6 @@
 // The command `thaw doctor`, which lists every part that Thaw needs, its version and state, and what to do about
-// missing ones. It changes nothing; its exit status is 1 when something that is needed is not there.
+// missing ones. It changes nothing; its exit status is 1 when something that is needed is not there. With --gpu it
+// runs the GPU self-test instead.
 
 import { installedImage } from '@thaw/common/environment/installed-image.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
@@ -18,15 +19,22 @@ import {
 } from '../doctor/installed-parts.ts';
 import { checkCacheFolder, checkMemory, checkProcessors, checkWorkingFolder } from '../doctor/machine-checks.ts';
 import { checkS3 } from '../doctor/s3-check.ts';
+import { chooseGpus } from '../doctor/self-test/choose-gpus.ts';
+import { reportName, selfTest } from '../doctor/self-test/self-test.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
 export function doctorCommand(world: World): Command {
   return new Command('doctor')
     .description('what Thaw stands on here, and what is missing')
+    .option('--gpu', `test the GPU against the CPU, and write ${reportName}`, false)
     .option('--json', 'as JSON', false)
-    .action(async ({ json }: { json: boolean }) => {
+    .action(async ({ gpu, json }: { gpu: boolean; json: boolean }) => {
       const image = installedImage();
+      if (gpu) {
+        const gpuIds = chooseGpus(world.env, image);
+        return world.exitWith(await selfTest(world, { gpuIds, json, checkParts: checkAll }));
+      }
       const parts = await (image ? checkImage(image, world) : checkAll(world));
       const missing = parts.filter(({ state }) => state === 'missing').length;
       const ok = missing === 0;

@@ -4,13 +4,12 @@
 
 import { constants } from 'node:fs';
 import { open, readdir, realpath } from 'node:fs/promises';
-import os from 'node:os';
 import path from 'node:path';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { checkAll } from '../commands/doctor.ts';
 import { readStoppedRun } from '../results/stopped-run.ts';
 import { type FoundRun, reachRun, standingOf } from '../steering/running-job.ts';
-import { version } from '../version.ts';
+import { versions } from '../version.ts';
 import type { World } from '../world.ts';
 import { type Redact, secretValues, withoutSecrets } from './without-secrets.ts';
 
@@ -104,12 +103,6 @@ async function statusText({ run }: Gathering): Promise<string> {
   const { mark, isUnderWay } = await standingOf(run);
   if (isUnderWay) return json({ running: true, mark, state: 'StartingOrEnding' });
   return json({ running: false, mark, ...(await readStoppedRun(run.out, mark)) });
-}
-
-function versions() {
-  const { node, v8 } = process.versions;
-  const memory = { total: os.totalmem(), free: os.freemem(), limit: process.constrainedMemory() };
-  return { thaw: version, node, v8, os: `${os.type()} ${os.release()} ${os.arch()}`, cpus: os.cpus().length, memory };
 }
 
 const membershipKinds = /"kind":"(generationStarted|trainer\w+|trainersScaled|training\w+|job\w+)"/;

@@ -1,0 +1,35 @@
+// Chooses the GPUs of the self-test, or explains why it cannot run here.
+
+import type { InstalledImage } from '@thaw/common/environment/installed-image.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { withoutEngine } from '../../../setup/engine.mjs';
+import { visibleDevices } from '../../../setup/gpus.mjs';
+import { assignGpus } from '../../processes/trainer-gpus.ts';
+import { reasonOf } from '../check.ts';
+
+/**
+ * The first usable GPU and a second one of the same model, as a job requires, or else the first one twice. Throws
+ * EngineUnavailable, or NotSupported in an image.
+ */
+export function chooseGpus(env: NodeJS.ProcessEnv, image: Pick<InstalledImage, 'name'> | null): readonly string[] {
+  if (image) {
+    const reason = `the GPU self-test runs whole jobs, which the image ${image.name} cannot do alone`;
+    const remedy = 'run it on the host, or run `thaw doctor` in a trainer container for a quick check of its GPU';
+    throw new ThawError('NotSupported', `${reason}; ${remedy}`);
+  }
+  const [first = '', ...others] = usableIds(env);
+  const models = new Map(visibleDevices(env).map(({ id, gpu }) => [id, gpu?.name]));
+  return [first, others.find((id) => models.get(id) === models.get(first)) ?? first];
+}
+
+function usableIds(env: NodeJS.ProcessEnv): readonly string[] {
+  const noEngine = withoutEngine(env);
+  if (noEngine !== null) throw new ThawError('EngineUnavailable', `--gpu needs TensorFlow, but ${noEngine}`);
+  try {
+    return assignGpus(1, env);
+  } catch (cause) {
+    // Keeps the reason, without the advice that is meant for a job.
+    const reason = reasonOf(cause).replace(/^.*?, but (.*);.*$/, '$1');
+    throw new ThawError('EngineUnavailable', `no GPU to test: ${reason}`, { cause });
+  }
+}

@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { readdir, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { it, type TestContext } from 'node:test';
+import { checkEngines } from '@thaw/cli/doctor/engine-checks.ts';
+import type { WorkloadCheck } from '@thaw/cli/doctor/self-test/check-workload.ts';
+import { reportName, type SelfTestOptions, selfTest } from '@thaw/cli/doctor/self-test/self-test.ts';
+import { cnn, transformer } from '@thaw/cli/doctor/self-test/workloads.ts';
+import { capturedWorld } from '@thaw/cli/testing/captured-world.ts';
+import { compiledProgram } from '../support/compiled-program.ts';
+import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
+import { ownCache } from '../support/own-cache.ts';
+import { nullGpu } from './null-gpu.ts';
+
+/** Runs the self-test, and asserts that it leaves nothing in the cache and only the report in the working folder. */
+async function runSelfTest(context: TestContext, env: NodeJS.ProcessEnv, options: Partial<SelfTestOptions>) {
+  const cwd = await temporaryFolder(context);
+  const cacheDirectory = env.THAW_CACHE ?? (await ownCache(await temporaryFolder(context)));
+  const cached = await readdir(cacheDirectory);
+  const world = capturedWorld({ cwd, cacheDirectory });
+  const status = await selfTest(
+    { ...world, env: { ...process.env, ...env, THAW_CACHE: cacheDirectory } },
+    { gpuIds: [], json: false, checkParts: async () => [], program: [await compiledProgram('cli')], ...options },
+  );
+  assert.deepEqual([await readdir(cwd), await readdir(cacheDirectory)], [[reportName], cached]);
+  const text = await readFile(path.join(cwd, reportName), 'utf8');
+  const passed = JSON.parse(text).checks.map(({ ok }: WorkloadCheck) => ok);
+  return { status, text, passed, stdout: world.written() };
+}
+
+it("passes with the CPU in the GPU's role", async (context) => {
+  const { status, text, passed, stdout } = await runSelfTest(context, {}, { workloads: [transformer(16)], json: true });
+  assert.deepEqual([status, passed], [0, [true, true, true, true, true]], text);
+  assert.equal(stdout, text);
+});
+
+it('fails on GPUs that compute only zeros, although their digests are equal', async (context) => {
+  const gpu = await nullGpu(await temporaryFolder(context), { NULL_GPU_COUNT: '2' });
+  const { status, text, passed, stdout } = await runSelfTest(context, gpu.env, {
+    gpuIds: ['0', '1'],
+    workloads: [cnn(16)],
+    checkParts: ({ env }) => checkEngines({ ...env, CUDA_VISIBLE_DEVICES: '0' }),
+  });
+  assert.deepEqual([status, passed], [1, [false, false, false, false, true]], stdout);
+  assert.match(stdout, /float32 vs CPU +relative error.*two GPUs +training did not change the weights/s);
+  assert.doesNotMatch(stdout, /.{81}/);
+  for (const part of [/computes wrong results/, /Null GPU.*TF32/, /trainer-1\.jsonl/]) assert.match(text, part);
+  const { problems, devices } = await gpu.observed();
+  assert.deepEqual([problems, devices], [[], ['0', '1']]);
+});
+
+it('reports the logs of crashed runs without secrets', async (context) => {
+  const program = ['-e', 'console.error("crashed with", process.env.HF_TOKEN); process.exit(3)'];
+  const { status, text } = await runSelfTest(context, { HF_TOKEN: 'hf_0123456789' }, { workloads: [cnn(16)], program });
+  assert.equal(status, 1);
+  assert.match(text, /exit code 3.*crashed with \[removed\]/s);
+});
