@@ -2,6 +2,12 @@
 
 export const notRun: Readonly<Record<string, readonly string[]>> = {
   'runs the tests, as .ci/run does': ['npm test'],
+  'needs a cluster with GPUs; the cluster scene types the same commands for the CPU': [
+    'thaw k8s images build --gpu && thaw k8s images push registry.example.com/team',
+    'kubectl apply -f examples/digits-gpu.yaml',
+    'kubectl scale ftj/digits-gpu --replicas=4',
+    'thaw results digits-gpu',
+  ],
   "needs kind, minikube or k3s, and their nodes' images": [
     'kind load docker-image localhost/thaw:dev localhost/thaw-trainer:dev',
     'for image in thaw thaw-trainer; do minikube image load localhost/$image:dev; done',
