@@ -1,13 +1,10 @@
 // Compares the GPU memory that `thaw plan` estimates with the peak of TensorFlow's allocator, for full-size models.
 
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
-import path from 'node:path';
 import { it } from 'node:test';
-import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { runThaw } from '../support/thaw-process.ts';
 import { fullSizeWorkloads } from './full-size.ts';
-import { aGpuJob, trainOnGpu } from './train-workload.ts';
+import { aGpuJob, trainerLog, trainOnGpu } from './train-workload.ts';
 
 const logsPeaks = { TF_CPP_MIN_LOG_LEVEL: '0', TF_CPP_VMODULE: 'bfc_allocator=2' };
 
@@ -15,7 +12,7 @@ for (const [name, workload] of Object.entries(fullSizeWorkloads)) {
   it(`${name}: the estimate is within 25 % of the peak`, async (context) => {
     const job = await aGpuJob(context, workload, logsPeaks);
     await trainOnGpu(job);
-    const log = await readFile(path.join(resultFiles(job.out).logs, 'trainer-0.stderr.log'), 'utf8');
+    const log = await trainerLog(job);
     const peak = Number([...log.matchAll(/New Peak memory usage of (\d+) bytes for GPU_0_bfc/g)].at(-1)?.[1]);
     const { gpuMemoryBytes } = JSON.parse((await runThaw(['plan', 'job.yaml', '--json'], job)).stdout);
     context.diagnostic(`estimate ${Math.round(gpuMemoryBytes / 1e6)} MB, peak ${Math.round(peak / 1e6)} MB`);

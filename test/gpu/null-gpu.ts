@@ -49,6 +49,7 @@ export async function nullGpu(parent: string, settings: NodeJS.ProcessEnv = {}):
     PATH: `${driver}${path.delimiter}${process.env.PATH}`,
     LD_LIBRARY_PATH: driver,
     NODE_OPTIONS: `--require ${JSON.stringify(path.join(repositoryRoot, 'test/gpu/record-runs.cjs'))}`,
+    TF_CPP_MIN_LOG_LEVEL: '1',
     NULL_GPU_RECORDS: records,
     ...settings,
   };

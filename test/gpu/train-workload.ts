@@ -1,8 +1,10 @@
 // Trains a workload under the null driver, and asserts that the whole job ran on the GPU.
 
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { type Ended, eventsOf, runThaw } from '../support/thaw-process.ts';
 import { type NullGpu, nullGpu, type Observed } from './null-gpu.ts';
@@ -35,8 +37,15 @@ export async function assertRanOnGpu(
   const observed = await job.observed();
   assert.deepEqual(observed.problems, []);
   assert.ok(observed.counters.launch, 'no kernel was launched');
+  // If ptxas fails, TensorFlow only warns and passes the kernel to the driver, and the null driver accepts anything.
+  assert.doesNotMatch(await trainerLog(job), /Falling back to compilation by driver/);
   const ready = eventsOf(stdout).find(({ kind }) => kind === 'trainerReady');
   const { gpu } = (ready ?? assert.fail('no trainer was ready')).engineClass as { readonly gpu: string };
   assert.match(gpu, /^Null GPU,/);
   return { ...observed, gpu };
+}
+
+/** TensorFlow's log in the first trainer. */
+export function trainerLog({ out }: GpuJob): Promise<string> {
+  return readFile(path.join(resultFiles(out).logs, 'trainer-0.stderr.log'), 'utf8');
 }

@@ -155,7 +155,7 @@ const visionTransformer = (name: Parameters<typeof writePictureNetwork>[1]): Wor
 /** Workloads by the `model_type` of transformers. */
 export const transformerWorkloads = {
   llama: decoder({ model_type: 'llama' }),
-  mistral: decoder({ model_type: 'mistral', sliding_window: 7 }),
+  mistral: decoder({ model_type: 'mistral' }),
   qwen2: decoder({ model_type: 'qwen2' }),
   qwen3: decoder({ model_type: 'qwen3' }),
   gemma: decoder({ model_type: 'gemma' }),

@@ -1,5 +1,7 @@
 // Checks this machine's NVIDIA GPUs and libraries, and explains why TensorFlow cannot use a GPU.
 
+import { installedImage } from '@thaw/common/environment/installed-image.ts';
+import { missingGpuAdvice } from '@thaw/common/environment/missing-gpu-advice.ts';
 import { type Gpu, gpuProblem } from '../../setup/gpus.mjs';
 import { tensorflowGpu } from '../../setup/pins.mjs';
 import type { Check } from './check.ts';
@@ -30,7 +32,8 @@ export function checkGpu({ device, withoutGpu, gpus, wrongGpuResult }: GpuFindin
   const found = gpus.map(describe).join('; ');
   if (gpus.some((gpu) => gpuProblem(gpu) !== null)) return { part, state: 'note', found, advice: cpuAdvice };
   if (device === 'GPU') return { part, state: 'ok', found: `${found}: visible to TensorFlow` };
-  const advice = device === 'CPU' && withoutGpu === null ? fetchAdvice : cpuAdvice;
+  const cudaAdvice = installedImage() ? missingGpuAdvice({ isImage: true, hasCuda: false }) : fetchAdvice;
+  const advice = device === 'CPU' && withoutGpu === null ? cudaAdvice : cpuAdvice;
   return { part, state: 'note', found: `${found}: ${whyUnused(device, withoutGpu)}`, advice };
 }
 

@@ -15,12 +15,14 @@ const controlDevice = '/dev/nvidiactl';
  * `trainers`. `field` is the location of trainers.gpus for that error.
  */
 export function assignGpus(trainers: number, env: NodeJS.ProcessEnv, field = 'trainers.gpus'): readonly string[] {
-  const refuse = (reason: string): never => {
-    throw new ThawError('EngineUnavailable', `${field}: ${reason}`);
+  const refuse = (need: string, reason: string, remedy: string): never => {
+    throw new ThawError('EngineUnavailable', `${field}: ${need}, but ${reason}; ${remedy}`, { data: { reason } });
   };
   if (env.THAW_TENSORFLOW_GPU === '0') {
     refuse(
-      'the job needs a GPU, but THAW_TENSORFLOW_GPU=0 selects the CPU build of TensorFlow; unset it, or use --gpus 0',
+      'the job needs a GPU',
+      'THAW_TENSORFLOW_GPU=0 selects the CPU build of TensorFlow',
+      'unset it, or use --gpus 0',
     );
   }
   const named = env.CUDA_VISIBLE_DEVICES;
@@ -33,9 +35,11 @@ export function assignGpus(trainers: number, env: NodeJS.ProcessEnv, field = 'tr
   );
   const source = named === undefined ? 'nvidia-smi lists' : `CUDA_VISIBLE_DEVICES=${named} selects`;
   const found = `${source} ${ids.length === 0 ? 'no usable GPU' : plural(ids.length, 'usable GPU')}${[...problems].join('')}`;
-  if (ids.length === 0) return refuse(`the job needs a GPU, but ${found}; use --gpus 0 to train on the CPU`);
+  if (ids.length === 0) return refuse('the job needs a GPU', found, 'use --gpus 0 to train on the CPU');
   return refuse(
-    `${trainers} trainers need one GPU each, but ${found}; use --trainers ${ids.length}, which gives the same result`,
+    `${trainers} trainers need one GPU each`,
+    found,
+    `use --trainers ${ids.length}, which gives the same result`,
   );
 }
 

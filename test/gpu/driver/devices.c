@@ -84,7 +84,7 @@ int cudaDeviceGetAttribute(int *value, int which, int device) { return cuDeviceG
 const char *cudaGetErrorName(int error) { return "nullGpuError"; }
 const char *cudaGetErrorString(int error) { return "refused by the null driver"; }
 
-// NVML has to start, or TensorFlow sees no GPU. It need not know anything.
+// TensorFlow needs NVML to start, but no answers from it. nvml.c has the functions for metrics.
 enum { NVML_NOT_SUPPORTED = 3 };
 int nvmlDeviceGetHandleByPciBusId_v2(void) { return NVML_NOT_SUPPORTED; }
 const char *nvmlErrorString(int error) { return "not known to the null driver"; }

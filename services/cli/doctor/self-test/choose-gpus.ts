@@ -1,11 +1,10 @@
 // Chooses the GPUs of the self-test, or explains why it cannot run here.
 
 import type { InstalledImage } from '@thaw/common/environment/installed-image.ts';
-import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { withoutEngine } from '../../../setup/engine.mjs';
 import { visibleDevices } from '../../../setup/gpus.mjs';
 import { assignGpus } from '../../processes/trainer-gpus.ts';
-import { reasonOf } from '../check.ts';
 
 /**
  * The first usable GPU and a second one of the same model, as a job requires, or else the first one twice. Throws
@@ -28,8 +27,7 @@ function usableIds(env: NodeJS.ProcessEnv): readonly string[] {
   try {
     return assignGpus(1, env);
   } catch (cause) {
-    // Keeps the reason, without the advice that is meant for a job.
-    const reason = reasonOf(cause).replace(/^.*?, but (.*);.*$/, '$1');
+    const { reason } = toThawError(cause).data;
     throw new ThawError('EngineUnavailable', `no GPU to test: ${reason}`, { cause });
   }
 }
