@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { exampleNetwork } from '@thaw/fetching/packages/shipped.ts';
-import { openModelSource } from '@thaw/networks/sources/open-model-source.ts';
+import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 
 const golden = path.join(import.meta.dirname, '..', 'test', 'parity', 'hub.golden.json');
 const models = JSON.parse(await readFile(golden, 'utf8')) as Readonly<Record<string, { readonly commit: string }>>;

@@ -5,9 +5,6 @@
 
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { customResourceYaml } from '@thaw/common/job/generate/custom-resource.ts';
-import { referencePage } from '@thaw/common/job/generate/reference-page.ts';
-import { sweepResourceYaml } from '@thaw/common/sweep/generate/sweep-resource.ts';
 import { parse, stringify } from 'yaml';
 import { fleetDashboard } from '../grafana/source/fleet.ts';
 import { internalsDashboard } from '../grafana/source/internals.ts';
@@ -19,6 +16,9 @@ import { docTables } from './generate/doc-tables.ts';
 import { helmChart } from './generate/helm-chart.ts';
 import { kernelFolders, kernelModules } from './generate/kernels.ts';
 import { messageTypes } from './generate/message-types.ts';
+import { customResourceYaml } from './generate/schemas/custom-resource.ts';
+import { referencePage } from './generate/schemas/reference-page.ts';
+import { sweepResourceYaml } from './generate/schemas/sweep-resource.ts';
 import { type GeneratedFiles, staleFiles } from './generate/stale-files.ts';
 
 function dashboards(): [string, string][] {

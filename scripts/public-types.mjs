@@ -27,7 +27,7 @@ export function publicTypes() {
       common: 'services/common',
       coordinator: 'services/coordinator',
       fetching: 'services/fetching',
-      networks: 'services/networks',
+      models: 'services/models',
       datasets: 'services/datasets',
       plan: 'services/plan',
       pages: 'services/pages',

@@ -4,10 +4,10 @@
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
-import { sweepFields } from '@thaw/common/sweep/generate/sweep-fields.ts';
 import { benchmarkTables } from './benchmark-tables.ts';
 import { tableOf } from './markdown-table.ts';
 import { networkTable } from './network-table.ts';
+import { sweepFields } from './schemas/sweep-fields.ts';
 
 const marked = /(<!-- generated: (.+?) -->\n)[\s\S]*?(<!-- end -->)/g;
 

@@ -4,10 +4,10 @@ import { resolveSplit } from '@thaw/common/job/resolve.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import { readCsvList } from './formats/lists/csv-list.ts';
-import { missingText } from './formats/lists/missing.ts';
+import { readCsvList } from './formats/tables/csv-list.ts';
+import { missingText } from './formats/tables/missing.ts';
 import type { SampleList } from './sample-list.ts';
-import { divideSamples } from './sets/divide-samples.ts';
+import { divideSamples } from './splits/divide-samples.ts';
 
 interface GuessedGroup {
   /** The column whose values lie in one set each, where that leaves samples for every set. */

@@ -13,21 +13,21 @@ import type { Objective } from '@thaw/common/objectives/objective.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
+import { boris } from './formats/actions/boris.ts';
+import { masks } from './formats/annotations/masks/masks.ts';
+import { liesInClass } from './formats/annotations/pair-files.ts';
+import { yolo } from './formats/annotations/yolo.ts';
 import { beginsWithTags } from './formats/entities/list-entities.ts';
 import { fileKinds } from './formats/folders/passed-over.ts';
 import { findData, formats, toldFormats } from './formats/formats.ts';
 import { isFileOf, ListedPlace } from './formats/listed-place.ts';
-import { type ListedObject, objectLists, objectsOf } from './formats/lists/json-objects.ts';
-import { missingText } from './formats/lists/missing.ts';
-import { boris } from './formats/moments/boris.ts';
-import { masks } from './formats/regions/masks/masks.ts';
-import { liesInClass } from './formats/regions/pair-files.ts';
-import { yolo } from './formats/regions/yolo.ts';
+import { type ListedObject, objectLists, objectsOf } from './formats/tables/json-objects.ts';
+import { missingText } from './formats/tables/missing.ts';
 import { firstNames } from './formats/tars/tar-shards.ts';
 import { listsAt, textOf } from './formats/texts/text-lists.ts';
 import { guessGroup } from './guess-group.ts';
 import { guessList } from './guess-list.ts';
-import { requireClasses } from './sets/class-checks.ts';
+import { requireClasses } from './splits/class-checks.ts';
 
 export interface GuessedJob {
   readonly task: TaskName;

@@ -6,11 +6,11 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import { columnKey, usualNames } from './formats/lists/column-names.ts';
-import { readRows } from './formats/lists/csv-rows.ts';
-import { FilesOnDisk } from './formats/lists/files-on-disk.ts';
-import { isUnlabelled } from './formats/lists/missing.ts';
-import { usualPair } from './formats/lists/text-pairs.ts';
+import { columnKey, usualNames } from './formats/tables/column-names.ts';
+import { readRows } from './formats/tables/csv-rows.ts';
+import { FilesOnDisk } from './formats/tables/files-on-disk.ts';
+import { isUnlabelled } from './formats/tables/missing.ts';
+import { usualPair } from './formats/tables/text-pairs.ts';
 import { guessTags } from './guess-tags.ts';
 
 type ClassTask = 'imageClassification' | 'videoClassification' | 'textClassification';

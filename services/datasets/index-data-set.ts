@@ -12,19 +12,19 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { digestUpTo, type FactColumn, type LookedAt } from './digests/digest-files.ts';
 import { eachOnce } from './each-once.ts';
+import { shownClasses } from './formats/annotations/classes/shown-classes.ts';
 import { fitColumns } from './formats/formats.ts';
-import { misplacedWarnings, missingText, missingWarnings, requireFewMissing } from './formats/lists/missing.ts';
-import { shownClasses } from './formats/regions/classes/shown-classes.ts';
+import { misplacedWarnings, missingText, missingWarnings, requireFewMissing } from './formats/tables/missing.ts';
 import { type DataSpec, listSamples } from './list-samples.ts';
 import { folderOf, type IndexOptions, locate } from './locate-source.ts';
 import { makeManifest } from './make-manifest.ts';
 import { readLabels } from './read-labels.ts';
 import { isRemoteData, listRemote } from './remote/remote-source.ts';
 import { type ListedSample, SampleList } from './sample-list.ts';
-import { requireClasses, requireNoErrors, requireSamples, requireTrainSamples } from './sets/class-checks.ts';
-import { copiesWarnings, type FiledSample, repeatedPlaces } from './sets/copies.ts';
-import { type Divided, divideSamples } from './sets/divide-samples.ts';
-import { shownTags } from './sets/shown-tags.ts';
+import { requireClasses, requireNoErrors, requireSamples, requireTrainSamples } from './splits/class-checks.ts';
+import { copiesWarnings, type FiledSample, repeatedPlaces } from './splits/copies.ts';
+import { type Divided, divideSamples } from './splits/divide-samples.ts';
+import { shownTags } from './splits/shown-tags.ts';
 import { listWriting } from './written-samples.ts';
 
 export interface IndexedDataSet {

@@ -3,10 +3,10 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { classesIn } from '@thaw/common/data/regions.ts';
 import { clips } from '@thaw/common/modalities/clips/clips.ts';
-import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
+import { pictures } from '@thaw/common/modalities/images/pictures.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
-import { photograph } from './formats/regions/testing/take-pictures.ts';
+import { photograph } from './formats/annotations/testing/take-pictures.ts';
 import { type DataSpec, listSamples } from './list-samples.ts';
 
 type Lists = readonly [train: string, validation: string, test: string];

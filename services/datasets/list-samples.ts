@@ -6,15 +6,15 @@ import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { DataFormat, ResolvedSplit } from '@thaw/common/job/resolved-job.ts';
 import { mayRepeat } from '@thaw/common/text/text-key.ts';
+import { joinNames } from './formats/annotations/classes/region-names.ts';
+import { requireSamePoints } from './formats/annotations/keypoints/settle-skeleton.ts';
 import { findData, fitColumns } from './formats/formats.ts';
 import { ListedPlace } from './formats/listed-place.ts';
-import { joinNames } from './formats/regions/classes/region-names.ts';
-import { requireSamePoints } from './formats/regions/points/settle-skeleton.ts';
 import type { SampleWishes } from './formats/sample-format.ts';
 import { tarsAt } from './formats/tars/tar-shards.ts';
 import { type IndexOptions, locate } from './locate-source.ts';
 import { type Listed, type ListedSample, SampleList } from './sample-list.ts';
-import { eachByItself } from './sets/likely-groups.ts';
+import { eachByItself } from './splits/likely-groups.ts';
 
 export interface DataSpec extends Pick<SampleWishes, 'labels' | 'of' | 'columns' | 'encoding' | 'endMark'> {
   readonly source: string;

@@ -12,7 +12,7 @@ import {
   splitNames,
 } from '@thaw/common/data/manifest.ts';
 import type { FactColumn, LookedAt } from './digests/digest-files.ts';
-import { renumbered } from './formats/regions/classes/region-names.ts';
+import { renumbered } from './formats/annotations/classes/region-names.ts';
 import type { ListedSample, SampleList } from './sample-list.ts';
 
 export interface ManifestParts {

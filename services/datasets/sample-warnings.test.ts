@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { digestOf } from '@thaw/common/data/digest.ts';
 import type { SampleColumns } from '@thaw/common/data/manifest.ts';
-import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
+import { pictures } from '@thaw/common/modalities/images/pictures.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { sampleWarnings, unlessSound } from './sample-warnings.ts';

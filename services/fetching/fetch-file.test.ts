@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { fetchSource } from '@thaw/networks/sources/fetch-source.ts';
+import { fetchSource } from '@thaw/models/sources/fetch-source.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { breakOff } from './testing/break-off.ts';
 

@@ -8,7 +8,7 @@ import { afterEach, it } from 'node:test';
 import { makeAuthority, makeCertificate } from '@thaw/common/certificates/make-certificates.ts';
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
 import { heedNetwork } from '@thaw/common/network/outside-fetch.ts';
-import { fetchSource } from '@thaw/networks/sources/fetch-source.ts';
+import { fetchSource } from '@thaw/models/sources/fetch-source.ts';
 import { temporaryFolder } from '../../test/support/fixtures/temporary-folder.ts';
 import { listeningPort, loopbackProxy } from '../../test/support/loopback-proxy.ts';
 

@@ -11,10 +11,10 @@ import type { Graph, Weights } from '@thaw/common/model/graph.ts';
 import { outputShapeOf } from '@thaw/common/model/grid.ts';
 import { initialHeadWeights, replaceHead } from '@thaw/common/model/head.ts';
 import { modalityOf, objectiveOf, withTargets } from '@thaw/common/tasks.ts';
-import { type AdaptedNetwork, adaptedNetwork, withLearned } from '@thaw/networks/adapted-network.ts';
-import { requireFormats } from '@thaw/networks/require-formats.ts';
-import type { ModelSource } from '@thaw/networks/sources/model-source.ts';
-import { firstWeights, withOwnHead } from '@thaw/networks/sources/own-head.ts';
+import { type AdaptedNetwork, adaptedNetwork, withLearned } from '@thaw/models/adapted-network.ts';
+import { requireFormats } from '@thaw/models/require-formats.ts';
+import type { ModelSource } from '@thaw/models/sources/model-source.ts';
+import { firstWeights, withOwnHead } from '@thaw/models/sources/own-head.ts';
 import { adaptersPlace, headPlace, placed } from './job-places.ts';
 import type { Pretrained } from './open-pretrained.ts';
 

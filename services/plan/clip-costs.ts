@@ -2,7 +2,7 @@
 
 import type { ClipSettings } from '@thaw/common/modalities/clips/settings.ts';
 import type { Layer } from '@thaw/common/model/graph.ts';
-import { productsOf } from '@thaw/networks/products.ts';
+import { productsOf } from '@thaw/models/products.ts';
 import type { PreparedJob } from './prepared-job.ts';
 import { isPaceUsual, perSecond } from './usual-times.ts';
 

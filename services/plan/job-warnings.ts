@@ -5,7 +5,7 @@ import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { networkOutput } from '@thaw/common/model/network-output.ts';
 import { selectionProblem } from '@thaw/common/model/stages/select.ts';
-import { flipWarnings } from '@thaw/datasets/formats/regions/points/flip-warnings.ts';
+import { flipWarnings } from '@thaw/datasets/formats/annotations/keypoints/flip-warnings.ts';
 import { mixWarnings } from './mixing.ts';
 
 interface Warned {

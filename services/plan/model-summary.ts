@@ -11,7 +11,7 @@ import { blocksOf, cutPointsOf } from '@thaw/common/model/stages/blocks.ts';
 import { textPlaces } from '@thaw/common/model/text-places.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { modalities } from '@thaw/common/tasks.ts';
-import type { ModelSource } from '@thaw/networks/sources/model-source.ts';
+import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 
 export interface ModelSummary {
   readonly source: string;

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { contentDigits } from '@thaw/common/data/manifest.ts';
-import type { ModelSource } from '@thaw/networks/sources/model-source.ts';
+import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 import { resolvedTinyJob } from '../../test/support/fixtures/resolved-tiny-job.ts';
 import { temporaryFolder, writeFiles } from '../../test/support/fixtures/temporary-folder.ts';
 import { tinyGraph, tinyWeights } from '../../test/support/fixtures/tiny-graph.ts';

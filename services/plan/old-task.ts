@@ -19,7 +19,7 @@ import type { IndexedDataSet } from '@thaw/datasets/index-data-set.ts';
 import { listPlace } from '@thaw/datasets/list-samples.ts';
 import { type IndexOptions, locate } from '@thaw/datasets/locate-source.ts';
 import { type ListedSample, stretchesOf } from '@thaw/datasets/sample-list.ts';
-import type { ModelSource } from '@thaw/networks/sources/model-source.ts';
+import type { ModelSource } from '@thaw/models/sources/model-source.ts';
 
 export interface OldTask {
   readonly graph: Graph;

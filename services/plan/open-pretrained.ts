@@ -10,10 +10,10 @@ import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { timeLine, withTimeLine } from '@thaw/common/model/windows.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
-import { forSamples } from '@thaw/networks/sources/for-samples.ts';
-import type { ModelSource, OpenOptions } from '@thaw/networks/sources/model-source.ts';
-import { openModelSource } from '@thaw/networks/sources/open-model-source.ts';
-import { withGrid } from '@thaw/networks/sources/with-grid.ts';
+import { forSamples } from '@thaw/models/sources/for-samples.ts';
+import type { ModelSource, OpenOptions } from '@thaw/models/sources/model-source.ts';
+import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
+import { withGrid } from '@thaw/models/sources/with-grid.ts';
 import { modelPlace, placed } from './job-places.ts';
 
 export interface Pretrained {

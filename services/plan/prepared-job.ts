@@ -11,7 +11,7 @@ import type { StageStatistics } from '@thaw/common/model/stages/batch-statistics
 import type { HeldOutQuestion } from '@thaw/common/results/held-out-questions.ts';
 import type { PretrainedFiles } from '@thaw/common/results/report.ts';
 import type { BucketRoot } from '@thaw/fetching/remote-root.ts';
-import type { OriginModule } from '@thaw/networks/peft/peft-modules.ts';
+import type { OriginModule } from '@thaw/models/peft/peft-modules.ts';
 
 export interface PreparedJob {
   readonly job: ResolvedJob;

@@ -7,7 +7,7 @@ import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { isStoredBefore, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { withEveryBlock } from '@thaw/common/model/stages/ranked.ts';
 import type { MeasuredTimes } from '@thaw/common/schedule/scale-estimate.ts';
-import { productsOf, productsOfStep, usualPace } from '@thaw/networks/products.ts';
+import { productsOf, productsOfStep, usualPace } from '@thaw/models/products.ts';
 import { mixesInput } from './mixing.ts';
 import type { PreparedJob, PreparedStage } from './prepared-job.ts';
 import { testViewRows } from './test-view-rows.ts';

@@ -8,7 +8,7 @@ import path from 'node:path';
 import * as tf from '@tensorflow/tfjs-core';
 import { type InflatedNetwork, inflate } from '@thaw/common/model/inflate.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
-import { writeKerasArchive } from '@thaw/networks/keras/write-archive.ts';
+import { writeKerasArchive } from '@thaw/models/keras/write-archive.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { compileGraphs } from '@thaw/trainer/engine/tensorflow/compile-graph.ts';
 import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorflow.ts';

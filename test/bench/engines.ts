@@ -3,9 +3,9 @@
 // it, for a micro-batch. Processor time, in one process, the engines in turn. It does not measure decoding or exchange.
 
 import { blockSize } from '@thaw/common/data/block-size.ts';
-import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
+import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { EngineModel } from '@thaw/trainer/engine/engine.ts';

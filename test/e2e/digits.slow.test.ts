@@ -13,7 +13,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { readFloatTensors } from '@thaw/common/tensors/safetensors.ts';
 import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
 import { exampleNetwork } from '@thaw/fetching/packages/shipped.ts';
-import { openModelSource } from '@thaw/networks/sources/open-model-source.ts';
+import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { cacheDirectory, repositoryRoot } from '../../services/setup/locations.mjs';
 import { skipWithoutEngine } from '../support/needed-parts.ts';
 import { ownCache } from '../support/own-cache.ts';

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, readlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
-import { splitSamples } from '@thaw/datasets/sets/split-samples.ts';
+import { splitSamples } from '@thaw/datasets/splits/split-samples.ts';
 import { writeDiscs } from '../support/fixtures/discs.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../support/fixtures/tiny-job.ts';

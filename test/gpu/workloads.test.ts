@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { torchFamilies } from '@thaw/networks/torch/families.ts';
-import { families } from '@thaw/networks/transformers/families.ts';
+import { torchFamilies } from '@thaw/models/torch/families.ts';
+import { families } from '@thaw/models/transformers/families.ts';
 import { imageConfigs, transformerWorkloads } from './workloads.ts';
 
 it('the GPU matrix has a workload for every model family', () => {

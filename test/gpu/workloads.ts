@@ -4,7 +4,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { TaskName } from '@thaw/common/task-names.ts';
-import { architectures } from '@thaw/networks/builtin/architectures.ts';
+import { architectures } from '@thaw/models/builtin/architectures.ts';
 import { writeClipNetwork, writePictureNetwork } from '../support/fixtures/clip-networks.ts';
 import { writeDiscs } from '../support/fixtures/discs.ts';
 import { madeFamilies, ofTimm, writeMadeNetwork } from '../support/fixtures/made-family.ts';

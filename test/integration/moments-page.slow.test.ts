@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { writeMoments } from '@thaw/cli/results/write-moments.ts';
+import { writeMoments } from '@thaw/cli/inference/write-moments.ts';
 import { chromiumFile, type Page, withPage } from '../support/chromium.ts';
 import { writeVideo } from '../support/fixtures/small-video.ts';
 import { temporaryFolder } from '../support/fixtures/temporary-folder.ts';

@@ -6,13 +6,13 @@ import { describe, it } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { builtinNames, smallestPicture } from '@thaw/common/job/builtin-networks.ts';
 import type { HeadLayer } from '@thaw/common/job/resolved-job.ts';
-import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
+import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import { architectureOf } from '@thaw/networks/builtin/architectures.ts';
-import { classifierCut } from '@thaw/networks/sources/classifier-cut.ts';
+import { architectureOf } from '@thaw/models/builtin/architectures.ts';
+import { classifierCut } from '@thaw/models/sources/classifier-cut.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { skipWithoutTensorflow } from '../support/tensorflow.ts';
 

@@ -6,7 +6,7 @@ import { before, describe, it } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { inflate } from '@thaw/common/model/inflate.ts';
-import { type Architecture, architectures } from '@thaw/networks/builtin/architectures.ts';
+import { type Architecture, architectures } from '@thaw/models/builtin/architectures.ts';
 import { operationByOperation } from '@thaw/trainer/engine/tensor-function.ts';
 import { compile, execute } from '@thaw/trainer/model/execute.ts';
 import { disposeFolded, foldWeights } from '@thaw/trainer/model/folded-weights.ts';

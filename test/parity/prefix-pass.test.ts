@@ -4,11 +4,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
-import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
+import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
 import type { Partition } from '@thaw/common/model/graph.ts';
 import { boundariesToCome, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { digitsJob, pixelsOf } from '../support/digits-job.ts';
 import { pictureSettingsOf } from '../support/fixtures/picture-settings.ts';

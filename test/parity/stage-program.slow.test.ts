@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
-import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
+import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { Engine, EngineModel, StageProgram } from '@thaw/trainer/engine/engine.ts';
 import { drawnPixels, drawnWeights, smallGraph, smallPreprocessing } from '@thaw/trainer/testing/small-network.ts';

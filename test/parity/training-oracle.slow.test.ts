@@ -8,11 +8,11 @@ import { blockSize } from '@thaw/common/data/block-size.ts';
 import { epochOrder, microBatchRows } from '@thaw/common/data/epoch-order.ts';
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
-import type { PictureSettings } from '@thaw/common/modalities/pictures/settings.ts';
-import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
+import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
+import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
 import type { Graph, WeightRole, Weights } from '@thaw/common/model/graph.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import type { EngineModel, StageProgram } from '@thaw/trainer/engine/engine.ts';
 import {

@@ -3,11 +3,11 @@
 // what the disk holds.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
+import { planMessage } from '@thaw/coordinator/core/checkpoints/snapshots.ts';
+import { isLostWithProcess } from '@thaw/coordinator/core/checkpoints/take-over.ts';
 import { decide } from '@thaw/coordinator/core/decide.ts';
 import { directiveFor } from '@thaw/coordinator/core/membership/directive.ts';
 import { welcomeMessage } from '@thaw/coordinator/core/membership/welcome.ts';
-import { planMessage } from '@thaw/coordinator/core/snapshots/snapshots.ts';
-import { isLostWithProcess } from '@thaw/coordinator/core/snapshots/take-over.ts';
 import type { CoreEvent, Effect } from '@thaw/coordinator/core/state/events.ts';
 import { initialState } from '@thaw/coordinator/core/state/initial-state.ts';
 import type { JobState } from '@thaw/coordinator/core/state/state.ts';

@@ -4,7 +4,7 @@
 import os from 'node:os';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
-import { openPictureReader } from '@thaw/common/modalities/pictures/open-reader.ts';
+import { openPictureReader } from '@thaw/common/modalities/images/open-reader.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { createRowSource, type RowSource } from '@thaw/trainer/data/row-source.ts';

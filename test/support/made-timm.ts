@@ -7,11 +7,11 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
-import type { BuildOptions } from '@thaw/networks/builtin/network.ts';
-import { timmNetworks } from '@thaw/networks/torch/families.ts';
-import { readTorchConfig } from '@thaw/networks/torch/read-config.ts';
-import type { TorchGraph, TorchNetwork } from '@thaw/networks/torch/torch-network.ts';
-import { readTorchWeights, torchTensors } from '@thaw/networks/torch/torch-weights.ts';
+import type { BuildOptions } from '@thaw/models/builtin/network.ts';
+import { timmNetworks } from '@thaw/models/torch/families.ts';
+import { readTorchConfig } from '@thaw/models/torch/read-config.ts';
+import type { TorchGraph, TorchNetwork } from '@thaw/models/torch/torch-network.ts';
+import { readTorchWeights, torchTensors } from '@thaw/models/torch/torch-weights.ts';
 import { run, uniform } from '../parity/torch/made-weights.ts';
 import { withoutSoftmax } from './hub-logits.ts';
 

@@ -48,7 +48,7 @@ const packageFolders: Readonly<Record<string, string>> = {
   '@thaw/proto': 'proto',
   '@thaw/common': 'services/common',
   '@thaw/fetching': 'services/fetching',
-  '@thaw/networks': 'services/networks',
+  '@thaw/models': 'services/models',
   '@thaw/datasets': 'services/datasets',
   '@thaw/plan': 'services/plan',
   '@thaw/pages': 'services/pages',

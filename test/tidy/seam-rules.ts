@@ -43,12 +43,12 @@ const packagesBelow: Readonly<Record<string, readonly string[]>> = {
   'services/setup': [],
   'services/common': ['proto', 'services/setup'],
   'services/fetching': ['services/setup', 'services/common'],
-  'services/networks': ['services/common', 'services/fetching'],
+  'services/models': ['services/common', 'services/fetching'],
   'services/datasets': ['services/common', 'services/fetching'],
-  'services/plan': ['services/common', 'services/fetching', 'services/networks', 'services/datasets'],
+  'services/plan': ['services/common', 'services/fetching', 'services/models', 'services/datasets'],
   'services/pages': ['services/common'],
   'services/coordinator': [
-    ...['proto', 'services/setup', 'services/common', 'services/fetching', 'services/networks', 'services/datasets'],
+    ...['proto', 'services/setup', 'services/common', 'services/fetching', 'services/models', 'services/datasets'],
     ...['services/plan', 'services/pages'],
   ],
   'services/trainer': ['proto', 'services/setup', 'services/common'],
@@ -145,7 +145,7 @@ export function rawOutput(sources: readonly Source[]): string[] {
     });
 }
 
-const drawsItself = new Set(['services/cli/results/progress-line.ts']);
+const drawsItself = new Set(['services/cli/inference/progress-line.ts']);
 
 /** What npm scripts, launchers and users start. */
 const program =

@@ -8,14 +8,14 @@ import path from 'node:path';
 import { featureFolder } from '@thaw/common/data/feature-files.ts';
 import { findingsFolder } from '@thaw/common/data/kept-findings.ts';
 import { lengthFolder } from '@thaw/common/data/kept-lengths.ts';
-import { beyondLimits, type Limits, type Used } from '@thaw/coordinator/adapters/kept-stages/limits.ts';
+import { beyondLimits, type Limits, type Used } from '@thaw/coordinator/adapters/stage-cache/limits.ts';
 import {
   filesToRemove,
   type KeptStage,
   listStages,
   removeFiles,
   stageFolder,
-} from '@thaw/coordinator/adapters/kept-stages/stage-folder.ts';
+} from '@thaw/coordinator/adapters/stage-cache/stage-folder.ts';
 import { cutFolder } from '@thaw/datasets/cutting/kept-cuts.ts';
 import { digestFolder } from '@thaw/datasets/digests/digest-files.ts';
 import { tarFolder } from '@thaw/datasets/formats/tars/kept-tars.ts';

@@ -10,7 +10,7 @@ import { jobKind } from '@thaw/common/job/schema/job.ts';
 import { isSweep as isSweepFile, placeOfSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { sweepKind } from '@thaw/common/sweep/schema.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
-import { readJobText } from '../commands/options.ts';
+import { readJobText } from '../arguments/options.ts';
 import type { World } from '../world.ts';
 import { type ClusterPlace, createKubectl, type Kubectl } from './kubectl.ts';
 

@@ -6,7 +6,7 @@ import { type FineTuneJob, isRepeating } from '@thaw/common/cluster/fine-tune-jo
 import { fileSources } from '@thaw/common/cluster/job-sources.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type ParsedJob, parseJobFile } from '@thaw/common/job/parse.ts';
-import { type FieldOptions, fieldsOf, readJobText } from '../commands/options.ts';
+import { type FieldOptions, fieldsOf, readJobText } from '../arguments/options.ts';
 import { refused } from '../commands/run-ending.ts';
 import { asTyped } from '../error-text.ts';
 import { type Stopping, watchSignals } from '../processes/signals.ts';

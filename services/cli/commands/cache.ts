@@ -3,7 +3,7 @@
 
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
-import { stageBytesDefault, stageMillisecondsMax } from '@thaw/coordinator/adapters/kept-stages/kept-stages.ts';
+import { stageBytesDefault, stageMillisecondsMax } from '@thaw/coordinator/adapters/stage-cache/kept-stages.ts';
 import { Command, Option } from 'commander';
 import { ageOf, ageText, byteCount } from '../cache/amounts.ts';
 import { allOfThaw, broughtFolders, type CacheEntry, readCache, toRemove } from '../cache/cache-contents.ts';

@@ -6,10 +6,10 @@ import { certificateFiles } from '@thaw/common/certificates/read-certificates.ts
 import { roles } from '@thaw/common/certificates/role.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { Command, InvalidArgumentError } from 'commander';
+import { wholeNumber } from '../arguments/options.ts';
+import { shownPath, typedPath } from '../arguments/paths.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { wholeNumber } from './options.ts';
-import { shownPath, typedPath } from './places.ts';
 
 interface CertsOptions {
   readonly job?: string;

@@ -9,16 +9,16 @@ import { nounOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { csvText } from '@thaw/common/text/csv-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type CheckedData, checkData, type FoundSample } from '@thaw/datasets/check-data.ts';
-import { allowing } from '@thaw/datasets/formats/lists/missing.ts';
+import { allowing } from '@thaw/datasets/formats/tables/missing.ts';
 import { openPretrained } from '@thaw/plan/open-pretrained.ts';
 import { Command } from 'commander';
-import { progressLine } from '../results/progress-line.ts';
+import { addFieldOptions, type FieldOptions, fieldsOf, readJobText } from '../arguments/options.ts';
+import { progressLine } from '../inference/progress-line.ts';
 import { plainText } from '../view/display-width.ts';
+import { sayFetching } from '../view/download-progress.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { addFieldOptions, type FieldOptions, fieldsOf, readJobText } from './options.ts';
 import { prepareFile, requireLocalData } from './prepare-file.ts';
-import { sayFetching } from './say-fetching.ts';
 
 interface CheckOptions extends FieldOptions {
   readonly list?: string;
@@ -73,7 +73,7 @@ interface AskedJob {
 
 /** Writes a page of samples as the network will see them. It opens the model too, which decides that. */
 async function writePreview(world: World, { job, set }: AskedJob, file: string): Promise<void> {
-  const { previewPage } = await import('../results/preview-page.ts');
+  const { previewPage } = await import('../inference/preview-page.ts');
   const prepared = await prepareFile(world, job, { set });
   requireLocalData(job, prepared, 'samples are looked at');
   await writeFile(file, await previewPage(prepared));

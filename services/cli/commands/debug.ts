@@ -9,11 +9,11 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
 import yazl from 'yazl';
+import { shownPath } from '../arguments/paths.ts';
 import { bundleContents } from '../debug/bundle-contents.ts';
-import { findRun, jobArgument } from '../steering/running-job.ts';
+import { findRun, jobArgument } from '../job-control/running-job.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { shownPath } from './places.ts';
 
 /** Characters of the archive's name; file systems allow 255 bytes. */
 const nameCharactersMax = 200;

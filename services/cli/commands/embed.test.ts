@@ -6,8 +6,8 @@ import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temp
 import { writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
+import { openVectorSet } from '../embeddings/vector-files.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
-import { openVectorSet } from '../vectors/vector-files.ts';
 import { embedCommand } from './embed.ts';
 import { nearestCommand } from './nearest.ts';
 import { predictCommand } from './predict.ts';

@@ -2,11 +2,11 @@
 // databases read. Samples that look alike have vectors that point in nearly the same direction.
 
 import { Command } from 'commander';
-import { engineOption } from '../results/engine-choice.ts';
-import type { EmbedOptions } from '../vectors/embed-samples.ts';
+import { setOption, wholeNumber } from '../arguments/options.ts';
+import type { EmbedOptions } from '../embeddings/embed-samples.ts';
+import { engineOption } from '../inference/engine-choice.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { setOption, wholeNumber } from './options.ts';
 
 export function embedCommand(world: World): Command {
   const set = setOption();
@@ -22,8 +22,8 @@ export function embedCommand(world: World): Command {
     .addOption(set)
     .addOption(engineOption())
     .action(async (model: string, names: string[], options: EmbedOptions) => {
-      const { withScratch } = await import('../vectors/named-samples.ts');
-      const { embedSamples } = await import('../vectors/embed-samples.ts');
+      const { withScratch } = await import('../embeddings/named-samples.ts');
+      const { embedSamples } = await import('../embeddings/embed-samples.ts');
       if (await withScratch(world, (work) => embedSamples(work, model, names, options))) return;
       writeText(world.stderr, '\nstopped; the same command goes on with the vectors that are computed\n');
     });

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
-import type { Evaluation } from '../results/evaluation.ts';
+import type { Evaluation } from '../inference/evaluation.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import { engineClass, scriptedModels } from '../testing/scripted-processes.ts';
 import { evaluateCommand } from './evaluate.ts';

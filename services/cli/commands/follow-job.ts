@@ -13,13 +13,13 @@ import { connectJobs } from '@thaw/common/wire/client/connect.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import type { ReportExitRequest } from '@thaw/proto/gen/thaw/v1/ReportExitRequest.ts';
+import { watchJob } from '../job-control/watch-job.ts';
 import { lossOf } from '../processes/child.ts';
 import { followAdvice } from '../processes/follow-advice.ts';
 import { keepProcess } from '../processes/keep-process.ts';
 import type { LocalRun, Lost } from '../processes/local-run.ts';
 import type { Stopping } from '../processes/signals.ts';
 import { keepTrainers, type TrainersOptions } from '../processes/trainers.ts';
-import { watchJob } from '../steering/watch-job.ts';
 import type { RunView } from '../view/run-view.ts';
 import { trackRefusals } from './refusals.ts';
 

@@ -20,6 +20,9 @@ import { type ClientAccess, connectJobs } from '@thaw/common/wire/client/connect
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import { Command } from 'commander';
+import { dialledAddress } from '../arguments/options.ts';
+import { ask } from '../job-control/running-job.ts';
+import { watchJob } from '../job-control/watch-job.ts';
 import { type Child, lossOf, startChild } from '../processes/child.ts';
 import { keepProcess, type Started } from '../processes/keep-process.ts';
 import { withLargePages } from '../processes/large-pages.ts';
@@ -27,11 +30,8 @@ import { needParts } from '../processes/needed-parts.ts';
 import { ownReason } from '../processes/own-reason.ts';
 import { type Stopping, watchSignals } from '../processes/signals.ts';
 import { availableGpu } from '../processes/trainer-gpus.ts';
-import { ask } from '../steering/running-job.ts';
-import { watchJob } from '../steering/watch-job.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { dialledAddress } from './options.ts';
 
 interface JoinOptions {
   /** File with the run's token. */

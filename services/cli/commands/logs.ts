@@ -2,10 +2,10 @@
 
 import { Command } from 'commander';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
+import { steeredRun } from '../job-control/find-run.ts';
+import { jobArgument } from '../job-control/running-job.ts';
+import type { WantedLogs } from '../job-control/steered-run.ts';
 import { logPrinter } from '../logs/print-logs.ts';
-import { steeredRun } from '../steering/find-run.ts';
-import { jobArgument } from '../steering/running-job.ts';
-import type { WantedLogs } from '../steering/steered-run.ts';
 import type { World } from '../world.ts';
 
 interface LogsOptions extends ClusterOptions, WantedLogs {

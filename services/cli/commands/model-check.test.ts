@@ -7,7 +7,7 @@ import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { madeDecoders, writeMadeResult } from '../../../test/support/fixtures/made-decoders.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
-import { checkText } from '../checking/check-text.ts';
+import { checkText } from '../export-check/check-text.ts';
 import { type CapturedWorld, capturedWorld } from '../testing/captured-world.ts';
 import type { RunView } from '../view/run-view.ts';
 import { checkCommand, checkedEnding } from './model-check.ts';

@@ -8,16 +8,16 @@ import type { Format } from '@thaw/common/results/formats.ts';
 import { questionsMax } from '@thaw/common/results/held-out-questions.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import { Command, Option } from 'commander';
-import { checkExports, programsOf, questionsAfterWriting } from '../checking/check-exports.ts';
-import { checkText, faultOf, isFault } from '../checking/check-text.ts';
-import { exportPrograms } from '../checking/programs.ts';
-import { type EngineChoice, engineOption } from '../results/engine-choice.ts';
-import { openResult } from '../results/open-result.ts';
+import { wholeNumber } from '../arguments/options.ts';
+import { typedPath } from '../arguments/paths.ts';
+import { checkExports, programsOf, questionsAfterWriting } from '../export-check/check-exports.ts';
+import { checkText, faultOf, isFault } from '../export-check/check-text.ts';
+import { exportPrograms } from '../export-check/programs.ts';
+import { type EngineChoice, engineOption } from '../inference/engine-choice.ts';
+import { openResult } from '../inference/open-result.ts';
 import type { RunEnding, RunView } from '../view/run-view.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { wholeNumber } from './options.ts';
-import { typedPath } from './places.ts';
 
 interface CheckOptions {
   readonly format?: Format;

@@ -2,15 +2,15 @@
 // It trains none of them, and keeps their frozen features for the run that follows.
 
 import { Command, InvalidArgumentError } from 'commander';
+import { setOption, wholeNumber } from '../arguments/options.ts';
 import { usualComparisons } from '../comparing/candidates.ts';
 import { compareNetworks } from '../comparing/compare-networks.ts';
 import { comparisonText } from '../comparing/comparison-text.ts';
-import { defaultColumns } from '../results/text-columns.ts';
-import { unlessStopped } from '../steering/unless-stopped.ts';
+import { defaultColumns } from '../inference/text-columns.ts';
+import { unlessStopped } from '../job-control/unless-stopped.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { jobFileFor } from './job-to-run.ts';
-import { setOption, wholeNumber } from './options.ts';
 
 interface CompareOptions {
   readonly set: readonly string[];

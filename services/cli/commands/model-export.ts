@@ -6,16 +6,16 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Format, formatNames } from '@thaw/common/results/formats.ts';
 import { type ResultFiles, resultFiles } from '@thaw/common/results/result-files.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
-import type { FinishedNetwork } from '@thaw/networks/finished-network.ts';
-import { onnxFilesOf } from '@thaw/networks/onnx/onnx-files.ts';
-import { requireFormats } from '@thaw/networks/require-formats.ts';
-import { writeFormats } from '@thaw/networks/write-model.ts';
+import type { FinishedNetwork } from '@thaw/models/finished-network.ts';
+import { onnxFilesOf } from '@thaw/models/onnx/onnx-files.ts';
+import { requireFormats } from '@thaw/models/require-formats.ts';
+import { writeFormats } from '@thaw/models/write-model.ts';
 import { Command, InvalidArgumentError } from 'commander';
-import { openNetwork } from '../results/open-network.ts';
+import { shownPath } from '../arguments/paths.ts';
+import { openNetwork } from '../inference/open-network.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { checkWritten } from './model-check.ts';
-import { shownPath } from './places.ts';
 
 export function exportCommand(world: World): Command {
   return new Command('export')

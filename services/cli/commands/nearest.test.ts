@@ -8,10 +8,10 @@ import sharp from 'sharp';
 import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyModel } from '../../../test/support/fixtures/tiny-model.ts';
+import { openVectorSet, vectorWriter } from '../embeddings/vector-files.ts';
+import type { About, Entry } from '../embeddings/vector-set.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
-import { openVectorSet, vectorWriter } from '../vectors/vector-files.ts';
-import type { About, Entry } from '../vectors/vector-set.ts';
 import { embedCommand } from './embed.ts';
 import { nearestCommand } from './nearest.ts';
 

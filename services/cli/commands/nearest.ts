@@ -1,10 +1,10 @@
 // The command `thaw nearest VECTORS QUERY…`, which shows the samples of an embedded set that are most like each query.
 
 import { Command } from 'commander';
-import { engineOption } from '../results/engine-choice.ts';
-import type { NearestOptions } from '../vectors/show-nearest.ts';
+import { wholeNumber } from '../arguments/options.ts';
+import type { NearestOptions } from '../embeddings/show-nearest.ts';
+import { engineOption } from '../inference/engine-choice.ts';
 import type { World } from '../world.ts';
-import { wholeNumber } from './options.ts';
 
 export function nearestCommand(world: World): Command {
   return new Command('nearest')
@@ -17,8 +17,8 @@ export function nearestCommand(world: World): Command {
     .option('--model <model>', 'the network that made the vectors, if it has been moved')
     .addOption(engineOption())
     .action(async (vectors: string, names: string[], options: NearestOptions) => {
-      const { withScratch } = await import('../vectors/named-samples.ts');
-      const { showNearest } = await import('../vectors/show-nearest.ts');
+      const { withScratch } = await import('../embeddings/named-samples.ts');
+      const { showNearest } = await import('../embeddings/show-nearest.ts');
       await withScratch(world, (work) => showNearest(work, vectors, names, options));
     });
 }

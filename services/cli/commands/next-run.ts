@@ -7,8 +7,8 @@ import { runName } from '@thaw/common/repeat/run-names.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { isUnderWay, readMark } from '@thaw/coordinator/output/output-folder.ts';
 import { runsOf } from '@thaw/coordinator/repeat/conclude-run.ts';
+import { shownPath, typedPath } from '../arguments/paths.ts';
 import type { World } from '../world.ts';
-import { shownPath, typedPath } from './places.ts';
 
 /** `link`: the output folder that the job names. Throws OutputConflict while another of its runs is under way. */
 export async function nextRunFolder(world: World, link: string, now: number): Promise<string> {

@@ -8,7 +8,7 @@ import type { PlanSummary, StageSummary } from '@thaw/coordinator/plan-summary.t
 import { parse, stringify } from 'yaml';
 import { writeImages } from '../../../test/support/fixtures/tiny-images.ts';
 import { aTinyJob, writeTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import type { ScaleSummary } from '../results/scale-text.ts';
+import type { ScaleSummary } from '../inference/scale-text.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { planCommand, printedPlan } from './plan.ts';
 

@@ -13,17 +13,17 @@ import { paceOf } from '@thaw/plan/usual-times.ts';
 import { measureJob } from '@thaw/trainer/inference/inference-process.ts';
 import { Command } from 'commander';
 import type { Gpu } from '../../setup/gpus.mjs';
+import { addFieldOptions, type FieldOptions, fieldsOf, wholeNumber } from '../arguments/options.ts';
+import { scaleLines, scaleSummary } from '../inference/scale-text.ts';
+import { wayLines } from '../inference/way-lines.ts';
 import { needEngine } from '../processes/needed-parts.ts';
 import { availableGpu } from '../processes/trainer-gpus.ts';
-import { scaleLines, scaleSummary } from '../results/scale-text.ts';
-import { wayLines } from '../results/way-lines.ts';
 import { planSweep } from '../sweep/plan-sweep.ts';
 import { isForSweep } from '../sweep/sweep-command.ts';
 import { groupedText } from '../view/number-text.ts';
 import { saidIfSlow } from '../view/said-if-slow.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { addFieldOptions, type FieldOptions, fieldsOf, wholeNumber } from './options.ts';
 import { prepareFile, requireLocalData } from './prepare-file.ts';
 
 interface PlanOptions extends FieldOptions {

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { after, it, type TestContext } from 'node:test';
 import type { Piece } from '@thaw/trainer/inference/messages.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { openResult } from '../results/open-result.ts';
+import { openResult } from '../inference/open-result.ts';
 import { openAnswerQueue } from '../serving/answer-queue.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';

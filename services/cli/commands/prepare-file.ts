@@ -4,11 +4,11 @@ import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import { readJobText } from '../arguments/options.ts';
+import { sayFetching } from '../view/download-progress.ts';
 import { saidIfSlow } from '../view/said-if-slow.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { readJobText } from './options.ts';
-import { sayFetching } from './say-fetching.ts';
 
 /**
  * Prepares the job. `job`: as the user wrote it; places in messages begin with it. Throws a ThawError that says what is

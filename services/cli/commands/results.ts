@@ -16,6 +16,7 @@ import { askCommand } from '@thaw/common/tasks.ts';
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import { claimOutput, type JobMark, readMark } from '@thaw/coordinator/output/output-folder.ts';
 import { Command, Option } from 'commander';
+import { shownPath, typedPath } from '../arguments/paths.ts';
 import {
   endOfJob,
   type Named,
@@ -32,14 +33,13 @@ import { digestsHere } from '../cluster/workspace/local-digests.ts';
 import type { Workspace } from '../cluster/workspace/open-workspace.ts';
 import type { StoredResult } from '../cluster/workspace/serve-workspace.ts';
 import { withWorkspace } from '../cluster/workspace/with-workspace.ts';
-import { progressLine } from '../results/progress-line.ts';
-import { readStoppedRun } from '../results/stopped-run.ts';
-import { widest } from '../results/text-columns.ts';
+import { progressLine } from '../inference/progress-line.ts';
+import { readStoppedRun } from '../inference/stopped-run.ts';
+import { widest } from '../inference/text-columns.ts';
 import { servedName } from '../serving/serving-objects.ts';
 import { statusLines } from '../view/status-lines.ts';
 import { writeLines, writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { shownPath, typedPath } from './places.ts';
 
 interface ResultsOptions extends ClusterPlace {
   readonly out?: string;

@@ -11,14 +11,14 @@ import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { askCommand } from '@thaw/common/tasks.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
+import { fieldsOf, readJobText } from '../arguments/options.ts';
+import { nextTime, shownPath, typedPath } from '../arguments/paths.ts';
 import { asTyped } from '../error-text.ts';
 import type { Lost } from '../processes/local-run.ts';
 import { ownReason } from '../processes/own-reason.ts';
 import type { RunEnding } from '../view/run-view.ts';
 import type { World } from '../world.ts';
 import type { Followed } from './follow-job.ts';
-import { fieldsOf, readJobText } from './options.ts';
-import { nextTime, shownPath, typedPath } from './places.ts';
 import type { Run } from './run-options.ts';
 
 const nothingWritten = 'Nothing was written.';

@@ -2,12 +2,12 @@
 
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
+import type { FieldOptions } from '../arguments/options.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import type { Child } from '../processes/child.ts';
 import type { Stopping } from '../processes/signals.ts';
 import type { RunView } from '../view/run-view.ts';
 import type { World } from '../world.ts';
-import type { FieldOptions } from './options.ts';
 
 export interface Run {
   readonly world: World;

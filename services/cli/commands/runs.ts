@@ -7,7 +7,8 @@ import { metricTitle } from '@thaw/common/results/metric-text.ts';
 import { writeFileWhole } from '@thaw/common/system/write-file.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
-import { defaultColumns, elideEnd } from '../results/text-columns.ts';
+import { shownPath } from '../arguments/paths.ts';
+import { defaultColumns, elideEnd } from '../inference/text-columns.ts';
 import { comparePage } from '../runs/compare-page.ts';
 import { type ListedRun, listRuns } from '../runs/list-runs.ts';
 import { comparedRuns, readRun, type StoredRun } from '../runs/read-runs.ts';
@@ -17,7 +18,6 @@ import { readSweepRecord } from '../sweep/sweep-folder.ts';
 import { plainText } from '../view/display-width.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { shownPath } from './places.ts';
 
 export function runsCommand(world: World): Command {
   return new Command('runs')

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
-import { readJobText } from './options.ts';
+import { readJobText } from '../arguments/options.ts';
 
 const plain = aTinyJob({ spec: { data: { source: 'file:für uns/Löwe' } } });
 

@@ -1,7 +1,7 @@
 // The command `thaw schema`, which prints the JSON Schema of the job file, for editors that complete and check YAML
 // with it.
 
-import { editorSchema } from '@thaw/common/job/generate/json-schema.ts';
+import { editorSchema } from '@thaw/common/job/schema/json-schema.ts';
 import { Command } from 'commander';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';

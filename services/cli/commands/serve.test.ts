@@ -7,7 +7,7 @@ import { parseAllDocuments } from 'yaml';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { playCluster } from '../cluster/testing/played-cluster.ts';
-import type { Result } from '../results/open-result.ts';
+import type { Result } from '../inference/open-result.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { noOpenShift } from '../testing/played-kubectl.ts';
 import { type ModelScript, scriptedModels, withoutPauses } from '../testing/scripted-processes.ts';

@@ -4,11 +4,12 @@ import path from 'node:path';
 import { type ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { Command } from 'commander';
+import { listenAddress, origins, wholeNumber } from '../arguments/options.ts';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
+import { chosenEngine, type EngineChoice, engineOption } from '../inference/engine-choice.ts';
+import { openResult, type Result, readsPairs } from '../inference/open-result.ts';
 import { engineParts, needParts } from '../processes/needed-parts.ts';
 import { watchSignals } from '../processes/signals.ts';
-import { chosenEngine, type EngineChoice, engineOption } from '../results/engine-choice.ts';
-import { openResult, type Result, readsPairs } from '../results/open-result.ts';
 import { openAnswerQueue } from '../serving/answer-queue.ts';
 import { chatEndpoints } from '../serving/chat/chat-endpoints.ts';
 import { type Following, followLink, linkedFolder } from '../serving/follow-link.ts';
@@ -20,7 +21,6 @@ import { serveOnCluster } from '../serving/serve-on-cluster.ts';
 import { openWritingQueue } from '../serving/writing-queue.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { listenAddress, origins, wholeNumber } from './options.ts';
 
 interface ServeOptions extends ClusterOptions {
   /** host:port */

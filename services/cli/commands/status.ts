@@ -3,9 +3,9 @@
 
 import { Command } from 'commander';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
-import { steeredRun } from '../steering/find-run.ts';
-import { jobArgument } from '../steering/running-job.ts';
-import type { RunStatus } from '../steering/steered-run.ts';
+import { steeredRun } from '../job-control/find-run.ts';
+import { jobArgument } from '../job-control/running-job.ts';
+import type { RunStatus } from '../job-control/steered-run.ts';
 import { createStatusWatch } from '../view/status-watch.ts';
 import { writeLines, writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';

@@ -3,13 +3,13 @@
 
 import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
+import { wholeNumber } from '../arguments/options.ts';
 import { addClusterOptions, type ClusterOptions, type OwnOptions } from '../cluster/cluster-options.ts';
-import { steeredRun } from '../steering/find-run.ts';
-import { jobArgument } from '../steering/running-job.ts';
-import { type Scaled, type SteeredRun, type Stored, usualReason } from '../steering/steered-run.ts';
+import { steeredRun } from '../job-control/find-run.ts';
+import { jobArgument } from '../job-control/running-job.ts';
+import { type Scaled, type SteeredRun, type Stored, usualReason } from '../job-control/steered-run.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { wholeNumber } from './options.ts';
 
 interface SteerOptions extends ClusterOptions {
   readonly json: boolean;

@@ -3,11 +3,11 @@
 import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { fieldsOf } from '../arguments/options.ts';
 import { type LocalRun, startLocalRun, stopInOrder, type WireOptions } from '../processes/local-run.ts';
 import type { RunEnding } from '../view/run-view.ts';
 import type { World } from '../world.ts';
 import { type Followed, followJob } from './follow-job.ts';
-import { fieldsOf } from './options.ts';
 import { endingOf, endingOfError } from './run-ending.ts';
 import type { Run, RunOptions } from './run-options.ts';
 

@@ -14,6 +14,7 @@ import { systemClock } from '@thaw/common/system/clock.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
+import { readJobText } from '../arguments/options.ts';
 import { nameInFile } from '../cluster/cluster-job.ts';
 import { addPlaceOptions } from '../cluster/cluster-options.ts';
 import type { ClusterPlace } from '../cluster/kubectl.ts';
@@ -23,11 +24,10 @@ import { hubModelOf } from '../cluster/workspace/hub-model-files.ts';
 import type { Received } from '../cluster/workspace/serve-workspace.ts';
 import { type SourceFiles, sourceFiles } from '../cluster/workspace/source-files.ts';
 import { withWorkspace } from '../cluster/workspace/with-workspace.ts';
-import { progressLine } from '../results/progress-line.ts';
+import { progressLine } from '../inference/progress-line.ts';
 import { readSweepFile } from '../sweep/read-sweep.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { readJobText } from './options.ts';
 
 interface UploadOptions extends ClusterPlace {
   readonly delete: boolean;

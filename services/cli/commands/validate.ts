@@ -11,12 +11,12 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 import { nounOf } from '@thaw/common/tasks.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { Command } from 'commander';
+import { addFieldOptions, type FieldOptions, fieldsOf, readJobText } from '../arguments/options.ts';
 import { planSweep } from '../sweep/plan-sweep.ts';
 import { readSweepFile } from '../sweep/read-sweep.ts';
 import { isForSweep } from '../sweep/sweep-command.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
-import { addFieldOptions, type FieldOptions, fieldsOf, readJobText } from './options.ts';
 import { prepareFile } from './prepare-file.ts';
 
 interface ValidateOptions extends FieldOptions {

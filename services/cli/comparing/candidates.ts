@@ -9,7 +9,7 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { sourceOfPage } from '@thaw/fetching/hub/hub-name.ts';
 import { stringify } from 'yaml';
-import { asSource } from '../commands/options.ts';
+import { asSource } from '../arguments/options.ts';
 
 export interface Candidate {
   /** The source as the job has to name it. */

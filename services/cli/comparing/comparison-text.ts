@@ -5,7 +5,7 @@ import { metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { bytesText, plural, shortText } from '@thaw/common/text/number-text.ts';
-import { table } from '../results/text-columns.ts';
+import { table } from '../inference/text-columns.ts';
 import { plainText, wrapText } from '../view/display-width.ts';
 import type { ComparedMetric } from './fold-figures.ts';
 import type { RankedNetwork, Ranking } from './ranking.ts';

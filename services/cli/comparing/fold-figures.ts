@@ -2,8 +2,8 @@
 
 import { sparseOfMap } from '@thaw/common/evaluation/sparse-counts.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
-import { argmax } from '@thaw/common/objectives/one-class/argmax.ts';
-import { confusionMetrics } from '@thaw/common/objectives/one-class/metrics.ts';
+import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
+import { confusionMetrics } from '@thaw/common/objectives/classification/metrics.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import { heldOutAnswers } from './quick-head.ts';
 

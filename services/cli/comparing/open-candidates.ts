@@ -4,10 +4,10 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
 import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
-import { requireKnownModel } from '@thaw/networks/hub/hub-model.ts';
+import { requireKnownModel } from '@thaw/models/hub/hub-model.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { prepareFile, requireLocalData } from '../commands/prepare-file.ts';
-import { sayFetching } from '../commands/say-fetching.ts';
+import { sayFetching } from '../view/download-progress.ts';
 import type { World } from '../world.ts';
 import type { Candidate } from './candidates.ts';
 

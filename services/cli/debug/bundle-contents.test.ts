@@ -5,7 +5,7 @@ import { it, type TestContext } from 'node:test';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
-import { findRun } from '../steering/running-job.ts';
+import { findRun } from '../job-control/running-job.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { bundleContents, logBytesMax, logFilesMax } from './bundle-contents.ts';

@@ -12,8 +12,8 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
 import { packSnapshot } from '@thaw/fetching/hub/pack-snapshot.ts';
 import { exampleNetwork } from '@thaw/fetching/packages/shipped.ts';
-import { hubModelFiles } from '@thaw/networks/hub/hub-model.ts';
-import { nsfwMobileNet } from '@thaw/networks/sources/example-model.ts';
+import { hubModelFiles } from '@thaw/models/hub/hub-model.ts';
+import { nsfwMobileNet } from '@thaw/models/sources/example-model.ts';
 import { cudaLibraryPaths } from '@thaw/trainer/engine/tensorflow/cuda-libraries.ts';
 import { withoutEngine } from '../../setup/engine.mjs';
 import {

@@ -9,7 +9,7 @@ import { readText } from '@thaw/common/modalities/texts/read-text.ts';
 import type { Suggestion } from '@thaw/common/objectives/suggestion.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
-import type { NamedFile } from '../results/list-files.ts';
+import type { NamedFile } from '../inference/list-files.ts';
 
 export interface Chosen<T> {
   readonly chosen: readonly T[];

@@ -5,7 +5,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
 import type { LabelWriter } from '@thaw/datasets/formats/label-writer.ts';
-import type { Result } from '../results/open-result.ts';
+import type { Result } from '../inference/open-result.ts';
 
 type Trained = Pick<Result, 'task' | 'labelForm'>;
 

@@ -3,7 +3,7 @@
 import path from 'node:path';
 import { leadsOut } from '@thaw/common/system/leads-out.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
-import type { NamedFile } from '../results/list-files.ts';
+import type { NamedFile } from '../inference/list-files.ts';
 
 /**
  * The names, each with another stem: the labels of a.jpg and a.png would have one file. A text that stood in a list is

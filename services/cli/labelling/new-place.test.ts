@@ -3,7 +3,7 @@ import { mkdir, readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { folderWriter } from '@thaw/datasets/formats/folders/write-folders.ts';
-import { listWriter } from '@thaw/datasets/formats/lists/write-list.ts';
+import { listWriter } from '@thaw/datasets/formats/tables/write-list.ts';
 import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
 import { pretendMachine } from '../processes/testing/pretended-machine.ts';
 import { placeNamed, requireNew } from './new-place.ts';

@@ -9,13 +9,13 @@ import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
 import { partPair } from '@thaw/common/modalities/texts/question-text.ts';
 import { readGivenText } from '@thaw/common/modalities/texts/read-text.ts';
-import { typesIn } from '@thaw/common/objectives/class-per-token/tags.ts';
 import type { Suggestion } from '@thaw/common/objectives/suggestion.ts';
+import { typesIn } from '@thaw/common/objectives/token-classification/tags.ts';
 import { temporaryName, writeFileWhole } from '@thaw/common/system/write-file.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { KnownOfModel, LabelWriter, SuggestedSample } from '@thaw/datasets/formats/label-writer.ts';
-import type { NamedFile } from '../results/list-files.ts';
-import { type Result, readsPairs } from '../results/open-result.ts';
+import type { NamedFile } from '../inference/list-files.ts';
+import { type Result, readsPairs } from '../inference/open-result.ts';
 import { doing } from './new-place.ts';
 
 export interface SuggestedFile extends NamedFile, Suggestion {

@@ -4,7 +4,7 @@
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { availableMemory } from '@thaw/common/system/available-memory.ts';
-import { productsOf } from '@thaw/networks/products.ts';
+import { productsOf } from '@thaw/models/products.ts';
 import { usableProcessors } from './processors.ts';
 
 const processesMax = 8;

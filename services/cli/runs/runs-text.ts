@@ -4,7 +4,7 @@
 import { figureWords, lossWords, mainFigure } from '@thaw/common/results/metric-text.ts';
 import { settingsText, settingText, shortNames } from '@thaw/common/sweep/settings-text.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
-import { elideEnd, elideStart, widest } from '../results/text-columns.ts';
+import { elideEnd, elideStart, widest } from '../inference/text-columns.ts';
 import { padToWidth, plainText, wrapText } from '../view/display-width.ts';
 import type { ListedRun } from './list-runs.ts';
 

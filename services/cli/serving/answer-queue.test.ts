@@ -6,12 +6,12 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { pixelPresets } from '@thaw/common/modalities/pictures/settings.ts';
+import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { Seen } from '@thaw/common/objectives/objective.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
-import type { Result } from '../results/open-result.ts';
+import type { Result } from '../inference/open-result.ts';
 import { scriptedModels } from '../testing/scripted-processes.ts';
 import { type AnswerQueue, nextOf, openAnswerQueue } from './answer-queue.ts';
 

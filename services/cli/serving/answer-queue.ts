@@ -6,11 +6,11 @@ import path from 'node:path';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { Inference } from '@thaw/trainer/inference/inference-process.ts';
-import { answerSamples } from '../results/answer-samples.ts';
-import { type AskedRows, askedRows } from '../results/asked-rows.ts';
-import { type FoundRegions, foundRegions } from '../results/found-regions.ts';
-import type { NamedFile } from '../results/list-files.ts';
-import type { Result } from '../results/open-result.ts';
+import { answerSamples } from '../inference/answer-samples.ts';
+import { type AskedRows, askedRows } from '../inference/asked-rows.ts';
+import { type FoundRegions, foundRegions } from '../inference/found-regions.ts';
+import type { NamedFile } from '../inference/list-files.ts';
+import type { Result } from '../inference/open-result.ts';
 import { isEndOfProcess, type ModelQueueOptions, openModelQueue, type Waiting } from './model-queue.ts';
 import type { SentSample } from './request-samples.ts';
 

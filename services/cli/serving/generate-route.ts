@@ -4,7 +4,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
-import { usualChoice } from '@thaw/trainer/writing/choose-token.ts';
+import { usualChoice } from '@thaw/trainer/generation/choose-token.ts';
 import { z } from 'zod';
 import { type Answer, createBodies, openEvents, refusalOf, sendJson } from './http-answers.ts';
 import type { Route } from './model-server.ts';

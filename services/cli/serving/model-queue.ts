@@ -5,9 +5,9 @@ import { setTimeout as delay, setImmediate as turn } from 'node:timers/promises'
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import { type Inference, withInference } from '@thaw/trainer/inference/inference-process.ts';
+import { askedSettings } from '../inference/asked-rows.ts';
+import type { Result } from '../inference/open-result.ts';
 import { modelProcesses, threadsOf } from '../processes/model-processes.ts';
-import { askedSettings } from '../results/asked-rows.ts';
-import type { Result } from '../results/open-result.ts';
 
 export interface ModelQueueOptions {
   readonly result: Result;

@@ -2,8 +2,8 @@
 
 import type { IncomingMessage } from 'node:http';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { scoreNumber } from '../commands/options.ts';
-import { fits } from '../results/found-regions.ts';
+import { scoreNumber } from '../arguments/options.ts';
+import { fits } from '../inference/found-regions.ts';
 import type { AnswerQueue } from './answer-queue.ts';
 import { createBodies, sendJson, tooBusy } from './http-answers.ts';
 import type { Route } from './model-server.ts';

@@ -5,7 +5,7 @@ import { contentPolicy } from '@thaw/pages/content-policy.ts';
 import { markup } from '@thaw/pages/markup.ts';
 import { pageStyle } from '@thaw/pages/page-style.ts';
 import { wholePage } from '@thaw/pages/whole-page.ts';
-import { type Result, readsPairs } from '../results/open-result.ts';
+import { type Result, readsPairs } from '../inference/open-result.ts';
 import { objectsScript, objectsStyle } from './objects-script.ts';
 import { type PageParts, writingPage } from './writing-page.ts';
 

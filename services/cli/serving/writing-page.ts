@@ -3,7 +3,7 @@
 
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { type Insert, markup } from '@thaw/pages/markup.ts';
-import { usualChoice } from '@thaw/trainer/writing/choose-token.ts';
+import { usualChoice } from '@thaw/trainer/generation/choose-token.ts';
 
 /** What differs between pages. */
 export interface PageParts {

@@ -6,7 +6,7 @@ import { after, before, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { textChanges, writeTinyTexts } from '../../../test/support/fixtures/tiny-texts.ts';
-import { openResult, type Result } from '../results/open-result.ts';
+import { openResult, type Result } from '../inference/open-result.ts';
 import { scriptedModels, withoutPauses } from '../testing/scripted-processes.ts';
 import { openWritingQueue, requireRoom, type WritingQueue } from './writing-queue.ts';
 

@@ -7,7 +7,7 @@ import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { isSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { sweepKind } from '@thaw/common/sweep/schema.ts';
 import { stringify } from 'yaml';
-import { readJobText } from '../commands/options.ts';
+import { readJobText } from '../arguments/options.ts';
 import type { World } from '../world.ts';
 import type { ReadSweep } from './sweep-folder.ts';
 

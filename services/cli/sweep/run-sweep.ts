@@ -20,7 +20,7 @@ import { writeFileWhole } from '@thaw/common/system/write-file.ts';
 import { folderWith } from '@thaw/coordinator/output/job-folder.ts';
 import { claimOutput, reclaimOutput, runningMark, writeMark } from '@thaw/coordinator/output/output-folder.ts';
 import { ulid } from 'ulid';
-import { typedPath } from '../commands/places.ts';
+import { typedPath } from '../arguments/paths.ts';
 import type { RunOptions } from '../commands/run-options.ts';
 import type { Child } from '../processes/child.ts';
 import { watchSignals } from '../processes/signals.ts';

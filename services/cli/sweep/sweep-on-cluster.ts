@@ -3,13 +3,13 @@
 
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
+import { fieldsOf } from '../arguments/options.ts';
 import { applyObject, objectUnderWay } from '../cluster/apply-job.ts';
 import { sweepResource } from '../cluster/cluster-job.ts';
 import { createKubectl } from '../cluster/kubectl.ts';
-import { fieldsOf } from '../commands/options.ts';
 import type { RunOptions } from '../commands/run-options.ts';
 import { errorText } from '../error-text.ts';
-import { unlessStopped } from '../steering/unless-stopped.ts';
+import { unlessStopped } from '../job-control/unless-stopped.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { readSweepFile } from './read-sweep.ts';

@@ -6,7 +6,7 @@ import { figuresOfSet, lossWords } from '@thaw/common/results/metric-text.ts';
 import { durationText, plural, rateText, secondsText } from '@thaw/common/text/number-text.ts';
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
-import type { StoppedRun } from '../results/stopped-run.ts';
+import type { StoppedRun } from '../inference/stopped-run.ts';
 import { percentText } from './number-text.ts';
 import { type Line, line, span } from './styled-line.ts';
 

@@ -1,6 +1,6 @@
 // Shows a status that changes: redrawn in place on a terminal, else with a line at each turn.
 
-import type { RunStatus } from '../steering/steered-run.ts';
+import type { RunStatus } from '../job-control/steered-run.ts';
 import { wrapText } from './display-width.ts';
 import { createLiveArea } from './live-area.ts';
 import type { StatusFacts } from './status-lines.ts';

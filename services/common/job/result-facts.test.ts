@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Augmentation } from '../modalities/pictures/variation/augmentation.ts';
+import type { Augmentation } from '../modalities/images/augmentation/augmentation.ts';
 import type { ResolvedJob, ResolvedStage } from './resolved-job.ts';
 import { epochFacts, jobFacts, stageFacts } from './result-facts.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { aTinyJob, type Fields } from '../../../test/support/fixtures/tiny-job.ts';
-import { pictures } from '../modalities/pictures/pictures.ts';
+import { pictures } from '../modalities/images/pictures.ts';
 import { parseJobFile } from './parse.ts';
 import { strangeFields, taskProblems } from './task-checks.ts';
 

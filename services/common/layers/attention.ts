@@ -6,7 +6,7 @@ import { ThawError } from '../errors/thaw-error.ts';
 import { capped } from './activation.ts';
 import { badConfig, type ConfiguredLayer, countOf, numberOf } from './layer-config.ts';
 import type { LayerKind, Ops, Shape } from './layer-kind.ts';
-import { patchGridOf, turningBy } from './turned-places.ts';
+import { patchGridOf, turningBy } from './rope-3d.ts';
 
 /**
  * Attention (Vaswani et al., 2017): scaled dot products of queries and keys, softmax, and the mean of the values that

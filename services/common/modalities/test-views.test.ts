@@ -4,8 +4,8 @@ import sharp from 'sharp';
 import { frameNumber, smallVideo } from '../../../test/support/fixtures/small-video.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { clips } from './clips/clips.ts';
-import { pictures } from './pictures/pictures.ts';
-import { pixelPresets } from './pictures/settings.ts';
+import { pictures } from './images/pictures.ts';
+import { pixelPresets } from './images/settings.ts';
 import { framingsOf, meanAnswer, testViewsSchema, testViewsText, viewCount } from './test-views.ts';
 
 const side = 16;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { architectureOf } from '@thaw/networks/builtin/architectures.ts';
-import { dinov2 } from '@thaw/networks/transformers/families/dinov2.ts';
-import { pictureGraph } from '@thaw/networks/transformers/picture-graph.ts';
+import { architectureOf } from '@thaw/models/builtin/architectures.ts';
+import { dinov2 } from '@thaw/models/transformers/families/dinov2.ts';
+import { pictureGraph } from '@thaw/models/transformers/picture-graph.ts';
 import { layerChain } from '../testing/layer-chain.ts';
 import type { Graph } from './graph.ts';
 import { gridEnd } from './grid-end.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readLayersModel } from '@thaw/networks/keras/layers-model.ts';
+import { readLayersModel } from '@thaw/models/keras/layers-model.ts';
 import { convolution, functional, kerasInput } from '../../../test/support/fixtures/keras-topology.ts';
 import { layerChain } from '../testing/layer-chain.ts';
 import { boundaryGrids, inputGrids } from './grid.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readLayersModel } from '@thaw/networks/keras/layers-model.ts';
+import { readLayersModel } from '@thaw/models/keras/layers-model.ts';
 import { convolution, functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
 import { tinyGraph, tinyOutput } from '../../../test/support/fixtures/tiny-graph.ts';
 import type { ErrorCode } from '../errors/catalogue.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Architecture, architectures } from '@thaw/networks/builtin/architectures.ts';
-import { readLayersModel } from '@thaw/networks/keras/layers-model.ts';
+import { type Architecture, architectures } from '@thaw/models/builtin/architectures.ts';
+import { readLayersModel } from '@thaw/models/keras/layers-model.ts';
 import { convolution, functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
 import { timmGraph } from '../../../test/support/made-timm.ts';
 import { layerChain } from '../testing/layer-chain.ts';

@@ -6,17 +6,17 @@ import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
 import { keyedStream } from '../random/stream.ts';
 import { assertNear } from '../testing/assert-near.ts';
-import { classPerToken } from './class-per-token/class-per-token.ts';
-import { manyLabels } from './many-labels/many-labels.ts';
-import { moments } from './moments/moments.ts';
-import { nextToken } from './next-token/next-token.ts';
+import { moments } from './action-detection/moments.ts';
+import { reply } from './chat/reply.ts';
+import { oneClass } from './classification/one-class.ts';
+import { outlines } from './instance-segmentation/outlines.ts';
+import { points } from './keypoints/points.ts';
+import { nextToken } from './language-modeling/next-token.ts';
+import { manyLabels } from './multi-label/many-labels.ts';
 import type { Batch, Learning, Objective } from './objective.ts';
-import { oneAnswer } from './one-answer/one-answer.ts';
-import { oneClass } from './one-class/one-class.ts';
-import { oneNumber } from './one-number/one-number.ts';
-import { outlines } from './outlines/outlines.ts';
-import { points } from './points/points.ts';
-import { reply } from './reply/reply.ts';
+import { oneAnswer } from './question-answering/one-answer.ts';
+import { oneNumber } from './regression/one-number.ts';
+import { classPerToken } from './token-classification/class-per-token.ts';
 
 before(() => tf.setBackend('cpu'));
 

@@ -5,10 +5,10 @@ import { test } from 'node:test';
 import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
 import { keyedStream } from '../random/stream.ts';
-import { boxes } from './boxes/boxes.ts';
-import { classPerPlace } from './class-per-place/class-per-place.ts';
 import { type Boxes, type Mask, unlabelled } from './label.ts';
+import { boxes } from './object-detection/boxes.ts';
 import { unscaled } from './objective.ts';
+import { classPerPlace } from './semantic-segmentation/class-per-place.ts';
 
 const grid = { height: 3, width: 4 };
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { boxes } from './boxes/boxes.ts';
-import { classPerPlace } from './class-per-place/class-per-place.ts';
-import { classPerToken } from './class-per-token/class-per-token.ts';
+import { oneClass } from './classification/one-class.ts';
+import { boxes } from './object-detection/boxes.ts';
 import type { Objective, Seen } from './objective.ts';
-import { oneClass } from './one-class/one-class.ts';
-import { oneNumber } from './one-number/one-number.ts';
+import { oneNumber } from './regression/one-number.ts';
+import { classPerPlace } from './semantic-segmentation/class-per-place.ts';
+import { classPerToken } from './token-classification/class-per-token.ts';
 
 const unmoved = { width: 32, height: 16, map: { xx: 1, xy: 0, yx: 0, yy: 1, left: 0, top: 0 } };
 const seen: Seen = {

@@ -2,7 +2,7 @@
 // and how much the model doubts it, so that they begin where it helps most.
 
 import type { SampleSize } from '../modalities/placement.ts';
-import type { FoundEntity } from './class-per-token/found-entities.ts';
+import type { FoundEntity } from './token-classification/found-entities.ts';
 
 export interface Suggestion {
   /** From 0 for a sure answer to 1 for a guess. Doubts of two tasks cannot be compared. */

@@ -4,17 +4,17 @@ import { outlineWithin } from '../data/outline.ts';
 import { unmovedPlaces } from '../modalities/placement.ts';
 import { objectiveOf } from '../tasks.ts';
 import { assertNear } from '../testing/assert-near.ts';
-import { classPerPlace } from './class-per-place/class-per-place.ts';
-import { classPerToken } from './class-per-token/class-per-token.ts';
+import { moments } from './action-detection/moments.ts';
+import { oneClass } from './classification/one-class.ts';
+import { outlines } from './instance-segmentation/outlines.ts';
+import { points } from './keypoints/points.ts';
 import { tagSet, unlabelled } from './label.ts';
-import { manyLabels } from './many-labels/many-labels.ts';
-import { moments } from './moments/moments.ts';
+import { manyLabels } from './multi-label/many-labels.ts';
 import { type Asked, type Seen, unscaled as scale } from './objective.ts';
-import { oneAnswer } from './one-answer/one-answer.ts';
-import { oneClass } from './one-class/one-class.ts';
-import { oneNumber } from './one-number/one-number.ts';
-import { outlines } from './outlines/outlines.ts';
-import { points } from './points/points.ts';
+import { oneAnswer } from './question-answering/one-answer.ts';
+import { oneNumber } from './regression/one-number.ts';
+import { classPerPlace } from './semantic-segmentation/class-per-place.ts';
+import { classPerToken } from './token-classification/class-per-token.ts';
 
 /** A target of so many numbers, after a label was added with half of its weight. */
 function targetOf(

@@ -5,7 +5,7 @@ import type { EngineClass__Output } from '@thaw/proto/gen/thaw/v1/EngineClass.ts
 import type { SplitName } from '../data/manifest.ts';
 import type { ColumnNames, Loss } from '../job/resolved-job.ts';
 import type { TestViews } from '../modalities/test-views.ts';
-import type { Confusion } from '../objectives/one-class/confused-pairs.ts';
+import type { Confusion } from '../objectives/classification/confused-pairs.ts';
 import type { TaskName } from '../task-names.ts';
 import type {
   BadSamples,

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { sumEvaluated } from '../evaluation/evaluation-sums.ts';
 import { newTally } from '../evaluation/totals.ts';
 import { unscaled } from '../objectives/objective.ts';
-import { oneNumber } from '../objectives/one-number/one-number.ts';
+import { oneNumber } from '../objectives/regression/one-number.ts';
 import { evaluated } from '../objectives/testing/evaluated.ts';
 import { objectiveOf } from '../tasks.ts';
 import { judgedTogether, type TestedFold, testedFoldVersion } from './tested-fold.ts';

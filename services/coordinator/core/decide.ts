@@ -3,15 +3,15 @@
 // stores the state, then lets the effects leave.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
+import { onSnapshotKept, onSnapshotTaken, openSnapshotPlan } from './checkpoints/snapshots.ts';
+import { isAllStored, onStop } from './checkpoints/stopping.ts';
+import { onTookOver } from './checkpoints/take-over.ts';
 import { cancel, failWith } from './membership/failing.ts';
 import { onExited, onFailure, onGoodbye, onHello, onLeaving, onLost, onReady, onScale } from './membership/members.ts';
 import { settleMembers } from './pauses/regroup.ts';
 import { onResumed } from './pauses/resume.ts';
 import { onStoodStill, onSuspend, onUnsuspend } from './pauses/suspending.ts';
 import { onReport } from './reports.ts';
-import { onSnapshotKept, onSnapshotTaken, openSnapshotPlan } from './snapshots/snapshots.ts';
-import { isAllStored, onStop } from './snapshots/stopping.ts';
-import { onTookOver } from './snapshots/take-over.ts';
 import { countBadSamples } from './stages/bad-samples.ts';
 import { onStagesFound } from './stages/stage-reuse.ts';
 import { record } from './state/event-log.ts';

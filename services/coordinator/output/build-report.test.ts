@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import { noFeatureGain } from '../core/stages/feature-gain.ts';
 import { aHello, aPlan, aReady, aStage, Play } from '../testing/builders.ts';

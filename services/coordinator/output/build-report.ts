@@ -5,7 +5,7 @@ import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { Skeleton } from '@thaw/common/data/skeleton.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Loss } from '@thaw/common/job/resolved-job.ts';
-import { calibrationFigures, calibrationOf } from '@thaw/common/objectives/one-class/calibration-and-mistakes.ts';
+import { calibrationFigures, calibrationOf } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
 import type {
   CalibratedReport,
   Completion,

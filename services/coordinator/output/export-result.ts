@@ -8,11 +8,11 @@ import { withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { mergeAdapters } from '@thaw/common/model/adapters/merge-adapters.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
 import { withOneText } from '@thaw/common/model/texts-apart.ts';
-import { storedThresholds } from '@thaw/common/objectives/many-labels/stored-thresholds.ts';
 import {
   type StoredCalibration,
   storedCalibrationVersion,
-} from '@thaw/common/objectives/one-class/stored-calibration.ts';
+} from '@thaw/common/objectives/classification/stored-calibration.ts';
+import { storedThresholds } from '@thaw/common/objectives/multi-label/stored-thresholds.ts';
 import { storedQuestionsVersion } from '@thaw/common/results/held-out-questions.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -21,10 +21,10 @@ import { writeFileWhole, writeJsonWhole } from '@thaw/common/system/write-file.t
 import { withSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
 import { slotPrefix } from '@thaw/common/tensors/state-names.ts';
 import type { Search } from '@thaw/datasets/near-duplicates/search-beside.ts';
-import type { FinishedNetwork } from '@thaw/networks/finished-network.ts';
-import { writeForPeft } from '@thaw/networks/peft/peft-files.ts';
-import { possibleFormats, withReadable } from '@thaw/networks/require-formats.ts';
-import { writeModel } from '@thaw/networks/write-model.ts';
+import type { FinishedNetwork } from '@thaw/models/finished-network.ts';
+import { writeForPeft } from '@thaw/models/peft/peft-files.ts';
+import { possibleFormats, withReadable } from '@thaw/models/require-formats.ts';
+import { writeModel } from '@thaw/models/write-model.ts';
 import { adviceFor } from '@thaw/pages/report/advice.ts';
 import { modelCard } from '@thaw/pages/report/model-card.ts';
 import { makeReportPage } from '@thaw/pages/report/page/make-report-page.ts';

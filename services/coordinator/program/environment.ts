@@ -11,7 +11,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { metricsListen } from '@thaw/common/metrics/metrics-listen.ts';
 import { type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
-import { stageBytesDefault } from '../adapters/kept-stages/kept-stages.ts';
+import { stageBytesDefault } from '../adapters/stage-cache/kept-stages.ts';
 import { pageListen } from '../live/page-listen.ts';
 import type { NatsUrls } from '../run-job.ts';
 

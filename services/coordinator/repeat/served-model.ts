@@ -9,7 +9,7 @@ import type { ServedRun } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
 import { networkOutput, outputLayer } from '@thaw/common/model/network-output.ts';
-import { storedThresholdsSchema } from '@thaw/common/objectives/many-labels/stored-thresholds.ts';
+import { storedThresholdsSchema } from '@thaw/common/objectives/multi-label/stored-thresholds.ts';
 import type { OutputScale } from '@thaw/common/objectives/objective.ts';
 import { jobOfRun } from '@thaw/common/repeat/run-names.ts';
 import { readJsonFile } from '@thaw/common/results/read-json-file.ts';

@@ -2,8 +2,8 @@
 // once a second, and whenever the core asks. Acknowledgements are not stored; after a restart everything is simply sent
 // again.
 
+import { planMessage } from '../core/checkpoints/snapshots.ts';
 import { directedMembers, directiveFor, revisionsToTell } from '../core/membership/directive.ts';
-import { planMessage } from '../core/snapshots/snapshots.ts';
 import type { JobState } from '../core/state/state.ts';
 import type { Sessions } from './ports.ts';
 

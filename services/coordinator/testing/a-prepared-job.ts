@@ -4,7 +4,7 @@ import { digestOf } from '@thaw/common/data/digest.ts';
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { Graph, Layer, Tensor } from '@thaw/common/model/graph.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { aPlan } from './builders.ts';
 

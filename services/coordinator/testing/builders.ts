@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
 import type { JobPlan, StagePlan } from '@thaw/common/job/job-plan.ts';
-import { scoreBin, scoreBins } from '@thaw/common/objectives/one-class/score-bins.ts';
+import { scoreBin, scoreBins } from '@thaw/common/objectives/classification/score-bins.ts';
 import { fixedPointScale } from '@thaw/common/wire/frames/announcement.ts';
 import type { EpochSums__Output } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';

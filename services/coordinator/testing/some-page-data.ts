@@ -3,8 +3,8 @@
 
 import { sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
-import { confusionOf } from '@thaw/common/objectives/one-class/confused-pairs.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { confusionOf } from '@thaw/common/objectives/classification/confused-pairs.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { Report, TestReport } from '@thaw/common/results/report.ts';
 import type { PageData } from '@thaw/pages/report/page/page-data.ts';
 import { loggedEpochs, runHistory } from '@thaw/pages/run-history.ts';

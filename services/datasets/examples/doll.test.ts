@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyedStream } from '@thaw/common/random/stream.ts';
-import { cocoPerson } from '../formats/regions/points/coco-person.ts';
+import { cocoPerson } from '../formats/annotations/keypoints/coco-person.ts';
 import { drawDoll } from './doll.ts';
 
 function dollOf(number: number) {

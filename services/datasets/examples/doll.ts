@@ -1,10 +1,10 @@
 // Draws a jointed doll from the front, in some pose and some clothes, with the 17 points that COCO has of a body. Pure:
 // the same random stream gives the same bytes on every machine.
 
-import { between } from '@thaw/common/modalities/pictures/variation/draw-view.ts';
+import { between } from '@thaw/common/modalities/images/augmentation/draw-view.ts';
 import type { Point } from '@thaw/common/objectives/label.ts';
 import type { RandomStream } from '@thaw/common/random/stream.ts';
-import { cocoPerson } from '../formats/regions/points/coco-person.ts';
+import { cocoPerson } from '../formats/annotations/keypoints/coco-person.ts';
 import type { Picture } from './scene.ts';
 
 /** Height and width of the picture, in whose pixels all lengths below are given. */

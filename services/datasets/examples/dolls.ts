@@ -4,8 +4,8 @@
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { Fetching } from '@thaw/fetching/fetching.ts';
 import { madeExample } from '@thaw/fetching/packages/made-example.ts';
-import { cocoPerson } from '../formats/regions/points/coco-person.ts';
-import { settleSkeleton } from '../formats/regions/points/settle-skeleton.ts';
+import { cocoPerson } from '../formats/annotations/keypoints/coco-person.ts';
+import { settleSkeleton } from '../formats/annotations/keypoints/settle-skeleton.ts';
 import { drawDoll } from './doll.ts';
 import { sceneList } from './scene-list.ts';
 import { openPhotographs, sceneFolders, sceneSeed, writeSet } from './scene-sets.ts';

@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
-import { takePictures } from '../formats/regions/testing/take-pictures.ts';
+import { takePictures } from '../formats/annotations/testing/take-pictures.ts';
 import { sceneList } from './scene-list.ts';
 import { pictureIn, writeSet } from './scene-sets.ts';
 

@@ -1,7 +1,7 @@
 // Composes a picture of others, so that the place of each object is known to the pixel: cut-out objects are laid over a
 // part of a photograph. Pure: the same random stream and pictures give the same bytes on every machine.
 
-import { between } from '@thaw/common/modalities/pictures/variation/draw-view.ts';
+import { between } from '@thaw/common/modalities/images/augmentation/draw-view.ts';
 import { type Affine, inverse, type SampleSize } from '@thaw/common/modalities/placement.ts';
 import type { Point } from '@thaw/common/objectives/label.ts';
 import type { RandomStream } from '@thaw/common/random/stream.ts';

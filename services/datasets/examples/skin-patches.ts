@@ -5,7 +5,7 @@
 
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { type Bitmap, readBitmap } from '@thaw/common/modalities/pictures/decoding/bitmap.ts';
+import { type Bitmap, readBitmap } from '@thaw/common/modalities/images/decoding/bitmap.ts';
 import type { Fetching } from '@thaw/fetching/fetching.ts';
 import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
 import { madeExample } from '@thaw/fetching/packages/made-example.ts';

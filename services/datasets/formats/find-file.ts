@@ -2,7 +2,7 @@
 // or with letters put before the name.
 
 import path from 'node:path';
-import { FilesOnDisk } from './lists/files-on-disk.ts';
+import { FilesOnDisk } from './tables/files-on-disk.ts';
 
 export interface SearchedPlaces {
   /** Folders in which the files may lie, the most likely first. */

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type DataManifest, type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
-import { pictureFingerprints } from '@thaw/common/modalities/pictures/fingerprint.ts';
+import { pictureFingerprints } from '@thaw/common/modalities/images/fingerprint.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import sharp from 'sharp';
 import { smallBucket } from '../remote/testing/small-bucket.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
+import { pictures } from '@thaw/common/modalities/images/pictures.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { indexDataSet } from '../index-data-set.ts';
 import { SampleList } from '../sample-list.ts';

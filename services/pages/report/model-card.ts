@@ -1,9 +1,9 @@
 // OUT/README.md: the model card, for people who receive the model without having trained it.
 
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
-import type { PictureSettings } from '@thaw/common/modalities/pictures/settings.ts';
+import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
-import { definedOfClass } from '@thaw/common/objectives/one-class/defined-figures.ts';
+import { definedOfClass } from '@thaw/common/objectives/classification/defined-figures.ts';
 import { definedTest } from '@thaw/common/results/defined-test.ts';
 import type { Metrics } from '@thaw/common/results/figures.ts';
 import type { Format } from '@thaw/common/results/formats.ts';

@@ -1,8 +1,8 @@
 // Code for the model card that asks a classifier of pictures in Keras, PyTorch and TensorFlow.js, from a file to its
 // probabilities. test/proof/exports/model-card.ts runs the lines as they stand in a card.
 
-import { pictureCalls } from '@thaw/common/modalities/pictures/resizing-text.ts';
-import type { PictureSettings } from '@thaw/common/modalities/pictures/settings.ts';
+import { pictureCalls } from '@thaw/common/modalities/images/resizing-text.ts';
+import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
 import type { Format } from '@thaw/common/results/formats.ts';
 
 /** The formats that the card has code for. */

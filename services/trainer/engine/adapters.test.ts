@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { clips } from '@thaw/common/modalities/clips/clips.ts';
-import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
+import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
 import { adaptersFor } from '@thaw/common/model/adapters/adapted-layers.ts';
 import { initialAdapterWeights, withAdapters, withoutAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { mergeAdapters } from '@thaw/common/model/adapters/merge-adapters.ts';
@@ -12,7 +12,7 @@ import type { Graph, Weights } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { inflate } from '@thaw/common/model/inflate.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { drawnPixels, drawnWeights, smallGraph, smallPreprocessing } from '../testing/small-network.ts';
 import { createEngine } from './create-engine.ts';
 import type { Engine } from './engine.ts';

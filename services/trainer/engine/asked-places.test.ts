@@ -8,9 +8,9 @@ import { withAdapters } from '@thaw/common/model/adapters/adapters.ts';
 import { allAdapters, selectTrainable } from '@thaw/common/model/stages/select.ts';
 import type { Mask } from '@thaw/common/objectives/label.ts';
 import { withTargets } from '@thaw/common/tasks.ts';
-import type { DecoderFacts } from '@thaw/networks/transformers/decoder-facts.ts';
-import { llama } from '@thaw/networks/transformers/families/llama.ts';
-import { textGraph } from '@thaw/networks/transformers/text-graph.ts';
+import type { DecoderFacts } from '@thaw/models/transformers/decoder-facts.ts';
+import { llama } from '@thaw/models/transformers/families/llama.ts';
+import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { drawnWeights } from '../testing/small-network.ts';
 import { createEngine } from './create-engine.ts';
 

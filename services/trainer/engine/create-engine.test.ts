@@ -4,7 +4,7 @@ import * as tf from '@tensorflow/tfjs-core';
 import type { ToInput } from '@thaw/common/modalities/modality.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
 import { partitionFor } from '@thaw/common/model/stages/partition.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { assertNear } from '@thaw/common/testing/assert-near.ts';
 import { layerChain } from '@thaw/common/testing/layer-chain.ts';
 import sharp from 'sharp';

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { replace, type ScriptedProcess, scriptedModels } from '@thaw/cli/testing/scripted-processes.ts';
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import { type TinyResult, writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';
 import { describeEngine, withInference } from './inference-process.ts';

@@ -13,7 +13,7 @@ import { watchMemoryKills } from '@thaw/common/system/memory-kills.ts';
 import { programFile } from '@thaw/common/system/program-file.ts';
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { EngineClass } from '../engine/engine.ts';
-import type { Likeliest, WrittenAnswer } from '../writing/likeliest-tokens.ts';
+import type { Likeliest, WrittenAnswer } from '../generation/likeliest-tokens.ts';
 import type { TimedJob } from './measure-times.ts';
 import type {
   DescribedEngine,

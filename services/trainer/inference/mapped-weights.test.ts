@@ -9,9 +9,9 @@ import { floatPieces, largeTensor, storedFormOf } from '@thaw/common/tensors/lar
 import { transposed } from '@thaw/common/tensors/layouts.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
 import { openSafetensors, writeSafetensorsFile } from '@thaw/common/tensors/safetensors-file.ts';
-import { transformerFacts } from '@thaw/networks/transformers/families.ts';
-import type { TextFacts } from '@thaw/networks/transformers/family.ts';
-import { textGraph } from '@thaw/networks/transformers/text-graph.ts';
+import { transformerFacts } from '@thaw/models/transformers/families.ts';
+import type { TextFacts } from '@thaw/models/transformers/family.ts';
+import { textGraph } from '@thaw/models/transformers/text-graph.ts';
 import { madeWeights } from '../../../test/support/fixtures/made-network.ts';
 import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
 import { skipWithoutTensorflow } from '../../../test/support/tensorflow.ts';

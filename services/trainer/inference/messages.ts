@@ -15,8 +15,8 @@ import type { FilePlace, FloatType } from '@thaw/common/tensors/large-tensor.ts'
 import type { Evaluated__Output } from '@thaw/proto/gen/thaw/v1/Evaluated.ts';
 import type { SampleRef } from '../cache/level.ts';
 import type { EngineClass } from '../engine/engine.ts';
-import type { Choice } from '../writing/choose-token.ts';
-import type { Likeliest, WrittenAnswer } from '../writing/likeliest-tokens.ts';
+import type { Choice } from '../generation/choose-token.ts';
+import type { Likeliest, WrittenAnswer } from '../generation/likeliest-tokens.ts';
 import type { TimedJob } from './measure-times.ts';
 
 export interface DescribedEngine {

@@ -1,7 +1,7 @@
 // A made-up network for tests of training: two convolutions with normalisation and a shortcut, and a head of several
 // layers with dropout. Its weights are drawn, statistics included, so that nothing is 0 or 1 by chance.
 
-import type { PictureSettings } from '@thaw/common/modalities/pictures/settings.ts';
+import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
 import { type Graph, graphVersion, type Layer, type Tensor, type Weights } from '@thaw/common/model/graph.ts';
 import { addLayer, type NewLayer } from '@thaw/common/model/infer.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { checkExports } from '@thaw/cli/checking/check-exports.ts';
+import { checkExports } from '@thaw/cli/export-check/check-exports.ts';
 import { capturedWorld } from '@thaw/cli/testing/captured-world.ts';
 import type { ExportCheck } from '@thaw/common/results/export-check.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { operations } from '@thaw/networks/onnx/reading/operations/operations.ts';
-import { outputOf } from '@thaw/networks/onnx/reading/testing/an-onnx-file.ts';
-import { openModelSource } from '@thaw/networks/sources/open-model-source.ts';
+import { operations } from '@thaw/models/onnx/reading/operations/operations.ts';
+import { outputOf } from '@thaw/models/onnx/reading/testing/an-onnx-file.ts';
+import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { temporaryFolder } from '../../support/fixtures/temporary-folder.ts';
 import { onnxPython } from '../../support/onnx-python.ts';
 import { relativeDistance } from '../../support/tensor-distance.ts';

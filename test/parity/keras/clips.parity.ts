@@ -13,7 +13,7 @@ import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { anySample, modalityOf } from '@thaw/common/tasks.ts';
 import { indexDataSet } from '@thaw/datasets/index-data-set.ts';
-import { writeKerasArchive } from '@thaw/networks/keras/write-archive.ts';
+import { writeKerasArchive } from '@thaw/models/keras/write-archive.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { createRowSource } from '@thaw/trainer/data/row-source.ts';

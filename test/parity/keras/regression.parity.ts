@@ -10,7 +10,7 @@ import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { networkOutput } from '@thaw/common/model/network-output.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
-import { writeKerasArchive } from '@thaw/networks/keras/write-archive.ts';
+import { writeKerasArchive } from '@thaw/models/keras/write-archive.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import { pixelsOf } from '../../support/digits-job.ts';

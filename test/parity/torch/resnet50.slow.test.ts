@@ -7,11 +7,11 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { pixelPresets } from '@thaw/common/modalities/pictures/settings.ts';
+import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
-import type { ModelSource } from '@thaw/networks/sources/model-source.ts';
-import { openModelSource } from '@thaw/networks/sources/open-model-source.ts';
+import type { ModelSource } from '@thaw/models/sources/model-source.ts';
+import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';
 import { assertSame, type Output, run, type Sampled, type TorchShapes, torchState } from './made-weights.ts';
 

@@ -1,9 +1,9 @@
 // Networks of timm and transformers compute here what they compute there, from weights by their names. One stands for
-// each way of building; test/proof/networks/every-name.ts compares all.
+// each way of building; test/proof/models/every-name.ts compares all.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { timmNetworks } from '@thaw/networks/torch/families.ts';
+import { timmNetworks } from '@thaw/models/torch/families.ts';
 import { distanceFrom, recordedNetworks } from '../../support/made-timm.ts';
 import { skipWithoutTensorflow } from '../../support/tensorflow.ts';
 

@@ -1,5 +1,5 @@
 """What the networks of timm, and the same families in transformers, compute with made weights. It needs torch, timm and
-transformers; the tests that compare with it do not. test/proof/networks/every-name.ts runs it and gives it the names.
+transformers; the tests that compare with it do not. test/proof/models/every-name.ts runs it and gives it the names.
 
 Usage: timm_networks.py NAME... > timm.golden.json
 """

@@ -4,15 +4,15 @@
 
 import assert from 'node:assert/strict';
 import path from 'node:path';
-import { transformersJs } from '@thaw/cli/checking/transformers-js.ts';
+import { transformersJs } from '@thaw/cli/export-check/transformers-js.ts';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { openSpeaker } from '@thaw/common/modalities/texts/tokenize.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
 import { makeFolder } from '@thaw/common/system/write-file.ts';
-import { openModelSource } from '@thaw/networks/sources/open-model-source.ts';
-import { writeModel } from '@thaw/networks/write-model.ts';
+import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
+import { writeModel } from '@thaw/models/write-model.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 
 const [given = '.', source = 'hf:HuggingFaceTB/SmolLM2-135M-Instruct'] = process.argv.slice(2);

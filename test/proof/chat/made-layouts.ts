@@ -6,10 +6,10 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { openNetwork } from '@thaw/cli/results/open-network.ts';
+import { openNetwork } from '@thaw/cli/inference/open-network.ts';
 import type { ExportCheck } from '@thaw/common/results/export-check.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
-import { writeWriter } from '@thaw/networks/onnx/writer-files.ts';
+import { writeWriter } from '@thaw/models/onnx/writer-files.ts';
 import { tinyDecoder, tinyGemma, writeTinyWriter } from '../../support/fixtures/tiny-gemma.ts';
 import { aTinyJob } from '../../support/fixtures/tiny-job.ts';
 import { chatChanges, writeTinyChat } from '../../support/fixtures/tiny-texts.ts';

@@ -2,15 +2,15 @@
 // same numbers; and what a result of the job finds in them. Features come from the cache where a run has left them.
 
 import path from 'node:path';
-import { openResult } from '@thaw/cli/results/open-result.ts';
-import { seenTimes } from '@thaw/cli/results/seen-times.ts';
+import { openResult } from '@thaw/cli/inference/open-result.ts';
+import { seenTimes } from '@thaw/cli/inference/seen-times.ts';
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
 import type { Windowing } from '@thaw/common/modalities/modality.ts';
+import type { FoundMoment } from '@thaw/common/objectives/action-detection/found-moment.ts';
+import { momentsIn } from '@thaw/common/objectives/action-detection/places.ts';
 import { gridOf } from '@thaw/common/objectives/grid-of.ts';
-import type { FoundMoment } from '@thaw/common/objectives/moments/found-moment.ts';
-import { momentsIn } from '@thaw/common/objectives/moments/places.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { PreparedJob, PreparedStage } from '@thaw/plan/prepared-job.ts';
 import { noFeatureCounts } from '@thaw/trainer/cache/feature-counts.ts';

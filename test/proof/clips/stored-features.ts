@@ -14,7 +14,7 @@ import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import { headInput, initialHeadWeights, replaceHead } from '@thaw/common/model/head.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
 import { sampleBytesAt } from '@thaw/common/model/stored-features.ts';
-import { argmax } from '@thaw/common/objectives/one-class/argmax.ts';
+import { argmax } from '@thaw/common/objectives/classification/argmax.ts';
 import { spreadText, testedFigures } from '@thaw/common/sweep/tested-figures.ts';
 import { fromFloat16, toFloat16 } from '@thaw/common/tensors/half-precision.ts';
 import { prepareJob } from '@thaw/plan/prepare-job.ts';

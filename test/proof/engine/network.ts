@@ -7,14 +7,14 @@ import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { builtinNames } from '@thaw/common/job/builtin-networks.ts';
-import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
+import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { replaceHead } from '@thaw/common/model/head.ts';
 import { selectTrainable } from '@thaw/common/model/stages/select.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
-import { architectureOf } from '@thaw/networks/builtin/architectures.ts';
-import { classifierCut } from '@thaw/networks/sources/classifier-cut.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
+import { architectureOf } from '@thaw/models/builtin/architectures.ts';
+import { classifierCut } from '@thaw/models/sources/classifier-cut.ts';
 import { createEngine } from '@thaw/trainer/engine/create-engine.ts';
 import { tensorflowBackend } from '@thaw/trainer/engine/tensorflow/load-tensorflow.ts';
 

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { usualComparisons } from '@thaw/cli/comparing/candidates.ts';
 import { exampleDigits } from '@thaw/datasets/examples/digits.ts';
 import { exampleNetwork } from '@thaw/fetching/packages/shipped.ts';
-import { openModelSource } from '@thaw/networks/sources/open-model-source.ts';
+import { openModelSource } from '@thaw/models/sources/open-model-source.ts';
 import { repositoryRoot } from '../../../services/setup/locations.mjs';
 import { pythonWith } from '../python.ts';
 import { photoJobs } from './folders.ts';

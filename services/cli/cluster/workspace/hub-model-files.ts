@@ -5,9 +5,9 @@ import { workspaceCache } from '@thaw/common/cluster/names.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import { isHubSource } from '@thaw/fetching/hub/hub-name.ts';
 import { packSnapshot } from '@thaw/fetching/hub/pack-snapshot.ts';
-import { hubModelFiles } from '@thaw/networks/hub/hub-model.ts';
-import { hubOnnxFiles } from '@thaw/networks/hub/hub-onnx.ts';
-import { sayFetching } from '../../commands/say-fetching.ts';
+import { hubModelFiles } from '@thaw/models/hub/hub-model.ts';
+import { hubOnnxFiles } from '@thaw/models/hub/hub-onnx.ts';
+import { sayFetching } from '../../view/download-progress.ts';
 import type { World } from '../../world.ts';
 import type { FileToSend } from './send-files.ts';
 

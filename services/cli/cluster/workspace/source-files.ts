@@ -11,10 +11,10 @@ import { findData } from '@thaw/datasets/formats/formats.ts';
 import { ListedPlace } from '@thaw/datasets/formats/listed-place.ts';
 import { namedFiles } from '@thaw/datasets/formats/named-files.ts';
 import type { SampleWishes } from '@thaw/datasets/formats/sample-format.ts';
-import { layersModelFiles } from '@thaw/networks/keras/layers-model-file.ts';
-import { isOnnxSource, onnxFilesAt } from '@thaw/networks/onnx/reading/onnx-places.ts';
-import { peftFileNames } from '@thaw/networks/peft/peft-adapters.ts';
-import { folderFiles } from '@thaw/networks/sources/open-folder.ts';
+import { layersModelFiles } from '@thaw/models/keras/layers-model-file.ts';
+import { isOnnxSource, onnxFilesAt } from '@thaw/models/onnx/reading/onnx-places.ts';
+import { peftFileNames } from '@thaw/models/peft/peft-adapters.ts';
+import { folderFiles } from '@thaw/models/sources/open-folder.ts';
 import { localDigests } from './local-digests.ts';
 import type { FileToSend } from './send-files.ts';
 

@@ -6,6 +6,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { withoutEngine } from '../../../setup/engine.mjs';
 import { repositoryRoot } from '../../../setup/locations.mjs';
+import { typedPath } from '../../arguments/paths.ts';
 import { buildImage } from '../../images/build-image.ts';
 import { type BuilderName, builderNames, findBuilder } from '../../images/builder.ts';
 import { type ImageName, images } from '../../images/image-list.ts';
@@ -14,7 +15,6 @@ import { type PushedImage, writeOverlay } from '../../images/registry-overlay.ts
 import { needParts } from '../../processes/needed-parts.ts';
 import { writeText } from '../../view/write-text.ts';
 import type { World } from '../../world.ts';
-import { typedPath } from '../places.ts';
 
 /** The default base image: Node's newest line that Thaw runs on, with glibc and libstdc++. */
 const baseDefault = 'node:22-bookworm-slim';

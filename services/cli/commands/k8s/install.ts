@@ -6,10 +6,10 @@ import { reachOf } from '@thaw/common/cluster/operator-reach.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SettingsData } from '@thaw/operator/objects/settings.ts';
 import { Command } from 'commander';
+import { typedPath } from '../../arguments/paths.ts';
 import { createKubectl, type Kubectl } from '../../cluster/kubectl.ts';
 import { writeText } from '../../view/write-text.ts';
 import type { World } from '../../world.ts';
-import { typedPath } from '../places.ts';
 import {
   type ClusterObject,
   clusterFolder,

@@ -6,9 +6,9 @@ import { fileSources } from '@thaw/common/cluster/job-sources.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { Command } from 'commander';
 import { stringify } from 'yaml';
+import { addFieldOptions, type FieldOptions, fieldsOf, readJobText } from '../../arguments/options.ts';
 import { writeText } from '../../view/write-text.ts';
 import type { World } from '../../world.ts';
-import { addFieldOptions, type FieldOptions, fieldsOf, readJobText } from '../options.ts';
 
 export function manifestCommand(world: World): Command {
   const command = new Command('manifest')

@@ -7,12 +7,12 @@ import type { Graph } from '@thaw/common/model/graph.ts';
 import { initialWeights } from '@thaw/common/model/weights/initial-weights.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
-import { network } from '@thaw/networks/builtin/network.ts';
-import { weightsFileName, writeLayersModel } from '@thaw/networks/keras/write-layers-model.ts';
-import { transformerFacts } from '@thaw/networks/transformers/families.ts';
-import type { TextFacts } from '@thaw/networks/transformers/family.ts';
-import { textGraph } from '@thaw/networks/transformers/text-graph.ts';
-import { originTensors } from '@thaw/networks/transformers/write-weights.ts';
+import { network } from '@thaw/models/builtin/network.ts';
+import { weightsFileName, writeLayersModel } from '@thaw/models/keras/write-layers-model.ts';
+import { transformerFacts } from '@thaw/models/transformers/families.ts';
+import type { TextFacts } from '@thaw/models/transformers/family.ts';
+import { textGraph } from '@thaw/models/transformers/text-graph.ts';
+import { originTensors } from '@thaw/models/transformers/write-weights.ts';
 
 export interface Workload {
   readonly name: string;

@@ -6,7 +6,7 @@ import { after, before, test } from 'node:test';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { writeTinyResult } from '../../../../test/support/fixtures/tiny-result.ts';
 import { chatChanges, writeTinyChat } from '../../../../test/support/fixtures/tiny-texts.ts';
-import { openResult } from '../../results/open-result.ts';
+import { openResult } from '../../inference/open-result.ts';
 import { generateRoute } from '../generate-route.ts';
 import { type ModelServer, startModelServer } from '../model-server.ts';
 import type { WritingQueue } from '../writing-queue.ts';

@@ -3,7 +3,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
-import { usualChoice } from '@thaw/trainer/writing/choose-token.ts';
+import { usualChoice } from '@thaw/trainer/generation/choose-token.ts';
 import { z } from 'zod';
 import { WrongField } from './chat-errors.ts';
 

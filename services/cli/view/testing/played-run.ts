@@ -2,7 +2,7 @@
 // status, and sent through the real messages. Trainers are made up: their results get better, and one sample is bad.
 
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 import { jobStatus } from '@thaw/coordinator/core/stages/progress.ts';
 import { eventLine } from '@thaw/coordinator/core/state/event-log.ts';

@@ -2,9 +2,9 @@
 // is taken from the video is drawn first, before anything is decoded.
 
 import type { RandomStream } from '../../random/stream.ts';
-import { varied } from '../pictures/variation/augment.ts';
-import type { Augmentation } from '../pictures/variation/augmentation.ts';
-import { between, drawView } from '../pictures/variation/draw-view.ts';
+import { varied } from '../images/augmentation/augment.ts';
+import type { Augmentation } from '../images/augmentation/augmentation.ts';
+import { between, drawView } from '../images/augmentation/draw-view.ts';
 import type { ClipPart } from './clip-frames.ts';
 import type { ClipSettings } from './settings.ts';
 

@@ -1,6 +1,6 @@
 // What a clip shows of its video, and in which size.
 
-import type { PictureSettings } from '../pictures/settings.ts';
+import type { PictureSettings } from '../images/settings.ts';
 import type { Framing } from '../test-views.ts';
 
 export interface ClipFrames extends Pick<PictureSettings, 'height' | 'width' | 'resize' | 'cropFraction'>, ClipPart {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import sharp from 'sharp';
 import { assertNear } from '../../testing/assert-near.ts';
-import { pixelPresets } from '../pictures/settings.ts';
+import { pixelPresets } from '../images/settings.ts';
 import { clipDecoding } from './clip-decoding.ts';
 import { clips } from './clips.ts';
 import type { PlacedClip } from './pictures-at.ts';

@@ -5,7 +5,7 @@ import { frameNumber, smallVideo, writeVideo } from '../../../../test/support/fi
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
 import type { Stretch } from '../../data/manifest.ts';
 import { keyedStream } from '../../random/stream.ts';
-import { pixelPresets } from '../pictures/settings.ts';
+import { pixelPresets } from '../images/settings.ts';
 import { clips } from './clips.ts';
 import type { ClipSettings } from './settings.ts';
 

@@ -1,13 +1,13 @@
 // The modality of clips, which are videos or stretches of them.
 
 import { z } from 'zod';
+import { augmentationOf } from '../images/augmentation/augmentation.ts';
+import { flipOutcomes } from '../images/augmentation/flips.ts';
+import { pictureProblems } from '../images/input-problems.ts';
+import { rescaledTwice } from '../images/rescales-itself.ts';
+import { likelySettings, type StatedSettings } from '../images/settings.ts';
+import { storedSettingsSchema } from '../images/stored-settings.ts';
 import type { Modality } from '../modality.ts';
-import { pictureProblems } from '../pictures/input-problems.ts';
-import { rescaledTwice } from '../pictures/rescales-itself.ts';
-import { likelySettings, type StatedSettings } from '../pictures/settings.ts';
-import { storedSettingsSchema } from '../pictures/stored-settings.ts';
-import { augmentationOf } from '../pictures/variation/augmentation.ts';
-import { flipOutcomes } from '../pictures/variation/flips.ts';
 import type { ClipVariation } from './augment-clip.ts';
 import { type ChosenVariation, type ClipInput, clipAugmentations, clipInputSchema } from './input-fields.ts';
 import { type ClipSettings, clipRules, clipSettings, clipSettingsText, clipSizeOf, usual } from './settings.ts';

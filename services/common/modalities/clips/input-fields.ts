@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { oneOf } from '../../job/schema/fields.ts';
-import { pictureAugmentations, pictureInputSchema } from '../pictures/input-fields.ts';
+import { pictureAugmentations, pictureInputSchema } from '../images/input-fields.ts';
 
 const framesMax = 512;
 

@@ -2,10 +2,10 @@
 
 import sharp from 'sharp';
 import type { Stretch } from '../../data/manifest.ts';
+import { type Fingerprint, pictureFingerprints } from '../images/fingerprint.ts';
+import { rowPicture } from '../images/row-picture.ts';
+import { pictureThumbnail } from '../images/thumbnail.ts';
 import type { Content, Fingerprints, Thumbnail, UnreadSample } from '../modality.ts';
-import { type Fingerprint, pictureFingerprints } from '../pictures/fingerprint.ts';
-import { rowPicture } from '../pictures/row-picture.ts';
-import { pictureThumbnail } from '../pictures/thumbnail.ts';
 import { setWarnings } from '../set-warnings.ts';
 import { decodeClip } from './decode-clip.ts';
 import type { ClipSettings } from './settings.ts';

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import sharp from 'sharp';
 import { ffmpegVersion } from '../../environment/ffmpeg-program.ts';
 import { layerChain } from '../../testing/layer-chain.ts';
-import { pixelPresets } from '../pictures/settings.ts';
+import { pixelPresets } from '../images/settings.ts';
 import { videos } from '../videos/videos.ts';
 import { clips } from './clips.ts';
 import type { ClipInput } from './input-fields.ts';

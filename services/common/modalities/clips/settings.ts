@@ -4,8 +4,8 @@
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Graph } from '../../model/graph.ts';
 import { inputShapeOf } from '../../model/grid.ts';
+import { type PictureSettings, preparation, type StatedSettings, settingsText } from '../images/settings.ts';
 import type { ModelFacts } from '../modality.ts';
-import { type PictureSettings, preparation, type StatedSettings, settingsText } from '../pictures/settings.ts';
 import type { ClipInput } from './input-fields.ts';
 
 /**

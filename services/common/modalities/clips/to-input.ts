@@ -1,7 +1,7 @@
 // Turns the bytes of clips into floats, frame by frame as for pictures.
 
+import { pixelValues } from '../images/to-input.ts';
 import type { ToInput } from '../modality.ts';
-import { pixelValues } from '../pictures/to-input.ts';
 import type { ClipSettings } from './settings.ts';
 
 /** Makes a network's input from rows of [frames, height, width, 3] rgb bytes. */

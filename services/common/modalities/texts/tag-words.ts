@@ -1,9 +1,9 @@
 // Divides a text into words and the tokens that they become, for labels that have places in it. A network answers for a
 // word at its first token, as transformers' examples do.
 
-import type { Word } from '../../objectives/class-per-token/found-entities.ts';
-import { tagOf } from '../../objectives/class-per-token/tags.ts';
 import { type LabelledBox, type Mask, unlabelled, type WordTokens } from '../../objectives/label.ts';
+import type { Word } from '../../objectives/token-classification/found-entities.ts';
+import { tagOf } from '../../objectives/token-classification/tags.ts';
 import { charactersIn } from '../../text/characters.ts';
 import { type EncodedWord, encodedWords, type PartEncoder } from './encode-words.ts';
 import { plainLines } from './read-text.ts';

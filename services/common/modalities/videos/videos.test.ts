@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clips } from '../clips/clips.ts';
-import { pixelPresets } from '../pictures/settings.ts';
+import { pixelPresets } from '../images/settings.ts';
 import { unmovedPlaces } from '../placement.ts';
 import { videos } from './videos.ts';
 

@@ -5,8 +5,8 @@ import { z } from 'zod';
 import { type ClipKind, clips } from '../clips/clips.ts';
 import { clipInputSchema } from '../clips/input-fields.ts';
 import type { ClipSettings } from '../clips/settings.ts';
+import { storedSettingsSchema } from '../images/stored-settings.ts';
 import type { Modality } from '../modality.ts';
-import { storedSettingsSchema } from '../pictures/stored-settings.ts';
 import { unmovedPlaces } from '../placement.ts';
 
 /** Windows in a sample where the job does not say: two minutes at the four frames a second of V-JEPA 2. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readLayersModel } from '@thaw/networks/keras/layers-model.ts';
+import { readLayersModel } from '@thaw/models/keras/layers-model.ts';
 import fc from 'fast-check';
 import {
   convolution,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { efficientnetB0 } from '@thaw/networks/builtin/efficientnet-b0.ts';
-import { resnet50 } from '@thaw/networks/builtin/resnet50.ts';
+import { efficientnetB0 } from '@thaw/models/builtin/efficientnet-b0.ts';
+import { resnet50 } from '@thaw/models/builtin/resnet50.ts';
 import { keyedStream } from '../../random/stream.ts';
 import { assertNear } from '../../testing/assert-near.ts';
 import { layerChain } from '../../testing/layer-chain.ts';

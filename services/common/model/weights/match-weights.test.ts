@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readLayersModel } from '@thaw/networks/keras/layers-model.ts';
+import { readLayersModel } from '@thaw/models/keras/layers-model.ts';
 import { convolution, functional, kerasInput } from '../../../../test/support/fixtures/keras-topology.ts';
 import { ThawError } from '../../errors/thaw-error.ts';
 import type { Tensor } from '../graph.ts';

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { HandOver as StateTransfer } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
 import { aPlan, aTaken, incarnationOf, Play, sumsAfter } from '../../testing/builders.ts';
 import { lose, membersOf, training } from '../../testing/moves.ts';
-import { planMessage } from '../snapshots/snapshots.ts';
+import { planMessage } from '../checkpoints/snapshots.ts';
 import { directiveMessage } from './directive.ts';
 import { isTransferredTooSlowly } from './state-transfer.ts';
 

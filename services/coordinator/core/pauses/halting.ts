@@ -6,14 +6,14 @@
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Halted__Output } from '@thaw/proto/gen/thaw/v1/Halted.ts';
+import { whoDiffers } from '../checkpoints/divergence.ts';
+import { dropUnanswered } from '../checkpoints/snapshots.ts';
+import { isStoredUpTo, snapshotOfHalt } from '../checkpoints/stopping.ts';
 import { isGeneration } from '../membership/choose-members.ts';
 import { issueDirective } from '../membership/directive.ts';
 import { failWith } from '../membership/failing.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
 import { isTakingOver, stateTransferOf } from '../membership/state-transfer.ts';
-import { whoDiffers } from '../snapshots/divergence.ts';
-import { dropUnanswered } from '../snapshots/snapshots.ts';
-import { isStoredUpTo, snapshotOfHalt } from '../snapshots/stopping.ts';
 import { directTraining } from '../stages/progression.ts';
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';

@@ -4,7 +4,7 @@ import type { Digest } from '@thaw/common/data/digest.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { aPlan, aStage, aTaken, incarnationOf, Play } from '../../testing/builders.ts';
 import { lose } from '../../testing/moves.ts';
-import { isLostWithProcess } from '../snapshots/take-over.ts';
+import { isLostWithProcess } from '../checkpoints/take-over.ts';
 import { learnedFigures } from '../stages/progress.ts';
 import type { JobState, Paused } from '../state/state.ts';
 import { decodeState, encodeState } from '../state/stored-form.ts';

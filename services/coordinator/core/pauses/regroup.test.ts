@@ -5,10 +5,10 @@ import type { HandOver as StateTransfer } from '@thaw/proto/gen/thaw/v1/HandOver
 import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import { aHello, aReady, aStage, aTaken, incarnationOf, Play, stateAfter, sumsAfter } from '../../testing/builders.ts';
 import { logged, lose, membersOf, stand, training } from '../../testing/moves.ts';
+import { planMessage } from '../checkpoints/snapshots.ts';
 import { chosenMembers } from '../membership/choose-members.ts';
 import { directiveMessage } from '../membership/directive.ts';
 import { scaleProblem } from '../membership/members.ts';
-import { planMessage } from '../snapshots/snapshots.ts';
 import type { Effect } from '../state/events.ts';
 
 const gone = 'gone';

@@ -1,6 +1,7 @@
 // After every decision, the members that should train are compared with the generation that does. Where they differ,
 // training halts and goes on with the right ones; other work is given anew to the members that are left.
 
+import { dropUnanswered } from '../checkpoints/snapshots.ts';
 import { changeText, gone, stopText } from '../membership/change-text.ts';
 import {
   areAllLeaving,
@@ -14,7 +15,6 @@ import { trainersUsed } from '../membership/first-pass.ts';
 import { formGeneration, recordGeneration } from '../membership/generation.ts';
 import { without } from '../membership/members.ts';
 import { isTransferredTooSlowly } from '../membership/state-transfer.ts';
-import { dropUnanswered } from '../snapshots/snapshots.ts';
 import { beginTraining, directAgain } from '../stages/progression.ts';
 import { record } from '../state/event-log.ts';
 import { type Decision, type Effect, followedBy } from '../state/events.ts';

@@ -3,9 +3,9 @@
 // no trainer left waits in the same way, but for trainers.
 
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
+import { dropUnanswered } from '../checkpoints/snapshots.ts';
+import { isNothingToStore } from '../checkpoints/stopping.ts';
 import { cancel } from '../membership/failing.ts';
-import { dropUnanswered } from '../snapshots/snapshots.ts';
-import { isNothingToStore } from '../snapshots/stopping.ts';
 import { record } from '../state/event-log.ts';
 import type { CoreEvent, Decision } from '../state/events.ts';
 import { isDone, type JobState } from '../state/state.ts';

@@ -1,9 +1,9 @@
 // Which objective interprets a set's totals: the job's, or for the previous task that of the source's own classifier.
 
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
+import { oneClass } from '@thaw/common/objectives/classification/one-class.ts';
 import type { Objective, Outputs } from '@thaw/common/objectives/objective.ts';
 import { unscaled } from '@thaw/common/objectives/objective.ts';
-import { oneClass } from '@thaw/common/objectives/one-class/one-class.ts';
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import type { EvaluatedSet } from '../state/state.ts';
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { ScoreTally } from '@thaw/common/objectives/many-labels/scores.ts';
+import { ScoreTally } from '@thaw/common/objectives/multi-label/scores.ts';
 import { aPlan, aStage, Play, someParts } from '../../testing/builders.ts';
 import { logged } from '../../testing/moves.ts';
 import { directiveMessage } from '../membership/directive.ts';

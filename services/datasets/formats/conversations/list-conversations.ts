@@ -10,11 +10,11 @@ import {
   withoutAnswer,
 } from '@thaw/common/modalities/texts/conversation.ts';
 import { type Listed, SampleList } from '../../sample-list.ts';
-import { eachByItself } from '../../sets/likely-groups.ts';
+import { eachByItself } from '../../splits/likely-groups.ts';
 import { setNamed } from '../folders/set-words.ts';
 import type { ListedPlace } from '../listed-place.ts';
-import { objectLists, objectsOf } from '../lists/json-objects.ts';
 import type { SampleFormat, SampleWishes } from '../sample-format.ts';
+import { objectLists, objectsOf } from '../tables/json-objects.ts';
 import { type TextList, textListFormat } from '../texts/text-lists.ts';
 import { conversationGroups, longParagraphs, type ToGroup } from './conversation-groups.ts';
 

@@ -2,7 +2,7 @@
 // UTF-16 in the text with \n as its only line end, whatever program has written the list.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { linesOf } from '../lists/text-lines.ts';
+import { linesOf } from '../tables/text-lines.ts';
 
 export interface EarlierText {
   readonly line: number;

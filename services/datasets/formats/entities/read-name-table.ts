@@ -3,7 +3,7 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
-import type { CsvRows, Row } from '../lists/list-rows.ts';
+import type { CsvRows, Row } from '../tables/list-rows.ts';
 import type { ListedText } from './listed-text.ts';
 import { ofObject } from './read-entities.ts';
 import { isPlainlyTag, type TaggedWords } from './read-tags.ts';

@@ -2,7 +2,7 @@
 // of Stanford have them.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import { linesOf, type TextLine } from '../lists/text-lines.ts';
+import { linesOf, type TextLine } from '../tables/text-lines.ts';
 import { isPlainlyTag, type TaggedWords } from './read-tags.ts';
 
 const expectedForms =

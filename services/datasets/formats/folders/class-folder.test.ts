@@ -4,7 +4,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { textColumn } from '@thaw/common/data/columns.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
-import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
+import { pictures } from '@thaw/common/modalities/images/pictures.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { listPlace } from '../../list-samples.ts';
 import type { ListedSample } from '../../sample-list.ts';

@@ -3,7 +3,7 @@
 import { isUtf8 } from 'node:buffer';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { LabelColumn } from '../../sample-list.ts';
-import { isPossibleGap } from '../lists/gap-words.ts';
+import { isPossibleGap } from '../tables/gap-words.ts';
 
 const namedMax = 3;
 

@@ -3,8 +3,8 @@
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
-import { columnKey, timeKey, usualNames } from '../lists/column-names.ts';
-import type { CsvRows, Row } from '../lists/list-rows.ts';
+import { columnKey, timeKey, usualNames } from '../tables/column-names.ts';
+import type { CsvRows, Row } from '../tables/list-rows.ts';
 
 export interface FlagWishes {
   readonly file: string;

@@ -2,7 +2,7 @@
 // list as JSON and pandas write it.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
-import type { Row } from '../lists/list-rows.ts';
+import type { Row } from '../tables/list-rows.ts';
 
 /** What people put between labels, beside spaces, which may belong to a name. */
 const separators = ['|', ';', ',', '\n'];

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CsvRows } from '../lists/list-rows.ts';
+import type { CsvRows } from '../tables/list-rows.ts';
 import { type FlagWishes, withLabelColumn } from './flag-columns.ts';
 import { findSeparator, readTags, tagsInList } from './read-tags.ts';
 import { taggedRows } from './tagged-rows.ts';

@@ -4,11 +4,11 @@ import { describe, it, type TestContext } from 'node:test';
 import { classesIn } from '@thaw/common/data/regions.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import { clips } from '@thaw/common/modalities/clips/clips.ts';
+import { pictures } from '@thaw/common/modalities/images/pictures.ts';
 import type { Modality } from '@thaw/common/modalities/modality.ts';
-import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
-import { readCsvList } from '../lists/csv-list.ts';
+import { readCsvList } from '../tables/csv-list.ts';
 
 interface Wanted {
   readonly of?: Modality;

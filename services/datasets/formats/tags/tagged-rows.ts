@@ -4,11 +4,11 @@
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
-import { unanswered } from '../lists/answered-tasks.ts';
-import type { ListColumns } from '../lists/column-names.ts';
-import { whyNoValue } from '../lists/gap-words.ts';
-import { structureText } from '../lists/json-rows.ts';
-import type { CsvRows, Row } from '../lists/list-rows.ts';
+import { unanswered } from '../tables/answered-tasks.ts';
+import type { ListColumns } from '../tables/column-names.ts';
+import { whyNoValue } from '../tables/gap-words.ts';
+import { structureText } from '../tables/json-rows.ts';
+import type { CsvRows, Row } from '../tables/list-rows.ts';
 import { findSeparator, readTags, tagsInList } from './read-tags.ts';
 
 interface TaggedRows {

@@ -6,7 +6,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { decodeText } from '@thaw/common/text/decode-text.ts';
-import { columnKey, usualNames } from '../lists/column-names.ts';
+import { columnKey, usualNames } from '../tables/column-names.ts';
 import { type OpenTar, type TarMember, tarMembers } from './tar-members.ts';
 
 export interface TarWishes {

@@ -5,9 +5,9 @@ import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
 import { type Listed, SampleList } from '../../sample-list.ts';
+import type { ClassList } from '../annotations/classes/class-list.ts';
 import { passedOverWarnings } from '../folders/passed-over.ts';
 import { setWithin } from '../folders/set-folders.ts';
-import type { ClassList } from '../regions/classes/class-list.ts';
 import type { TarSamples, TarWishes } from './tar-samples.ts';
 
 /** A tar of the data set, with its samples. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { packRegions, type Regions } from '@thaw/common/data/regions.ts';
-import { pixelPresets } from '@thaw/common/modalities/pictures/settings.ts';
+import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
 import { aboutRegions } from '@thaw/common/objectives/kept-regions.ts';
 import { markedMistakes } from './marked-mistakes.ts';
 

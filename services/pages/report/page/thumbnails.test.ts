@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { viewedBytesMax } from '@thaw/common/data/sample-file.ts';
-import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
+import { pictures } from '@thaw/common/modalities/images/pictures.ts';
 import { texts } from '@thaw/common/modalities/texts/texts.ts';
 import { openTokenizer, rowOf } from '@thaw/common/modalities/texts/tokenize.ts';
 import { wordsIn } from '@thaw/common/modalities/texts/words-in.ts';

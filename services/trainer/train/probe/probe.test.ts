@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
-import { pictureInput } from '@thaw/common/modalities/pictures/to-input.ts';
-import { plainCrossEntropy } from '@thaw/common/objectives/one-class/losses.ts';
+import { pictureInput } from '@thaw/common/modalities/images/to-input.ts';
+import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
 import type { SampleRef } from '../../cache/level.ts';
 import { createEngine } from '../../engine/create-engine.ts';
 import type {

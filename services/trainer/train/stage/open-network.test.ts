@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { viewStream } from '@thaw/common/data/epoch-order.ts';
-import { pictures } from '@thaw/common/modalities/pictures/pictures.ts';
+import { pictures } from '@thaw/common/modalities/images/pictures.ts';
 import sharp from 'sharp';
 import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { drawnPixels, drawnWeights, smallGraph, smallPreprocessing, smallSide } from '../../testing/small-network.ts';

@@ -1,6 +1,6 @@
 // The section about calibration: whether the model is right as often as its confidence says.
 
-import { calibrationFigures } from '@thaw/common/objectives/one-class/calibration-and-mistakes.ts';
+import { calibrationFigures } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
 import { type CalibrationCell, type ClassifierTest, classifierTest } from '@thaw/common/results/report.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import { legend } from '../../../chart/legend.ts';

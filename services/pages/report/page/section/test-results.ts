@@ -1,8 +1,8 @@
 // How the model does on the test set, class by class: which classes it confuses, and the figures of each class.
 
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
-import type { ConfusedPair } from '@thaw/common/objectives/one-class/confused-pairs.ts';
-import { definedOfClass } from '@thaw/common/objectives/one-class/defined-figures.ts';
+import type { ConfusedPair } from '@thaw/common/objectives/classification/confused-pairs.ts';
+import { definedOfClass } from '@thaw/common/objectives/classification/defined-figures.ts';
 import { type ClassifierTest, classifierTest, type FigureTable, type TestReport } from '@thaw/common/results/report.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 import { heatTable } from '../../../chart/heat-table.ts';

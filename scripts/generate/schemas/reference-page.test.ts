@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type JsonSchema, jobJsonSchema } from '@thaw/common/job/schema/json-schema.ts';
+import { referencePage } from './reference-page.ts';
+import { isSupported } from './supported.ts';
+
+const page = referencePage();
+
+function fieldNames({ properties = {}, items }: JsonSchema, shallow: readonly string[]): string[] {
+  const own = Object.entries(properties).flatMap(([name, field]) => [
+    name,
+    ...(shallow.includes(name) ? Object.keys((field.items ?? field).properties ?? {}) : fieldNames(field, shallow)),
+  ]);
+  return items ? [...own, ...fieldNames(items, shallow)] : own;
+}
+
+test('every field of the schema has a row, or is named in the row of its object', () => {
+  const rows = [...page.matchAll(/^\| \[?`([^`]+)`/gm)].map(([, name = '']) => name.split('.').at(-1) as string);
+  const named = [...page.matchAll(/ Has ((?:`\w+`, )+)as /g)].flatMap(([, names = '']) => names.match(/\w+/g) ?? []);
+  // What lies deeper in the coordinator's pod and in the lists of Kubernetes is not listed.
+  const shallow = ['coordinator', 'tolerations', 'envFrom'];
+  assert.deepEqual([...rows, ...named].toSorted(), fieldNames(jobJsonSchema(), shallow).toSorted());
+});
+
+test('what would stand twice refers to its first place', () => {
+  assert.match(page, /^\| `adamw` .* Has `learningRate`, as `sgd` does\. Has `beta1`, `beta2`, `epsilon`, as `adam`/m);
+  assert.match(page, /^\| `metric` \| as \[`metric`\]\(#spectrainschedulestagesadvanceon\) /m);
+});
+
+test('every link leads to a heading of the page', () => {
+  const anchors = [...page.matchAll(/^## `(.+)`$/gm)].map(([, title = '']) =>
+    title.toLowerCase().replaceAll(/[^a-z]/g, ''),
+  );
+  const links = [...new Set(Array.from(page.matchAll(/\]\(#([^)]+)\)/g), ([, target = '']) => target))];
+  assert.ok(links.length > 5);
+  assert.deepEqual(links.toSorted(), anchors.filter((anchor) => links.includes(anchor)).toSorted());
+});
+
+test('every row has the four cells of the table', () => {
+  for (const line of page.split('\n').filter((text) => text.startsWith('| '))) {
+    assert.equal(line.replaceAll('\\|', '').split('|').length, 6, line);
+  }
+});
+
+const cases: [string, unknown, boolean][] = [
+  ['spec.task', 'imageClassification', true],
+  ['spec.data.format', 'kinetics', false],
+  ['spec.model.source', 'file:model.json', true],
+  ['spec.model.source', 's3://bucket/model.json', true],
+  ['spec.data.source', 'hf:owner/data', false],
+  ['spec.model.head.[].dense.units', 8, true],
+  ['spec.train.optimizer.adamw.weightDecay', 0.1, true],
+  ['spec.train.loss.crossEntropy', {}, true],
+  ['spec.train.loss.huber', {}, true],
+  ['spec.train.schedule.preset', 'lp-ft', true],
+  ['spec.train.schedule.preset', 'auto', true],
+  ['spec.output.formats', ['keras'], true],
+  ['spec.output.formats', ['tfjs'], true],
+];
+
+for (const [path, value, supported] of cases) {
+  test(`${path}: ${JSON.stringify(value)} is ${supported ? 'supported' : 'refused for now'}`, () => {
+    assert.equal(isSupported(path.split('.'), value), supported);
+  });
+}
+
+test('values that are refused are left out, and no others', () => {
+  assert.match(page, /^\| `task` \| `imageClassification`[^*]*\| \*\*required/m);
+  assert.match(page, /^\| `format` \| `imageFolder`, `csv`, `jsonl`, `webdataset` \| /m);
+  assert.match(page, /^\| `schedule.preset` \| .*`auto` \| /m);
+  assert.match(page, /^\| `retention.onExceed` \| `stop`, `rollback` \| /m);
+  assert.match(page, /^\| `l2` \| number ≥ 0 \| `0` \| λ/m);
+});

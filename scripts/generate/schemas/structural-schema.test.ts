@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { JsonSchema } from '@thaw/common/job/schema/json-schema.ts';
+import { type StructuralSchema, structural } from './structural-schema.ts';
+
+const [whole, text] = [{ type: 'integer' }, { type: 'string' }] as const;
+
+const translated: readonly (readonly [what: string, field: JsonSchema, expected: StructuralSchema])[] = [
+  [
+    'exclusive bounds become flags',
+    { type: 'number', exclusiveMinimum: 0, exclusiveMaximum: 1 },
+    { type: 'number', minimum: 0, maximum: 1, exclusiveMinimum: true, exclusiveMaximum: true },
+  ],
+  [
+    'a small integer has 32 bits',
+    { ...whole, maximum: 2 ** 31 - 1 },
+    { ...whole, format: 'int32', maximum: 2 ** 31 - 1 },
+  ],
+  ['a larger one has 64 bits', { ...whole, maximum: 2 ** 31 }, { ...whole, format: 'int64', maximum: 2 ** 31 }],
+  ['a constant is the only value', { ...text, const: 'a' }, { ...text, enum: ['a'] }],
+  [
+    'lists and texts get a bound',
+    { type: 'array', items: text },
+    { type: 'array', items: { ...text, maxLength: 4096 }, maxItems: 256 },
+  ],
+  ['a quantity is marked', { anyOf: [whole, text] }, { anyOf: [whole, text], 'x-kubernetes-int-or-string': true }],
+];
+
+for (const [what, field, expected] of translated) {
+  test(`for Kubernetes ${what}`, () => assert.deepEqual(structural(field), expected));
+}
+
+test('a list without items, and a union that is no quantity, are refused at their place', () => {
+  assert.throws(() => structural({ type: 'array' }, {}, 'spec.odd'), {
+    message: /^spec\.odd: found a list without items/,
+  });
+  for (const anyOf of [
+    [text, text],
+    [whole, whole],
+    [whole, text, text],
+  ]) {
+    assert.throws(() => structural({ anyOf }, {}, 'spec.odd'), { message: /^spec\.odd: found a union of other types/ });
+  }
+});

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { parse } from 'yaml';
+import { repositoryRoot } from '../../../services/setup/locations.mjs';
+import type { resourceDefinition } from './resource-definition.ts';
+import type { StructuralSchema } from './structural-schema.ts';
+import { sweepResourceYaml } from './sweep-resource.ts';
+import { structuralProblems } from './testing/structural-rules.ts';
+import { valueProblems } from './testing/structural-value.ts';
+
+const definition = parse(sweepResourceYaml()) as ReturnType<typeof resourceDefinition>;
+const schema = definition.spec.versions[0]?.schema.openAPIV3Schema as StructuralSchema;
+const example = parse(await readFile(path.join(repositoryRoot, 'examples', 'digits-sweep.yaml'), 'utf8'));
+
+test('the definition of a sweep is one that Kubernetes takes', () => {
+  assert.deepEqual(structuralProblems(schema), []);
+});
+
+test('a cluster takes the file of a laptop, and refuses what is no sweep', () => {
+  assert.deepEqual(valueProblems(schema, example), []);
+  const wrong = { ...example, spec: { ...example.spec, parameters: { 'train.seed': { values: [1], uniform: {} } } } };
+  assert.match(valueProblems(schema, wrong).join('\n'), /has 2 keys/);
+  assert.match(valueProblems(schema, { ...example, spec: { job: {} } }).join('\n'), /parameters is missing/);
+});
+
+test('the definition is of the kind that files name, and keeps what a newer operator writes into the status', () => {
+  assert.equal(definition.spec.names.kind, example.kind);
+  assert.equal(schema.properties?.status?.['x-kubernetes-preserve-unknown-fields'], true);
+});

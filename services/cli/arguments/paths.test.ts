@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
+import { namesTrainers } from '../commands/job-to-run.ts';
+import { trackRefusals } from '../commands/refusals.ts';
+import { isValidated, nextTime, outputFolder, shownPath, typedPath } from './paths.ts';
+
+const jobWith = (spec: object) => parseJobFile(aTinyJob({ spec: spec as never }), 'job.yaml');
+
+test('the result lies where the command says it, else the job, else in a folder of its name', () => {
+  const world = { cwd: '/home/a' };
+  const named = jobWith({ output: { uri: 'file:results/x' } });
+  assert.equal(outputFolder(world, named, 'other'), '/home/a/other');
+  assert.equal(outputFolder(world, named), '/home/a/results/x');
+  assert.equal(outputFolder(world, jobWith({ output: undefined })), '/home/a/out/tiny');
+});
+
+test('a path is shown from the current folder, and whole outside of it', () => {
+  const world = { cwd: '/home/a' };
+  assert.deepEqual(
+    ['/home/a', '/home/a/out/x', '/home/a/1..9', '/home/b'].map((file) => shownPath(world, file)),
+    ['.', 'out/x', '1..9', '/home/b'],
+  );
+  assert.equal(typedPath(world, '/home/a/my out'), "'my out'");
+});
+
+test('a name that begins with two dots is shown from the current folder, unlike the folder above', () => {
+  assert.deepEqual(
+    ['/home/a/..out', '/home/a/..out/x', '/home', '/home/..b'].map((file) => shownPath({ cwd: '/home/a' }, file)),
+    ['..out', '..out/x', '/home', '/home/..b'],
+  );
+});
+
+test('a run goes on after its last stored step, and can only be finished once an epoch was validated', async (context) => {
+  const out = await temporaryFolder(context);
+  const world = { cwd: out, command: 'thaw' };
+  const { events } = resultFiles(out);
+  const stored = (step: number): string => `{"kind":"snapshotStored","sequence":${step},"step":${step}}\n`;
+  const said: string[] = [nextTime(world, out)];
+  for (const text of ['', stored(8) + stored(120), `${stored(9)}{"kind":"epochEvaluated"}\n`]) {
+    await writeFiles('/', { [events]: text });
+    said.push(nextTime(world, out));
+  }
+  assert.deepEqual(said, [
+    'the same command starts anew',
+    '`thaw run --resume .` goes on',
+    '`thaw run --resume .` goes on after step 120',
+    '`thaw run --resume .` goes on after step 9, and with --finish makes a model of the best epoch so far',
+  ]);
+  await writeFiles('/', { [sweepFiles(out).record]: '{}' });
+  assert.equal(nextTime(world, out), '`thaw run --resume .` goes on');
+});
+
+test('a job names its trainers only where its file does, whatever the default', () => {
+  assert.equal(namesTrainers(jobWith({ trainers: { replicas: 1 } })), true);
+  assert.equal(namesTrainers(jobWith({ trainers: { replicas: undefined } })), false);
+  assert.equal(namesTrainers(jobWith({ trainers: undefined })), false);
+});
+
+test('a trainer learns that it was refused, before or after it asks, and no other one', async () => {
+  const refusals = trackRefusals();
+  const refused = (trainer: string, sequence: number, code = 'EngineMismatch') =>
+    JSON.stringify({ kind: 'trainerRefused', sequence, trainer, code, message: `no ${trainer}` });
+  const first = refusals.of('trainer-1');
+  refusals.note([refused('trainer-2', 1, 'NoSuchCode'), JSON.stringify({ kind: 'trainerJoined', sequence: 2 })]);
+  assert.deepEqual(await refusals.of('trainer-2'), { code: 'Internal', message: 'no trainer-2' });
+  assert.equal(await Promise.race([first, Promise.resolve('waiting')]), 'waiting');
+  refusals.note([refused('trainer-1', 3, 'DataInvalid')]);
+  assert.deepEqual(await first, { code: 'DataInvalid', message: 'no trainer-1' });
+});
+
+test('a stage that was taken over from an earlier run counts as validated, and no log of events does not', async (context) => {
+  const { events } = resultFiles(await temporaryFolder(context));
+  assert.equal(isValidated(events), false);
+  for (const kind of ['stageReused', 'stageContinued']) {
+    await writeFiles('/', { [events]: `{"kind":"${kind}"}\n` });
+    assert.equal(isValidated(events), true, kind);
+  }
+});

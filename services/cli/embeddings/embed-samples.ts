@@ -1,0 +1,121 @@
+// Writes the vectors of samples to a file. Samples that cannot be read are listed and counted, and make the exit status
+// 1; the others are written all the same.
+
+import path from 'node:path';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { systemClock } from '@thaw/common/system/clock.ts';
+import { modalityOf } from '@thaw/common/tasks.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
+import { shellWord } from '@thaw/common/text/shell-word.ts';
+import type { EngineChoice } from '../inference/engine-choice.ts';
+import type { NamedFile } from '../inference/list-files.ts';
+import { progressLine } from '../inference/progress-line.ts';
+import { plainText } from '../view/display-width.ts';
+import { writeText } from '../view/write-text.ts';
+import { type Computing, computeVectors } from './compute-vectors.ts';
+import { areClips, entryFields, entryOf, listSamples, type Work } from './named-samples.ts';
+import { besideNpy } from './npy-vectors.ts';
+import { sampleNotes } from './sample-notes.ts';
+import { isNpy, requirePlace, vectorWriter } from './vector-files.ts';
+import { openVectorNetwork } from './vector-network.ts';
+import { type About, type VectorWriter, vectorsVersion } from './vector-set.ts';
+
+export interface EmbedOptions {
+  readonly out: string;
+  readonly set: readonly string[];
+  readonly processes?: number;
+  readonly engine: EngineChoice;
+}
+
+export async function embedSamples(work: Work, model: string, names: readonly string[], options: EmbedOptions) {
+  const { world, ending } = work;
+  const { out, set, engine, processes } = options;
+  await requirePlace(world.cwd, out);
+  const wishes = { folder: world.cwd, set, areClips: () => areClips(work, names) };
+  const network = await openVectorNetwork(world, model, wishes);
+  const modality = modalityOf(network.task);
+  const { files, unreadable } = await listSamples(work, names, { of: modality, columns: network.columns });
+  const samples = eachOnce(files);
+  const notes = sampleNotes(world);
+  for (const { name, reason } of unreadable) notes.refuse(name, reason);
+  const nothing = new ThawError('DataInvalid', `found no ${modality.noun} that can be read, so ${out} is not written`);
+  if (samples.length === 0) throw nothing;
+  const file = path.resolve(world.cwd, out);
+  const about: About = {
+    version: vectorsVersion,
+    model,
+    set: [...set],
+    commit: network.commit,
+    digest: network.digest,
+    samples: modality.noun as About['samples'],
+    width: network.width,
+    folder: path.relative(path.dirname(file), world.cwd) || '.',
+  };
+  const writer = await vectorWriter(file, about, entryFields(work, samples, modality));
+  ending.addEventListener('abort', writer.discard);
+  try {
+    const computing = { network, engine, processesMax: processes, ending };
+    const { written, kept } = await writeAll(work, samples, { computing, writer, notes });
+    if (written === 0) throw nothing;
+    ending.removeEventListener('abort', writer.discard);
+    await writer.finish();
+    notes.end(samples.length + unreadable.length);
+    const ids = isNpy(out) ? `, their ids in ${plainText(besideNpy(out).ids)}` : '';
+    const numbers = `${plural(written, 'vector')} of ${plural(network.width, 'number')}`;
+    writeText(
+      world.stdout,
+      `${numbers} in ${plainText(out)}${written === 1 ? ids.replace('their ids', 'its id') : ids}\n`,
+    );
+    if (kept > 0) writeText(world.stderr, `${kept} of them ${kept === 1 ? 'was' : 'were'} in the feature cache\n`);
+    const query = modality.standsInLists ? '"TEXT"' : 'FILE';
+    writeText(
+      world.stderr,
+      `next: ${world.command} nearest ${plainText(shellWord(out))} ${query} --page nearest.html\n`,
+    );
+  } finally {
+    writer.discard();
+  }
+}
+
+/** The samples without those that were named twice. Throws DataInvalid where two have one id. */
+function eachOnce(files: readonly NamedFile[]): NamedFile[] {
+  const byId = new Map<string, NamedFile>();
+  for (const sample of files) {
+    const other = byId.get(sample.name) ?? sample;
+    byId.set(sample.name, other);
+    if (other.file === sample.file && other.piece?.offset === sample.piece?.offset) continue;
+    const expected =
+      'expected an id of its own for each: change the ids or the names of the lists, or embed them apart';
+    throw new ThawError('DataInvalid', `found two samples with the id "${sample.name}"; ${expected}`);
+  }
+  return [...byId.values()];
+}
+
+interface Writing {
+  readonly computing: Computing;
+  readonly writer: VectorWriter;
+  readonly notes: ReturnType<typeof sampleNotes>;
+}
+
+/** Returns how many vectors were written, and how many of them the cache had. */
+async function writeAll(work: Work, samples: readonly NamedFile[], { computing, writer, notes }: Writing) {
+  const modality = modalityOf(computing.network.task);
+  const progress = progressLine(work.world.stderr, systemClock);
+  let [done, written, kept] = [0, 0, 0];
+  progress.show('embedded', 0, samples.length);
+  await computeVectors(work.world, samples, computing, async (part, embedded) => {
+    if (embedded.some(({ kind }) => kind === 'unreadable')) progress.clear();
+    const good = notes.readable(part, embedded);
+    const entries = await Promise.all(good.map(({ sample }) => entryOf(work, sample, modality)));
+    work.ending.throwIfAborted();
+    writer.add(
+      entries,
+      good.map(({ vector }) => vector),
+    );
+    done += part.length;
+    written += good.length;
+    kept += good.filter(({ isKept }) => isKept).length;
+    progress.show('embedded', done, samples.length);
+  }).finally(() => progress.clear());
+  return { written, kept };
+}

@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { it } from 'node:test';
+import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { capturedWorld } from '../testing/captured-world.ts';
+import { areClips, entryFields, entryOf, listSamples, withScratch } from './named-samples.ts';
+
+it('takes samples for clips where there are videos and no pictures', async (context) => {
+  const cwd = await temporaryFolder(context);
+  await writeFiles(cwd, { 'a.mp4': '', 'b.png': '' });
+  await withScratch(capturedWorld({ cwd, cacheDirectory: cwd }), async (work) => {
+    const given = [['a.mp4', '-'], ['a.mp4', 'b.png'], ['b.png'], ['-']];
+    assert.deepEqual(await Promise.all(given.map((names) => areClips(work, names))), [true, false, false, false]);
+  });
+});
+
+it('names the samples of an example from within it, and keeps the text of stdin in its entry', async (context) => {
+  const cwd = await temporaryFolder(context);
+  const example = 'cache/examples/licences-v1';
+  await writeFiles(cwd, { [`${example}/licences.csv`]: 'path,family\nmit.txt,MIT\n', [`${example}/mit.txt`]: 'Free.' });
+  await withScratch(capturedWorld({ cwd, cacheDirectory: path.join(cwd, 'cache'), stdin: 'Piped.' }), async (work) => {
+    const { files } = await listSamples(work, ['example:licences', '-'], { of: texts });
+    assert.deepEqual(await Promise.all(files.map((file) => entryOf(work, file, texts))), [
+      { id: 'mit.txt', file: `${example}/mit.txt` },
+      { id: '-', text: 'Piped.' },
+    ]);
+    assert.deepEqual(entryFields(work, files, texts), ['id', 'file', 'text']);
+  });
+});
+
+it('ends its work at Ctrl-C, with the status for that', async () => {
+  const world = capturedWorld({ cwd: '/', cacheDirectory: '/' });
+  const endings: AbortSignal[] = [];
+  const isThrough = await withScratch(world, ({ ending }) => {
+    endings.push(ending);
+    process.emit('SIGINT', 'SIGINT');
+    return new Promise(() => undefined);
+  });
+  assert.deepEqual([isThrough, endings[0]?.aborted, world.status()], [false, true, 130]);
+});
+
+it('keeps the texts of lists in a folder that is gone afterwards, and leaves stdin for the network', async (context) => {
+  const cwd = await temporaryFolder(context);
+  await writeFiles(cwd, { 'my-example:a.jsonl': '{"id": "a", "text": "Listed."}\n' });
+  let folder = '';
+  await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'Piped.' }), async (work) => {
+    folder = work.scratch;
+    await areClips(work, ['-']);
+    const { files } = await listSamples(work, ['my-example:a.jsonl', '-'], { of: texts });
+    assert.deepEqual(await Promise.all(files.map((file) => entryOf(work, file, texts))), [
+      { id: 'a', text: 'Listed.' },
+      { id: '-', text: 'Piped.' },
+    ]);
+    assert.ok(existsSync(folder));
+  });
+  assert.ok(!existsSync(folder));
+});
+
+it('knows a picture by its id alone where that is its path, or where it came by a pipe', async (context) => {
+  const cwd = await temporaryFolder(context);
+  await writeFiles(cwd, { 'photos/a.png': '' });
+  await withScratch(capturedWorld({ cwd, cacheDirectory: cwd, stdin: 'GIF89a' }), async (work) => {
+    const { files } = await listSamples(work, ['photos/a.png', '-'], { of: pictures });
+    const entries = await Promise.all(files.map((file) => entryOf(work, file, pictures)));
+    assert.deepEqual([entries, entryFields(work, files, pictures)], [[{ id: 'photos/a.png' }, { id: '-' }], ['id']]);
+  });
+});

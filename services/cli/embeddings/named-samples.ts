@@ -1,0 +1,125 @@
+// Lists the samples that `thaw embed` and `thaw nearest` were given, and makes the entries by which a set knows them.
+
+import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { readSampleFile } from '@thaw/common/data/sample-file.ts';
+import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import { clips } from '@thaw/common/modalities/clips/clips.ts';
+import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import type { Modality, SampleFiles } from '@thaw/common/modalities/modality.ts';
+import { readText } from '@thaw/common/modalities/texts/read-text.ts';
+import { isFileOf } from '@thaw/datasets/formats/listed-place.ts';
+import { shownPath } from '../arguments/paths.ts';
+import { fromStdin, type ListedFiles, listFiles, type NamedFile } from '../inference/list-files.ts';
+import { unlessStopped } from '../job-control/unless-stopped.ts';
+import { sayFetching } from '../view/download-progress.ts';
+import type { World } from '../world.ts';
+import type { Entry, EntryField } from './vector-set.ts';
+
+/** A command under way. */
+export interface Work {
+  readonly world: World;
+  /** A folder that is removed at the end, for texts of lists and what stdin holds. */
+  readonly scratch: string;
+  /** Aborted at Ctrl-C. */
+  readonly ending: AbortSignal;
+}
+
+/** Does the work of a command. Returns false after Ctrl-C. */
+export async function withScratch(world: World, work: (work: Work) => Promise<void>): Promise<boolean> {
+  const scratch = mkdtempSync(path.join(tmpdir(), 'thaw-vectors-'));
+  const ending = new AbortController();
+  try {
+    const begin = (): Promise<void> => work({ world, scratch, ending: ending.signal });
+    return (await unlessStopped(world, begin, () => ending.abort())) !== null;
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+interface Listing {
+  readonly of: SampleFiles;
+  readonly columns?: ColumnNames | undefined;
+}
+
+/** Lists samples as `thaw predict` does, and those of `example:NAME`. Throws DataInvalid for a list that cannot be read. */
+export async function listSamples(
+  { world, scratch }: Work,
+  names: readonly string[],
+  { of, columns }: Listing,
+): Promise<ListedFiles> {
+  const listed: ListedFiles[] = [];
+  for (const name of new Set(names)) {
+    if (name === fromStdin) {
+      listed.push({ files: [await scratchSample(scratch, name, await buffer(world.stdin))], unreadable: [] });
+      continue;
+    }
+    const { cwd, given } = isExample(name) ? await examplePlace(world, name) : { cwd: world.cwd, given: name };
+    const { files, unreadable } = await listFiles([given], { cwd, cacheDirectory: scratch, columns }, of);
+    listed.push({ files, unreadable: unreadable.map(({ reason }) => ({ name, reason })) });
+  }
+  return { files: listed.flatMap(({ files }) => files), unreadable: listed.flatMap(({ unreadable }) => unreadable) };
+}
+
+export function isExample(name: string): boolean {
+  return name.startsWith('example:');
+}
+
+/** Makes an example data set. It is listed from within, so that its ids say nothing of the cache folder. */
+async function examplePlace(world: World, name: string): Promise<{ readonly cwd: string; readonly given: string }> {
+  const { exampleData } = await import('@thaw/datasets/examples/example-data.ts');
+  const { cacheDirectory } = world;
+  const place = await exampleData(name.slice('example:'.length), name, {
+    cacheDirectory,
+    fetching: sayFetching(world),
+  });
+  return statSync(place).isDirectory()
+    ? { cwd: place, given: '.' }
+    : { cwd: path.dirname(place), given: path.basename(place) };
+}
+
+/** Writes a sample that has no file of its own to one, because samples are read from files. */
+export async function scratchSample(scratch: string, name: string, bytes: Uint8Array): Promise<NamedFile> {
+  const file = path.join(mkdtempSync(path.join(scratch, 'given-')), 'sample');
+  await writeFile(file, bytes);
+  return { name, file };
+}
+
+/** Whether the names stand for clips and no pictures. */
+export async function areClips(work: Work, names: readonly string[]): Promise<boolean> {
+  const given = names.filter((name) => name !== fromStdin);
+  const of = { noun: 'picture or clip', extensions: new Set([...pictures.extensions, ...clips.extensions]) };
+  const { files } = await listSamples(work, given, { of });
+  return files.some(({ name }) => isFileOf(clips, name)) && !files.some(({ name }) => isFileOf(pictures, name));
+}
+
+/** The entry of a sample, without its text. */
+export function placedEntry({ world, scratch }: Work, { name, file, piece }: NamedFile): Entry {
+  const isOwn = file.startsWith(scratch + path.sep) || (!piece && path.resolve(world.cwd, name) === file);
+  return isOwn ? { id: name } : { id: name, file: shownPath(world, file), ...piece };
+}
+
+/** The entry of a sample that could be read. A text without a file of its own is kept in it. */
+export async function entryOf(work: Work, sample: NamedFile, modality: Modality): Promise<Entry> {
+  const entry = placedEntry(work, sample);
+  if (!hasOwnText(work, sample, modality)) return entry;
+  const bytes = await readSampleFile({ file: sample.file, bytes: undefined, content: undefined, ...sample.piece });
+  return { ...entry, text: readText(bytes) };
+}
+
+/** The fields that the entry of any of the samples has. */
+export function entryFields(work: Work, samples: readonly NamedFile[], modality: Modality): EntryField[] {
+  const fields = new Set<string>(['id']);
+  for (const sample of samples) {
+    if (hasOwnText(work, sample, modality)) fields.add('text');
+    for (const field of Object.keys(placedEntry(work, sample))) fields.add(field);
+  }
+  return [...fields] as EntryField[];
+}
+
+export function hasOwnText({ scratch }: Work, { file }: NamedFile, { standsInLists = false }: Modality): boolean {
+  return standsInLists && file.startsWith(scratch + path.sep);
+}

@@ -1,0 +1,159 @@
+// Searches a set for the samples nearest to some queries, and shows them in the terminal, as JSON, or on a page.
+
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { readSampleFile } from '@thaw/common/data/sample-file.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { readText } from '@thaw/common/modalities/texts/read-text.ts';
+import { writeFileWhole } from '@thaw/common/system/write-file.ts';
+import { nearestPage, type ShownSample } from '@thaw/pages/nearest-page.ts';
+import { makeThumbnails, type Thumbnail } from '@thaw/pages/report/page/thumbnails.ts';
+import { defaultColumns, elideEnd, elideStart, widest } from '../inference/text-columns.ts';
+import { padToWidth, plainText } from '../view/display-width.ts';
+import { writeText } from '../view/write-text.ts';
+import {
+  findQueries,
+  type LocatedEntry,
+  located,
+  modalityOfSet,
+  type NamedSet,
+  type QueryOptions,
+} from './find-queries.ts';
+import type { Work } from './named-samples.ts';
+import { nearestRows } from './nearest-rows.ts';
+import { openVectorSet } from './vector-files.ts';
+
+export interface NearestOptions extends QueryOptions {
+  readonly top: number;
+  readonly json: boolean;
+  readonly page?: string;
+}
+
+interface Answer {
+  readonly query: LocatedEntry;
+  readonly nearest: readonly { readonly entry: LocatedEntry; readonly similarity: number }[];
+}
+
+/** Most samples on a page, which carries their thumbnails with it. */
+const pageSamplesMax = 2000;
+/** Most characters of a text on a page. */
+const quotedCharactersMax = 2000;
+
+export async function showNearest(work: Work, name: string, names: readonly string[], options: NearestOptions) {
+  const { world } = work;
+  if (options.page !== undefined) await requirePage(world.cwd, options.page);
+  const opened = await openVectorSet(world.cwd, name);
+  const set = { ...opened, name, folder: path.resolve(world.cwd, path.dirname(name), opened.about.folder) };
+  const queries = await findQueries(work, set, names, options);
+  if (queries.length === 0) return;
+  const found = await nearestRows(set.vectors(), queries, options.top);
+  const entries = await entriesAt(set, new Set(found.flat().map(({ row }) => row)));
+  const answers = queries.map(({ entry: query }, i) => ({
+    query,
+    nearest: (found[i] ?? []).map(({ row, similarity }) => ({ entry: entries.get(row) as LocatedEntry, similarity })),
+  }));
+  work.ending.throwIfAborted();
+  const { isTTY, columns = defaultColumns } = world.stdout;
+  for (const [i, answer] of answers.entries()) {
+    const text = options.json ? jsonOf(answer) : `${i > 0 ? '\n' : ''}${linesOf(answer, isTTY ? columns : Infinity)}`;
+    writeText(world.stdout, `${text}\n`);
+  }
+  if (options.page !== undefined) await writePage(work, options.page, { set, answers });
+}
+
+/** Refuses a place for the page that has something else, such as a query whose name was taken for the option's value. */
+async function requirePage(cwd: string, page: string): Promise<void> {
+  if (!/\.html?$/i.test(page))
+    throw new ThawError('NotSupported', `--page: found ${page}; expected a name that ends in .html`);
+  const there = await readFile(path.resolve(cwd, page), 'utf8').catch(() => null);
+  if (there === null || there.includes('<main class="nearest">')) return;
+  const found = `found ${page}, which \`thaw nearest\` has not written`;
+  throw new ThawError('OutputConflict', `--page: ${found}; expected a new name, or remove it first`);
+}
+
+async function entriesAt(set: NamedSet, rows: ReadonlySet<number>): Promise<Map<number, LocatedEntry>> {
+  const found = new Map<number, LocatedEntry>();
+  let first = 0;
+  for await (const entries of set.entries()) {
+    for (const [i, entry] of entries.entries())
+      if (rows.has(first + i)) found.set(first + i, located(entry, set.folder));
+    first += entries.length;
+  }
+  return found;
+}
+
+function jsonOf({ query, nearest }: Answer): string {
+  return JSON.stringify({
+    query: query.id,
+    nearest: nearest.map(({ entry: { id, text }, similarity }) => ({ id, similarity, text: text ?? undefined })),
+  });
+}
+
+/** A query and a line for each of its nearest samples. Texts are shortened at their ends, and ids at their starts. */
+function linesOf({ query, nearest }: Answer, columns: number): string {
+  const oneLine = (text: string): string =>
+    plainText(text.slice(0, quotedCharactersMax).trim().replaceAll(/\s+/g, ' '));
+  const room = columns - '  -0.000  '.length;
+  const hasTexts = nearest.some(({ entry }) => entry.text);
+  const ids = nearest.map(({ entry }) => elideStart(plainText(entry.id), hasTexts ? Math.floor(room / 3) : room));
+  const width = widest(ids);
+  const lines = nearest.map(({ entry: { text }, similarity }, i) => {
+    const id = ids[i] as string;
+    const sample = text ? `${padToWidth(id, width)}  ${elideEnd(oneLine(text), room - width - 2)}` : id;
+    return `${similarity.toFixed(3).padStart(8)}  ${sample}`;
+  });
+  const title = query.text
+    ? elideEnd(oneLine(query.text === query.id ? query.id : `${query.id}: ${query.text}`), columns)
+    : elideStart(plainText(query.id), columns);
+  return [title, ...(lines.length > 0 ? lines : ['  the set has no other sample'])].join('\n');
+}
+
+interface Searched {
+  readonly set: NamedSet;
+  readonly answers: readonly Answer[];
+}
+
+async function writePage({ world, ending }: Work, page: string, { set, answers }: Searched): Promise<void> {
+  const thumbnails = new Map<LocatedEntry, Thumbnail>();
+  const show = async (entry: LocatedEntry): Promise<ShownSample> => {
+    ending.throwIfAborted();
+    const thumbnail = thumbnails.get(entry) ?? (await thumbnailOf(entry, set));
+    thumbnails.set(entry, thumbnail);
+    return { id: entry.text === entry.id ? null : entry.id, thumbnail };
+  };
+  const queries = [];
+  let room = pageSamplesMax;
+  for (const { query, nearest } of answers) {
+    if (queries.length > 0 && nearest.length >= room) break;
+    const shown = [];
+    for (const { entry, similarity } of nearest.slice(0, room)) shown.push({ ...(await show(entry)), similarity });
+    queries.push({ query: await show(query), nearest: shown });
+    room -= shown.length + 1;
+  }
+  const { model, samples: noun } = set.about;
+  const html = nearestPage({ name: set.name, model, noun, count: set.count, queries, asked: answers.length });
+  await writeFileWhole(path.resolve(world.cwd, page), html, 'writing the page');
+  const part = queries.length < answers.length ? `, with the first ${queries.length} of ${answers.length} queries` : '';
+  const [lost] = [...thumbnails.keys()].filter(({ file }) => typeof file === 'string' && !existsSync(file));
+  if (lost) {
+    const remedy = `paths begin at the folder of ${set.name}, which has to move with its samples`;
+    writeText(world.stderr, `${plainText(`warning: the page lacks samples such as ${lost.file}; ${remedy}`)}\n`);
+  }
+  writeText(world.stderr, `the page is ${plainText(page)}${part}\n`);
+}
+
+async function thumbnailOf({ text, file, offset, bytes }: LocatedEntry, { about }: NamedSet): Promise<Thumbnail> {
+  const piece = typeof offset === 'number' ? { offset, bytes: bytes ?? 0 } : undefined;
+  if (about.samples !== 'text') {
+    const [made] = await makeThumbnails([{ path: file ?? '', piece }], { root: '/', modality: modalityOfSet(about) });
+    return made as Thumbnail;
+  }
+  const ofFile = (): Promise<string> =>
+    readSampleFile({ file: file ?? '', bytes: undefined, content: undefined, ...piece })
+      .then((read) => readText(read))
+      .catch(() => '(its file can no longer be read)');
+  const characters = [...(text ?? (await ofFile())).slice(0, 2 * quotedCharactersMax + 2)];
+  const rest = characters.length > quotedCharactersMax ? '…' : '';
+  return { kind: 'quoted', text: characters.slice(0, quotedCharactersMax).join('') + rest };
+}

@@ -1,0 +1,93 @@
+// Chooses the format of a file of vectors by its name, and sees to it that no other file is replaced by one.
+
+import { constants, existsSync } from 'node:fs';
+import { access, readFile, stat } from 'node:fs/promises';
+import path from 'node:path';
+import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { makeFolder } from '@thaw/common/system/write-file.ts';
+import { meantFile } from '../arguments/similar-file.ts';
+import { besideNpy, npyWriter, openNpy } from './npy-vectors.ts';
+import type { About, EntryField, VectorSet, VectorWriter } from './vector-set.ts';
+
+const doing = 'writing the vectors';
+
+export function isNpy(name: string): boolean {
+  return /\.npy$/i.test(name);
+}
+
+function isParquet(name: string): boolean {
+  return /\.parquet$/i.test(name);
+}
+
+/** Opens the vectors that a user named. Throws SourceNotFound, DataInvalid or VersionUnknown. */
+export async function openVectorSet(cwd: string, name: string): Promise<VectorSet> {
+  const file = path.resolve(cwd, name);
+  const expected = 'expected a .npy or .parquet file of `thaw embed`';
+  const found = await access(file, constants.R_OK)
+    .then(() => stat(file))
+    .catch(async (cause: NodeJS.ErrnoException) => {
+      const what = cause.code === 'ENOENT' ? `does not exist; ${expected}${await meantFile(file)}` : cause.message;
+      throw new ThawError('SourceNotFound', `${name}: ${what}`, { cause });
+    });
+  if (found.isFile() && isNpy(name)) return openNpy(file, name);
+  if (found.isFile() && isParquet(name)) return (await import('./parquet-vectors.ts')).openParquet(file, name);
+  throw new ThawError(
+    'DataInvalid',
+    `${name}: found ${found.isFile() ? 'another kind of file' : 'no file'}; ${expected}`,
+  );
+}
+
+/**
+ * Checks the place for new vectors before anything is computed. Earlier vectors may be replaced. Throws NotSupported,
+ * OutputConflict or StorageFailed.
+ */
+export async function requirePlace(cwd: string, name: string): Promise<void> {
+  if (!isNpy(name) && !isParquet(name)) {
+    throw new ThawError('NotSupported', `--out: found ${name}; expected a name that ends in .npy or .parquet`);
+  }
+  const names = isNpy(name) ? [name, ...Object.values(besideNpy(name))] : [name];
+  const there = names.find((one) => existsSync(path.resolve(cwd, one)));
+  if (there !== undefined && !(await areVectors(cwd, name))) {
+    const found = `found ${there}, which \`thaw embed\` has not written`;
+    throw new ThawError('OutputConflict', `--out: ${found}; expected a new name, or remove it first`);
+  }
+  let folder = path.dirname(path.resolve(cwd, name));
+  while (!existsSync(folder)) folder = path.dirname(folder);
+  await access(path.join(folder, path.sep), constants.W_OK).catch((thrown: unknown) => {
+    throw storageFailed(thrown, name, doing);
+  });
+}
+
+/** Whether a place has vectors of Thaw. Files beside a record count also where they are damaged. */
+function areVectors(cwd: string, name: string): Promise<boolean> {
+  const asking = isNpy(name)
+    ? readFile(besideNpy(path.resolve(cwd, name)).about, 'utf8').then((text) => text.includes('"vectorsSha256"'))
+    : openVectorSet(cwd, name).then(() => true);
+  return asking.catch(() => false);
+}
+
+/** Begins a file of vectors. `fields`: those that any entry has. It and the writer throw StorageFailed. */
+export async function vectorWriter(file: string, about: About, fields: readonly EntryField[]): Promise<VectorWriter> {
+  const fail = (thrown: unknown): never => {
+    throw storageFailed(thrown, file, doing);
+  };
+  const begin = async (): Promise<VectorWriter> => {
+    await makeFolder(path.dirname(file));
+    return isNpy(file)
+      ? npyWriter(file, about)
+      : (await import('./parquet-vectors.ts')).parquetWriter(file, about, fields);
+  };
+  const writer = await begin().catch(fail);
+  return {
+    add(entries, vectors) {
+      try {
+        writer.add(entries, vectors);
+      } catch (thrown) {
+        fail(thrown);
+      }
+    },
+    finish: () => writer.finish().catch(fail),
+    discard: writer.discard,
+  };
+}

@@ -1,0 +1,87 @@
+// Opens the network whose vectors are wanted: a finished result up to its classifier, or a pretrained network by its
+// source. Its digest covers everything that decides what a vector means, so that vectors of two networks are never
+// compared.
+
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { type Digest, digestOf, digestOfJson } from '@thaw/common/data/digest.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
+import { headInput } from '@thaw/common/model/head.ts';
+import { classifierInput, upToVector, vectorWidth } from '@thaw/common/model/vector-place.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
+import { digestOfNetwork } from '@thaw/models/sources/network-digest.ts';
+import { asSource } from '../arguments/options.ts';
+import { meantFile } from '../arguments/similar-file.ts';
+import { openResult, readsPairs } from '../inference/open-result.ts';
+import type { World } from '../world.ts';
+import { type NetworkWishes, type OpenedNetwork, openPretrainedVectors } from './pretrained-vectors.ts';
+
+export interface VectorNetwork extends OpenedNetwork {
+  /** How many numbers a vector has. */
+  readonly width: number;
+  readonly digest: Digest;
+  /** The names of columns that a result's lists had; absent where they had the usual ones. */
+  readonly columns?: ColumnNames | undefined;
+}
+
+/** Opens a network. `model`: as it was typed. Throws a ThawError that names it. */
+export async function openVectorNetwork(world: World, model: string, wishes: NetworkWishes): Promise<VectorNetwork> {
+  const source = asSource(model);
+  const place = source.startsWith('file:') ? path.resolve(wishes.folder, source.slice('file:'.length)) : null;
+  if (place !== null && !existsSync(place)) {
+    const ofHub = /^\w[\w.-]*\/\w[\w.-]*$/.test(model) && !existsSync(path.dirname(place)) && !model.startsWith('out/');
+    const remedy = ofHub ? `; a network of the hub is named hf:${model}` : await meantFile(place);
+    const expected = 'expected the output folder of a finished run, or a network such as hf:timm/resnet18.a1_in1k';
+    throw new ThawError('SourceNotFound', `${model}: does not exist; ${expected}${remedy}`);
+  }
+  const isResult = place !== null && [resultFiles(place).report, resultFiles(place).jobMark].some(existsSync);
+  const whole = isResult
+    ? await openResultVectors(world, { model, out: place, set: wishes.set })
+    : await openPretrainedVectors(world, source, wishes);
+  const graph = upToVector(whole.graph, whole.place.layer);
+  const names = new Set(graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
+  const network = { ...whole, graph, weights: new Map([...whole.weights].filter(([name]) => names.has(name))) };
+  return { ...network, width: vectorWidth(graph, whole.place), digest: await digestOfVectors(network, world) };
+}
+
+interface NamedResult {
+  readonly model: string;
+  readonly out: string;
+  readonly set: readonly string[];
+}
+
+async function openResultVectors(
+  world: World,
+  { model, out, set: [field] }: NamedResult,
+): Promise<OpenedNetwork & Pick<VectorNetwork, 'columns'>> {
+  if (field !== undefined) {
+    const found = `found a finished result, ${model}, which reads samples as it was trained`;
+    throw new ThawError('NotSupported', `--set ${field}: ${found}; expected no --set, or a pretrained network`);
+  }
+  const result = await openResult(out, world);
+  const { task, graph, weights, preprocessing, loss, columns } = result;
+  const { answers, labels, grid } = objectiveOf(task);
+  if (answers.areTexts || labels === 'answers' || modalityOf(task).windows || readsPairs(result)) {
+    const found = `found a model of ${task}${readsPairs(result) ? ' for pairs of texts' : ''}`;
+    const expected = 'expected one that judges a single picture, clip or text, or the network that it was trained from';
+    throw new ThawError('NotSupported', `${model}: ${found}; ${expected}`);
+  }
+  // A head that answers at each place has no vector of the whole sample, so the features below it are averaged.
+  const layer = grid ? headInput(graph) : classifierInput(graph);
+  return { task, graph, weights, preprocessing, loss, columns, place: { layer, pooling: 'mean', isNormalised: false } };
+}
+
+async function digestOfVectors({ graph, weights, preprocessing, place }: OpenedNetwork, world: World): Promise<Digest> {
+  const { tokenizer, ...settings } = preprocessing as Partial<TextSettings>;
+  return digestOfJson({
+    network: digestOfNetwork(graph, weights, weightFindings(world)),
+    tokenizer: tokenizer ? digestOf(await readFile(tokenizer.tokenizer)) : null,
+    settings,
+    place,
+  });
+}

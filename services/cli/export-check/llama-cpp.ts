@@ -1,0 +1,119 @@
+// Asks a GGUF file through llama.cpp's server. It listens on a socket in a private folder, and on no network.
+
+import { request } from 'node:http';
+import path from 'node:path';
+import { json } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Likeliest } from '@thaw/trainer/generation/likeliest-tokens.ts';
+import { z } from 'zod';
+import type { Child } from '../processes/child.ts';
+import type { AskedQuestion, Asking, ExportProgram, ProgramAnswer } from './export-program.ts';
+import { refusalOf, withOutsideProcess } from './outside-process.ts';
+
+const pollMilliseconds = 50;
+/**
+ * llama.cpp logs from a thread that it does not wait for when it ends. On a busy machine its reason for refusing a file
+ * is therefore lost now and then, and it is started again to say it.
+ */
+const startsMax = 4;
+/** Keys, values and attention in 32 bits on the processor, so that what differs is not the program's own rounding. */
+const exactly = ['--cache-type-k', 'f32', '--cache-type-v', 'f32', '--flash-attn', 'off', '--device', 'none'];
+
+export const llamaCpp: ExportProgram = {
+  format: 'gguf',
+  name: 'llama.cpp',
+  needs: 'llama-server on PATH',
+  files: ({ gguf }) => [gguf],
+  ask: (asking) => askServer(asking, 1),
+};
+
+async function askServer(asking: Asking, start: number): Promise<ProgramAnswer[] | null> {
+  // A server that has failed leaves its socket behind, where no other one can listen.
+  const socket = path.join(asking.folder, `llama${start}.sock`);
+  const model = ['--model', asking.files.gguf, '--ctx-size', `${asking.places}`, '--parallel', '1', '--jinja'];
+  // The user's own settings could name another template or model, or ask for a key.
+  const env = Object.fromEntries(Object.entries(asking.env).filter(([name]) => !name.startsWith('LLAMA_')));
+  // Several threads wait for each other at every layer, which takes very long on a busy machine.
+  const command = ['llama-server', ...model, ...exactly, '--threads', '1', '--host', socket, '--offline'] as const;
+  let isReasonLost = false;
+  try {
+    return await withOutsideProcess(command, { ...asking, env }, async (child) => {
+      if (!(await becomesReady(child, socket))) {
+        isReasonLost = child.exit?.code === 1 && !refusalOf(child);
+        throw new Error('the server has ended');
+      }
+      const answers: ProgramAnswer[] = [];
+      for (const question of asking.questions) answers.push(await answerOf(socket, question, asking));
+      return answers;
+    });
+  } catch (thrown) {
+    if (isReasonLost && start < startsMax) return askServer(asking, start + 1);
+    throw thrown;
+  }
+}
+
+async function becomesReady(child: Child, socket: string): Promise<boolean> {
+  while (!(await call(socket, '/health').catch(() => null))) {
+    if (child.exit) return false;
+    await delay(pollMilliseconds);
+  }
+  return true;
+}
+
+/** Takes the steps that the server takes for a chat completion one by one, because only then it tells the tokens. */
+async function answerOf(socket: string, { asked, tokensMax }: AskedQuestion, asking: Asking): Promise<ProgramAnswer> {
+  const { prompt: text } =
+    typeof asked === 'string'
+      ? { prompt: asked }
+      : z.object({ prompt: z.string() }).parse(await call(socket, '/apply-template', { messages: asked }));
+  const tokenized = await call(socket, '/tokenize', { content: text, add_special: true, parse_special: true });
+  const { tokens: question } = z.object({ tokens: z.array(z.int()) }).parse(tokenized);
+  const steps: Step[] = [];
+  const most = Math.min(tokensMax, asking.places - question.length);
+  while (steps.length < most && !steps.at(-1)?.isEnd)
+    steps.push(await nextToken(socket, [...question, ...steps.map(({ token }) => token)], asking.listed));
+  const [answer, likeliest] = [steps.map(({ token }) => token), steps.map((step) => step.likeliest)];
+  return { text, question, answer, likeliest, isEnded: steps.at(-1)?.isEnd ?? false };
+}
+
+interface Step {
+  readonly token: number;
+  readonly likeliest: Likeliest;
+  readonly isEnd: boolean;
+}
+
+const listedToken = z
+  .object({ id: z.int(), logprob: z.number() })
+  .transform(({ id, logprob }) => [id, logprob] as const);
+const completion = z.object({
+  tokens: z.tuple([z.int()]),
+  stop_type: z.string(),
+  completion_probabilities: z.tuple([z.object({ top_logprobs: z.tuple([listedToken], listedToken) })]),
+});
+
+async function nextToken(socket: string, prompt: readonly number[], listed: number): Promise<Step> {
+  const greedy = { prompt, n_predict: 1, temperature: 0, repeat_penalty: 1, n_probs: listed, return_tokens: true };
+  const { data: said } = completion.safeParse(await call(socket, '/completion', greedy).catch(() => null));
+  if (said) {
+    const [{ top_logprobs: likeliest }] = said.completion_probabilities;
+    return { token: said.tokens[0], likeliest, isEnd: said.stop_type === 'eos' };
+  }
+  // For a token that is a part of a character the server lists nothing, or fails. Where it is made to write a letter
+  // instead, it still lists what the network finds likeliest.
+  const forced = completion.parse(await call(socket, '/completion', { ...greedy, grammar: 'root ::= "a"' }));
+  const [{ top_logprobs: likeliest }] = forced.completion_probabilities;
+  return { token: likeliest[0][0], likeliest, isEnd: false };
+}
+
+function call(socketPath: string, route: string, body?: object): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    const options = { socketPath, path: route, method: body ? 'POST' : 'GET', agent: false };
+    const sent = request({ ...options, headers: { 'content-type': 'application/json' } }, (response) => {
+      json(response).then((said) => {
+        if (response.statusCode === 200) return resolve(said);
+        reject(new Error(`${route}: ${JSON.stringify(said)}`));
+      }, reject);
+    });
+    sent.on('error', reject).end(body && JSON.stringify(body));
+  });
+}

@@ -1,0 +1,119 @@
+// Reports regions for a model whose answers have places: what it found where, in the picture's own pixels, and pictures
+// with that marked on them.
+
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { networkOutput } from '@thaw/common/model/network-output.ts';
+import { objectMask } from '@thaw/common/objectives/instance-segmentation/object-mask.ts';
+import type { Objective, Seen } from '@thaw/common/objectives/objective.ts';
+import { type TaskName, taskNames } from '@thaw/common/task-names.ts';
+import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import type { NamedFile } from './list-files.ts';
+import type { Result } from './open-result.ts';
+import { seenTimes } from './seen-times.ts';
+
+export interface RegionOptions {
+  /** Folder for pictures with what was found marked on them, or for the page of moments in videos. */
+  readonly draw?: string | undefined;
+  /** Folder for masks, which have for each pixel the number of a class, or of an object. */
+  readonly masks?: string | undefined;
+  /** The lowest score of an object that is reported. */
+  readonly score?: number | undefined;
+}
+
+export interface FoundRegions {
+  /** What the answer with these outputs needs to become places of the sample. */
+  seen(file: NamedFile, outputs: Float32Array): Promise<Seen>;
+  /** Writes the pictures and masks that the user asked for. */
+  write(file: NamedFile, outputs: Float32Array, seen: Seen): Promise<void>;
+}
+
+/**
+ * Prepares the report; null for a model that answers once for each sample. Throws ModelInvalid where an option is not
+ * for this model.
+ */
+export async function foundRegions(result: Result, options: RegionOptions, cwd: string): Promise<FoundRegions | null> {
+  const { answers } = objectiveOf(result.task);
+  const modality = modalityOf(result.task);
+  requireFitting(options, result.task);
+  const folders = { draw: options.draw, masks: options.masks };
+  if (folders.draw && folders.masks && path.resolve(cwd, folders.draw) === path.resolve(cwd, folders.masks)) {
+    const expected = 'expected another one, because their files have the same names';
+    throw new ThawError('OutputConflict', `--masks: found the folder of --draw; ${expected}`);
+  }
+  for (const folder of Object.values(folders)) if (folder) await mkdir(path.resolve(cwd, folder), { recursive: true });
+  const windowing = modality.windows?.(result.preprocessing);
+  if (windowing) {
+    const seen: FoundRegions['seen'] = ({ file }, outputs) =>
+      seenTimes({ ...result, windowing }, { file, outputs, scoreMin: options.score });
+    return { seen, write: async () => undefined };
+  }
+  if (!answers.found || !modality.placing || !modality.sizeOf) return null;
+  const { sizeOf } = modality;
+  const placing = modality.placing({ settings: result.preprocessing, augment: [] });
+  const network = networkOutput(result.graph);
+  const nameOf = uniqueNames();
+  return {
+    async seen({ file }) {
+      const size = (await sizeOf(file)) ?? { width: 1, height: 1 };
+      return { ...network, size, placement: placing(size, null), scoreMin: options.score };
+    },
+    async write(sample, outputs, seen) {
+      if (!folders.draw && !folders.masks) return;
+      const regions = answers.found?.(outputs, seen);
+      if (!regions) return;
+      const name = nameOf(sample.name);
+      if (folders.draw && modality.drawn) {
+        const drawn = await modality.drawn(
+          await readFile(sample.file),
+          [{ regions, skeleton: network.skeleton }],
+          result.labels,
+        );
+        await writeFile(path.resolve(cwd, folders.draw, name), drawn);
+      }
+      if (folders.masks && (regions.kind === 'mask' || regions.kind === 'boxes')) {
+        const { default: sharp } = await import('sharp');
+        const { width, height, classes } = regions.kind === 'mask' ? regions.mask : objectMask(regions);
+        const png = sharp(classes, { raw: { width, height, channels: 1 } })
+          .toColourspace('b-w')
+          .png();
+        await png.toFile(path.resolve(cwd, folders.masks, name));
+      }
+    },
+  };
+}
+
+/** The options, each with what data sets say of samples where answers of the same kind fit it. */
+const fitting: Readonly<Record<keyof RegionOptions, readonly Objective['labels'][]>> = {
+  draw: ['boxes', 'points', 'outlines', 'masks', 'moments'],
+  masks: ['masks', 'outlines'],
+  score: ['boxes', 'points', 'outlines', 'moments'],
+};
+
+/** Whether an option is for a model of this task. */
+export function fits(option: keyof RegionOptions, task: TaskName): boolean {
+  return fitting[option].includes(objectiveOf(task).labels);
+}
+
+function requireFitting(options: RegionOptions, task: TaskName): void {
+  for (const option of ['draw', 'masks', 'score'] as const) {
+    if (options[option] === undefined || fits(option, task)) continue;
+    const tasks = taskNames.filter((name) => fits(option, name));
+    const expected = `expected one of ${new Intl.ListFormat('en', { type: 'disjunction' }).format(tasks)}`;
+    throw new ThawError('ModelInvalid', `--${option}: found a model of ${task}; ${expected}`);
+  }
+}
+
+/** Makes a file name for each picture; the second picture of the same name gets a number. */
+function uniqueNames(): (name: string) => string {
+  /** The stems that were given out, each with the last number that was put behind it. */
+  const used = new Map<string, number>();
+  return (name) => {
+    const stem = path.basename(name, path.extname(name));
+    let [free, number] = [stem, used.get(stem) ?? 1];
+    while (used.has(free)) free = `${stem}-${++number}`;
+    used.set(free, 1).set(stem, number);
+    return `${free}.png`;
+  };
+}

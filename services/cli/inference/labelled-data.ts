@@ -1,0 +1,144 @@
+// Reads the argument DATA of `thaw evaluate`: a folder, a list or an example of what the model learned from, with the
+// classes that it knows and no other. Every sample is listed; a split column is ignored.
+
+import type { Skeleton } from '@thaw/common/data/skeleton.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
+import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
+import type { Objective } from '@thaw/common/objectives/objective.ts';
+import { typesIn } from '@thaw/common/objectives/token-classification/tags.ts';
+import type { TaskName } from '@thaw/common/task-names.ts';
+import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { nearest } from '@thaw/common/text/nearest.ts';
+import { indexByName } from '@thaw/common/text/same-name.ts';
+import { renumbered } from '@thaw/datasets/formats/annotations/classes/region-names.ts';
+import { requireSamePoints } from '@thaw/datasets/formats/annotations/keypoints/settle-skeleton.ts';
+import { misplacedWarnings, missingWarnings } from '@thaw/datasets/formats/tables/missing.ts';
+import { readNumbers } from '@thaw/datasets/formats/tables/number-labels.ts';
+import { type LabelColumn, stretchesOf } from '@thaw/datasets/sample-list.ts';
+import type { MayFetch } from '@thaw/fetching/fetching.ts';
+import type { LabelledSamples } from '@thaw/trainer/inference/messages.ts';
+import { listPieces } from './list-pieces.ts';
+
+export interface DataOptions extends MayFetch {
+  readonly cwd: string;
+  /** Folder in which examples are written. */
+  readonly cacheDirectory: string;
+  readonly task: TaskName;
+  /** The model's classes; none where it answers with a number. */
+  readonly labels: readonly string[];
+  /** Called with sentences about what the user must not overlook. */
+  readonly warn?: (warning: string) => void;
+  /** Names that the columns of a list may have beside the usual ones. */
+  readonly columns?: ColumnNames | undefined;
+  /** The mark that ends a text for the model, beside the usual one. */
+  readonly endMark?: string | undefined;
+  /** Whether the model judges two texts together. */
+  readonly hasPairs?: boolean;
+  /** The points that the model finds, where it finds some. */
+  readonly skeleton?: Skeleton | undefined;
+}
+
+const namesShownMax = 8;
+
+export interface LabelledData extends LabelledSamples {
+  /** Set where the samples are parts of one text. */
+  readonly areParts?: true;
+}
+
+/** Reads the data: file:PATH, example:NAME or a plain path. Throws SourceNotFound, NotSupported or DataInvalid. */
+export async function readLabelledData(data: string, options: DataOptions): Promise<LabelledData> {
+  const { locate } = await import('@thaw/datasets/locate-source.ts');
+  const source = /^[a-z][a-z0-9]+:/.test(data) ? data : `file:${data}`;
+  const { cwd: baseDirectory, cacheDirectory, fetching, labels, warn } = options;
+  const location = await locate(source, 'DATA', { baseDirectory, cacheDirectory, fetching });
+  const { labels: kind } = objectiveOf(options.task);
+  const { columns, endMark, hasPairs } = options;
+  const reading = { columns, endMark, hasPairs: hasPairs === true, cacheDirectory };
+  const wishes = { labels: kind, of: modalityOf(options.task), ...reading };
+  const { samples, column, warnings, areParts } = await listPieces(location, 'DATA', wishes);
+  const left = [...missingWarnings(column), ...misplacedWarnings(column, { missingMax: 1, labels: kind })];
+  for (const warning of [...warnings, ...left]) warn?.(warning);
+  if (kind === 'classes') requireKnownClasses(new Set(column.labels), labels, location);
+  if (column.skeleton && options.skeleton)
+    requireSamePoints(column.skeleton, options.skeleton, { place: `DATA: ${location}`, of: 'the model' });
+  const sorted = [...samples].sort((a, b) => compareNames(a.id, b.id));
+  const numbers = numbersOf(column, { kind, labels });
+  for (const warning of numbers.warnings) warn?.(warning);
+  const numberOf = regionNumbers(column.regionNames, { kind, labels, location });
+  const regions = sorted.flatMap(({ id, regions }) =>
+    regions ? renumbered(regions, (label) => numberOf(label, id)) : [],
+  );
+  return {
+    ids: sorted.map(({ id }) => id),
+    files: sorted.map(({ file }) => file),
+    labels: sorted.map(({ label }) => numbers.numberOf(label)),
+    ...stretchesOf(sorted),
+    ...(sorted.some(({ piece }) => piece) && { pieces: sorted.flatMap(({ piece }) => piece ?? []) }),
+    ...(regions.length > 0 && { regions }),
+    ...(areParts && { areParts }),
+  };
+}
+
+interface Known {
+  readonly kind: Objective['labels'];
+  /** The model's classes. */
+  readonly labels: readonly string[];
+  readonly location: string;
+}
+
+/**
+ * Returns the model's number for a class of regions, by its number in the list. It throws DataInvalid for a class that
+ * the model does not know, and names the sample.
+ */
+function regionNumbers(
+  names: readonly string[],
+  { kind, labels, location }: Known,
+): (label: number, id: string) => number {
+  // The classes of a model that finds names are tags, two for each kind of entity.
+  const known = kind === 'answers' ? names : kind === 'entities' ? typesIn(labels) : labels;
+  const numbers = names.map(indexByName(known));
+  return (label, id) => {
+    const number = numbers[label] as number;
+    if (number >= 0) return number;
+    const found = `${id} shows "${names[label]}", which the model does not know`;
+    throw new ThawError('DataInvalid', `DATA: ${location}: ${found}; expected ${known.join(', ')}`);
+  };
+}
+
+function numbersOf(
+  column: LabelColumn,
+  { kind, labels }: { readonly kind: string; readonly labels: readonly string[] },
+) {
+  if (kind === 'numbers') return readNumbers(column, 'DATA');
+  return { numberOf: kind === 'classes' ? indexByName(labels) : () => 0, warnings: [] };
+}
+
+/**
+ * Throws for classes that the model does not know. Not every class has to occur: the others have no samples in the
+ * figures.
+ */
+function requireKnownClasses(found: ReadonlySet<string>, labels: readonly string[], location: string): void {
+  const labelOf = indexByName(labels);
+  const unknown = [...found].filter((label) => labelOf(label) < 0).sort(compareNames);
+  if (unknown.length === 0) return;
+  const hint = meant(
+    unknown,
+    labels.filter((label) => !found.has(label)),
+  );
+  throw new ThawError(
+    'DataInvalid',
+    `DATA: ${location}: found ${classes(unknown)}, which the model does not know${hint}; expected samples of its ${classes(labels)}`,
+  );
+}
+
+function classes(names: readonly string[]): string {
+  const shown = names.slice(0, namesShownMax).map((name) => `"${name}"`);
+  const more = names.length > shown.length ? ` and ${names.length - shown.length} more` : '';
+  return `${names.length === 1 ? 'class' : 'classes'} ${shown.join(', ')}${more}`;
+}
+
+function meant(unknown: readonly string[], missing: readonly string[]): string {
+  const [near] = nearest(unknown[0] ?? '', missing);
+  return near === undefined ? '' : ` (is "${near}" meant by "${unknown[0]}"?)`;
+}

@@ -1,0 +1,151 @@
+import assert from 'node:assert/strict';
+import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { after, before, it } from 'node:test';
+import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { texts } from '@thaw/common/modalities/texts/texts.ts';
+import { tarFile } from '../../../test/support/fixtures/tar-file.ts';
+import { writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { listFiles } from './list-files.ts';
+
+let folder = '';
+
+before(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'thaw-list-'));
+  for (const file of [
+    'a/2.png',
+    'a/10.JPEG',
+    'a/deep/er/3.webp',
+    'a/.hidden/4.png',
+    'a/notes.txt',
+    'empty/x.txt',
+    'odd.dat',
+  ]) {
+    await mkdir(path.dirname(path.join(folder, file)), { recursive: true });
+    await writeFile(path.join(folder, file), '');
+  }
+});
+after(() => rm(folder, { recursive: true, force: true }));
+
+it('takes files as they are named and the images of folders, in the order of the arguments', async () => {
+  const { files, unreadable } = await listFiles(
+    ['odd.dat', './a', 'a/2.png'],
+    { cwd: folder, cacheDirectory: folder },
+    pictures,
+  );
+  assert.deepEqual(unreadable, []);
+  assert.deepEqual(
+    files.map(({ name }) => name),
+    ['odd.dat', 'a/10.JPEG', 'a/2.png', 'a/deep/er/3.webp', 'a/2.png'],
+  );
+  for (const { name, file } of files) assert.equal(file, path.join(folder, name));
+});
+
+it('follows the links of a folder, of which one may lead nowhere, and none back', async () => {
+  const place = { cwd: folder, cacheDirectory: folder };
+  await mkdir(path.join(folder, 'linked'));
+  await symlink(path.join(folder, 'a', 'deep'), path.join(folder, 'linked', 'deep'));
+  const { files } = await listFiles(['linked'], place, pictures);
+  assert.deepEqual(
+    files.map(({ name }) => name),
+    ['linked/deep/er/3.webp'],
+  );
+  await symlink(path.join(folder, 'gone.png'), path.join(folder, 'linked', '1.png'));
+  assert.deepEqual(
+    (await listFiles(['linked'], place, pictures)).files.map(({ name }) => name),
+    ['linked/1.png', 'linked/deep/er/3.webp'],
+  );
+  await symlink(path.join(folder, 'linked'), path.join(folder, 'linked', 'again'));
+  const { unreadable } = await listFiles(['linked'], place, pictures);
+  assert.match(unreadable[0]?.reason ?? '', /^cannot be read: the link .*linked\/again leads back to .*linked$/);
+});
+
+it('lists beside them what cannot be read, with the reason', async () => {
+  const { files, unreadable } = await listFiles(
+    ['gone.png', 'empty', 'odd.dat/x', '/dev/null', 'a/2.png'],
+    { cwd: folder, cacheDirectory: folder },
+    pictures,
+  );
+  assert.deepEqual(
+    files.map(({ name }) => name),
+    ['a/2.png'],
+  );
+  assert.deepEqual(
+    unreadable.map(({ name, reason }) => `${name} ${reason}`.replace(/ \(.*/, '')),
+    [
+      'gone.png does not exist',
+      'empty holds no picture',
+      'odd.dat/x does not exist',
+      '/dev/null is neither a file nor a folder',
+    ],
+  );
+});
+
+it('lists the samples in tars, by the names of the tars as they were given', async () => {
+  const tar = tarFile({ '1.png': 'one', '1.cls': 'cat', '2.png': 'two' });
+  for (const name of ['tars/0.tar', 'tars/1.tar']) {
+    await mkdir(path.dirname(path.join(folder, name)), { recursive: true });
+    await writeFile(path.join(folder, name), tar);
+  }
+  for (const [given, first] of [
+    ['tars/1.tar', 'tars/1.tar/1.png'],
+    ['./tars/{1..1}.tar', 'tars/1.tar/1.png'],
+    ['tars', 'tars/0.tar/1.png'],
+  ] as const) {
+    const { files } = await listFiles([given], { cwd: folder, cacheDirectory: folder }, pictures);
+    assert.equal(files.length, given === 'tars' ? 4 : 2);
+    const { name, file, piece } = files[0] ?? assert.fail('found nothing');
+    assert.deepEqual([name, file, piece], [first, path.join(folder, path.dirname(first)), { offset: 512, bytes: 3 }]);
+  }
+});
+
+it('takes the tars of a folder only where it has no pictures', async () => {
+  const tar = tarFile({ '1.png': 'one' });
+  await writeFiles(folder, { 'packed/0.tar': tar, 'packed/notes.md': '', 'mixed/0.tar': tar, 'mixed/2.png': '' });
+  const { files } = await listFiles(['packed', 'mixed'], { cwd: folder, cacheDirectory: folder }, pictures);
+  assert.deepEqual(
+    files.map(({ name }) => name),
+    ['packed/0.tar/1.png', 'mixed/2.png'],
+  );
+});
+
+it('looks into lists only for texts, whatever the case of their ending is', async () => {
+  const line = '{"text": "one"}\n';
+  const lists = {
+    'A.CSV': 'text\none\n',
+    'a.tsv': 'text\tlabel\none\tx\n',
+    'a.jsonl': line,
+    'a.ndjson': line,
+    'a.json': `[${line}]`,
+  };
+  await writeFiles(folder, lists);
+  const place = { cwd: folder, cacheDirectory: folder };
+  const { files } = await listFiles(Object.keys(lists), place, texts);
+  assert.deepEqual(
+    files.map(({ piece }) => piece?.bytes),
+    [3, 3, 3, 3, 3],
+  );
+  assert.deepEqual((await listFiles(['A.CSV'], place, pictures)).files, [
+    { name: 'A.CSV', file: path.join(folder, 'A.CSV') },
+  ]);
+});
+
+it('says how a text comes where one is typed in place of its file', async () => {
+  const byPipe = 'does not exist; a text itself comes by a pipe: echo "…" | thaw predict OUT';
+  for (const [name, of, reason] of [
+    ['What a film!', texts, byPipe],
+    ['What a film! '.repeat(30), texts, byPipe],
+    ['gone.csv', texts, 'does not exist'],
+    ['my cat.png', pictures, 'does not exist'],
+  ] as const) {
+    assert.deepEqual((await listFiles([name], { cwd: folder, cacheDirectory: folder }, of)).unreadable, [
+      { name, reason },
+    ]);
+  }
+});
+
+it('takes a text that is no list as one sample', async () => {
+  const { files } = await listFiles(['a/notes.txt'], { cwd: folder, cacheDirectory: folder }, texts);
+  assert.deepEqual(files, [{ name: 'a/notes.txt', file: path.join(folder, 'a/notes.txt') }]);
+});

@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { classAnswers } from '@thaw/common/objectives/classification/answers.ts';
+import fc from 'fast-check';
+import { displayWidth } from '../view/display-width.ts';
+import { lessSureHint, predictionTable } from './prediction.ts';
+
+const labels = ['cat', 'dog', 'emu'];
+
+const { headings, answer } = classAnswers;
+const of = (name: string, classes: readonly string[], probabilities: Float32Array) => ({
+  name,
+  ...answer(name, probabilities, classes),
+});
+
+describe('the table', () => {
+  const aPrediction = (name: string) => of(name, labels, Float32Array.of(0.9, 0.07, 0.03));
+
+  it('aligns file, label, probability and the next ones', () => {
+    const table = predictionTable([aPrediction('a.png'), aPrediction('long/b.png')], { headings, top: 2, columns: 80 });
+    assert.equal(
+      table,
+      [
+        'file        label    prob.  next',
+        'a.png       cat     90.0 %  dog      7.0 %',
+        'long/b.png  cat     90.0 %  dog      7.0 %',
+        '',
+      ].join('\n'),
+    );
+  });
+
+  it('says where nothing was found, and has a heading for every column, also when that is so of the first file', () => {
+    const found = [
+      { name: 'a.png', shown: [] },
+      { name: 'b.png', shown: [['bird', '0.91'], ['bird', '0.52']] as const }, // biome-ignore format: a table
+    ];
+    const of = { headings: [['object', 'score']] as const, top: 3, columns: 80 };
+    const lines = predictionTable(found, of).split('\n');
+    assert.match(lines[0] ?? '', /^file +object +score +object +score$/);
+    assert.match(lines[1] ?? '', /^a\.png +\(nothing\)$/);
+    assert.match(lines[2] ?? '', /^b\.png +bird +0\.91 +bird +0\.52$/);
+  });
+
+  it('is followed by the option that shows more, where no file has an answer', () => {
+    const [none, one] = [{ name: 'a.png', shown: [] }, { name: 'b.png', shown: [['bird', '0.91']] as const }]; // biome-ignore format: a table
+    assert.equal(lessSureHint([none]), 'nothing has a score of 0.4 or more; --score 0.1 shows what is less sure\n');
+    assert.equal(lessSureHint([none, one]), '');
+    assert.equal(lessSureHint([none], 0.05), '');
+    assert.equal(lessSureHint([none], 0.1), '');
+  });
+
+  it('shows every label of a model that names all which apply', () => {
+    const table = predictionTable([aPrediction('a.png')], { headings, namesAll: true, top: 1, columns: 80 });
+    assert.match(table, /\na\.png +cat .* dog .* emu /);
+  });
+
+  it('shows no more labels than there are', () => {
+    const [, row] = predictionTable([aPrediction('a.png')], { headings, top: 10, columns: 80 }).split('\n');
+    assert.match(row ?? '', /^a\.png +cat +90\.0 % +dog +7\.0 % +emu +3\.0 %$/);
+  });
+
+  it('fits 80 columns for any names and labels, every line alike', () => {
+    const text = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 60 });
+    fc.assert(
+      fc.property(
+        fc.array(text, { minLength: 1, maxLength: 8 }),
+        fc.array(text, { minLength: 3, maxLength: 3 }),
+        (names, classes) => {
+          const predictions = names.map((name) => of(name, classes, Float32Array.of(0.7, 0.2, 0.1)));
+          const lines = predictionTable(predictions, { headings, top: 3, columns: 80 }).trimEnd().split('\n');
+          assert.equal(lines.length, names.length + 1);
+          const widths = lines.slice(1).map(displayWidth);
+          assert.ok(Math.max(...widths) <= 80, `${Math.max(...widths)} columns`);
+          assert.equal(new Set(widths).size, 1, `widths ${widths}`);
+        },
+      ),
+    );
+  });
+
+  it('keeps the end of a long name, and every name whole where there is no limit', () => {
+    const name = `${'folder/'.repeat(20)}picture.png`;
+    assert.match(predictionTable([aPrediction(name)], { headings, top: 3, columns: 80 }), /\n….*\/picture\.png {2}cat/);
+    assert.ok(
+      predictionTable([aPrediction(name)], { headings, top: 3, columns: Number.POSITIVE_INFINITY }).includes(name),
+    );
+  });
+
+  it('gives labels what a name of twenty cells leaves, and names what the labels leave', () => {
+    const widths = (name: number, label: number) => {
+      const found = [{ name: 'n'.repeat(name), shown: [['l'.repeat(label), '1']] as const }];
+      const [, row = ''] = predictionTable(found, { headings, top: 1, columns: 60 }).split('\n');
+      return row.split(/ +/).map(({ length }) => length);
+    };
+    // Two gaps and the figure take 11 of 60 cells.
+    assert.deepEqual(
+      [widths(50, 50), widths(10, 50), widths(50, 9)],
+      [
+        [20, 29, 1],
+        [10, 39, 1],
+        [40, 9, 1],
+      ],
+    );
+  });
+
+  it('lets no control character of a name through', () => {
+    const table = predictionTable([aPrediction('a\u001b[31m\rb.png')], { headings, top: 1, columns: 80 });
+    assert.doesNotMatch(table.replaceAll('\n', ''), /\p{Cc}/u);
+  });
+});

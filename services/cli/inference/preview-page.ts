@@ -1,0 +1,155 @@
+// Makes a page of samples as the network will see them: fitted, varied, and with their labels on them. A label that has
+// slipped, or an augmentation that hides what is to be learned, can be seen here at a glance.
+
+import { columnsOf, type SetName } from '@thaw/common/data/manifest.ts';
+import { differentViews } from '@thaw/common/job/alike-views.ts';
+import type { Marked, Modality } from '@thaw/common/modalities/modality.ts';
+import { noAnswer } from '@thaw/common/modalities/texts/question-text.ts';
+import type { TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
+import { openTokenizer } from '@thaw/common/modalities/texts/tokenize.ts';
+import type { Label, Mask } from '@thaw/common/objectives/label.ts';
+import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
+import { background } from '@thaw/datasets/formats/annotations/classes/class-words.ts';
+import { type Markup, markup } from '@thaw/pages/markup.ts';
+import { note, sectionMarkup } from '@thaw/pages/parts.ts';
+import { wholePage } from '@thaw/pages/whole-page.ts';
+import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
+import type { SampleRef } from '@thaw/trainer/cache/level.ts';
+import { labelsOf } from '@thaw/trainer/data/labels.ts';
+import { createRowSource } from '@thaw/trainer/data/row-source.ts';
+import sharp from 'sharp';
+import { learnedLegend, learnedStyle, learnedTokens, type Spelling } from './learned-tokens.ts';
+
+/** How many samples of each set are shown. */
+const shown = { train: 24, validation: 8 } as const;
+/** How many versions of a varied sample are shown. */
+const viewsShown = 2;
+
+type Previewed = Pick<PreparedJob, 'job' | 'manifest' | 'dataRoot' | 'remote' | 'tokenizer'>;
+
+export async function previewPage(prepared: Previewed): Promise<string> {
+  const { job } = prepared;
+  const spelling = await spellingOf(prepared);
+  const noun = spelling ? 'row' : modalityOf(job.task).noun;
+  const isVaried = job.data.augment.length > 0;
+  const views = differentViews(job);
+  const varied = isVaried ? `, each in ${Math.min(viewsShown, views)} of its ${views} versions` : '';
+  const sets = await Promise.all(
+    (['train', 'validation'] as const).map(async (set) => ({ set, cards: await cardsOf(prepared, set, spelling) })),
+  );
+  const sections = sets.map(({ set, cards }) =>
+    sectionMarkup({
+      id: set,
+      title: set === 'train' ? 'Training' : 'Validation',
+      body: [
+        note(
+          `${plural(columnsOf(prepared.manifest, set).ids.length, noun)}; here are some${set === 'train' ? varied : ''}.`,
+        ),
+        markup`<ul class="mistakes ${spelling ? 'talks' : 'large'}">${cards}</ul>`,
+      ],
+    }),
+  );
+  const heading = markup`<header><h1>${job.name}</h1><p>What the network sees of the data, before it learns from it.${spelling ? learnedLegend : ''}</p></header>`;
+  const body = markup`${heading}<main>${sections}</main>`;
+  return wholePage({ title: `${job.name}: samples`, body, style: spelling ? learnedStyle : '' });
+}
+
+/** How the rows of a chat job are shown; null for other jobs. */
+async function spellingOf({ job, tokenizer }: Previewed): Promise<Spelling | null> {
+  const { chat } = job.model.preprocessing as Partial<TextSettings>;
+  return chat && tokenizer ? { chat, spell: (await openTokenizer(tokenizer)).spell } : null;
+}
+
+async function cardsOf(prepared: Previewed, set: keyof typeof shown, spelling: Spelling | null): Promise<Markup[]> {
+  const { job, manifest, dataRoot: root } = prepared;
+  const settings = { ...job.model.preprocessing, tokenizer: prepared.tokenizer };
+  const modality = modalityOf(job.task);
+  const { augment } = job.data;
+  const isLabelled = objectiveOf(job.task).labels !== 'none';
+  const reader = await modality.open({ settings: job.model.preprocessing, augment });
+  const refs = refsOf(set, {
+    samples: columnsOf(manifest, set).ids.length,
+    views: augment.length > 0 ? job.data.views : 1,
+  });
+  const bad = new Map<string, string>();
+  const rows = createRowSource({
+    ...{ manifest, root, reader, seed: job.train.seed, blockSize: refs.length },
+    onBad: (samples) => samples.forEach(({ id, reason }) => void bad.set(id, reason)),
+  });
+  const { input } = await rows.loadBlock(refs, []);
+  const labels = Array.from(labelsOf(prepared, refs));
+  return Promise.all(
+    refs.map(async ({ index }, i) => {
+      const id = columnsOf(manifest, set).ids.at(index) as string;
+      const reason = bad.get(id);
+      if (reason !== undefined)
+        return card(markup`<div class="picture"><span>${reason}</span></div>`, { id, text: '' });
+      const row = input.subarray(i * reader.rowBytes, (i + 1) * reader.rowBytes);
+      const label = labels[i] as Label;
+      if (spelling) {
+        const { seen, text } = learnedTokens(row, label as Mask, spelling);
+        return card(seen, { id, text });
+      }
+      const seen = await seenOf(row, {
+        modality,
+        settings,
+        label,
+        names: manifest.classes,
+        skeleton: manifest.skeleton,
+      });
+      return card(seen, { id, text: isLabelled ? textOf(label, manifest.classes) : '' });
+    }),
+  );
+}
+
+/** Samples that lie evenly over the whole set. */
+function refsOf(set: keyof typeof shown, { samples, views }: { samples: number; views: number }): SampleRef[] {
+  const versions = set === 'train' ? Math.min(viewsShown, views) : 1;
+  const count = Math.min(samples, Math.floor(shown[set] / versions));
+  return Array.from({ length: count }, (_, i) => Math.floor((i * samples) / count)).flatMap((index) =>
+    Array.from({ length: versions }, (_, view) => ({ set: set as SetName, index, view })),
+  );
+}
+
+interface Seen {
+  readonly modality: Modality;
+  readonly settings: object;
+  readonly label: Label;
+  readonly names: readonly string[];
+  readonly skeleton: Marked['skeleton'];
+}
+
+async function seenOf(row: Uint8Array, { modality, settings, label, names, skeleton }: Seen): Promise<Markup> {
+  if (modality.quote) return markup`<blockquote>${await modality.quote(row, settings)}</blockquote>`;
+  const picture = await modality.picture?.(row, settings);
+  if (!picture) return markup`<div class="picture"><span>no picture</span></div>`;
+  const marked = markedBy(label);
+  const drawn = marked ? await modality.drawn?.(picture, [{ ...marked, skeleton }], names) : picture;
+  const { data, info } = await sharp(drawn ?? picture)
+    .jpeg({ quality: 80 })
+    .toBuffer({ resolveWithObject: true });
+  const size = markup`width="${info.width}" height="${info.height}"`;
+  return markup`<div class="picture"><img src="data:image/jpeg;base64,${data.toString('base64')}" ${size} alt=""></div>`;
+}
+
+function markedBy(label: Label): Marked | null {
+  if (typeof label === 'number') return null;
+  const { width, height } = label;
+  if (label.kind === 'answer' || label.kind === 'tags') return null;
+  if (label.kind === 'mask') return { regions: { kind: 'mask', width, height, mask: label } };
+  return { regions: { kind: 'boxes', width, height, boxes: label.boxes } };
+}
+
+function textOf(label: Label, names: readonly string[]): string {
+  if (typeof label === 'number') return names.length > 0 ? (names[label] ?? '') : String(label);
+  if (label.kind === 'answer') return label.right[0] ?? noAnswer;
+  if (label.kind === 'tags') return label.tags.map((tag) => names[tag]).join(', ') || 'no label';
+  const labels = label.kind === 'boxes' ? label.boxes.map((box) => box.label) : label.classes;
+  const shown = [...new Set(labels)].flatMap((one) => names[one] ?? []);
+  return shown.filter((name) => name !== background).join(', ');
+}
+
+function card(seen: Markup, { id, text }: { readonly id: string; readonly text: string }): Markup {
+  return markup`<li>${seen}<p><b>${text}</b></p><p class="file">${id}</p></li>`;
+}

@@ -1,0 +1,122 @@
+// Reads the weights of a result, whichever format it was exported in, under the graph's names. safetensors has those
+// names; the tfjs layers-model and the Keras files have Keras names, which lead back through the graph.
+
+import { stat } from 'node:fs/promises';
+import path from 'node:path';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
+import { kerasName } from '@thaw/common/model/keras-name.ts';
+import { readJsonFile, readResultFile } from '@thaw/common/results/read-json-file.ts';
+import type { ResultFiles } from '@thaw/common/results/result-files.ts';
+import { openSafetensors } from '@thaw/common/tensors/safetensors-file.ts';
+import { readKerasWeights } from '@thaw/models/keras/keras-file.ts';
+import { decodeWeights } from '@thaw/models/keras/weights-manifest.ts';
+import { weightsFileName } from '@thaw/models/keras/write-layers-model.ts';
+import { transformerFacts } from '@thaw/models/transformers/families.ts';
+import type { TransformerFacts } from '@thaw/models/transformers/family.ts';
+import { transformerWeights } from '@thaw/models/transformers/read-weights.ts';
+import { z } from 'zod';
+
+const problemsShownMax = 3;
+
+const modelJsonSchema = z.object({
+  weightsManifest: z
+    .array(
+      z.object({
+        paths: z.array(z.literal(weightsFileName)).length(1),
+        weights: z.array(
+          z.object({ name: z.string(), shape: z.array(z.int().nonnegative()), dtype: z.literal('float32') }),
+        ),
+      }),
+    )
+    .length(1),
+});
+
+export interface ReadWeights {
+  readonly weights: Weights;
+  /** The file that the weights are from. */
+  readonly file: string;
+}
+
+/** Reads the weights. Throws SourceNotFound or ModelInvalid. */
+export async function readWeights(files: ResultFiles, graph: Graph): Promise<ReadWeights> {
+  const facts = (await isThere(files.safetensors)) ? await originOf(files) : null;
+  if (facts) return { weights: readOriginWeights(files, graph, facts), file: files.safetensors };
+  if (await isThere(files.safetensors)) {
+    const tensors = openSafetensors(files.safetensors, files.safetensors);
+    return { weights: inGraphOrder(graph, tensors, (name) => name, files.safetensors), file: files.safetensors };
+  }
+  if (await isThere(files.modelJson)) return readLayersModelWeights(files, graph);
+  for (const file of [files.kerasArchive, files.kerasH5]) {
+    if (await isThere(file)) return readKerasFile(file, graph);
+  }
+  const formats = [files.safetensors, files.modelJson, files.kerasArchive, files.kerasH5];
+  throw new ThawError(
+    'SourceNotFound',
+    `${files.modelFolder}: found none of ${formats.map((file) => path.basename(file)).join(', ')}; ` +
+      'expected the weights in one of them',
+  );
+}
+
+/** What transformers knows of the network; null where the weights have Thaw's own names. */
+async function originOf({ transformersConfig: file }: ResultFiles): Promise<TransformerFacts | null> {
+  return (await isThere(file)) ? transformerFacts(await readJsonFile(file, z.looseObject({})), file) : null;
+}
+
+/** Reads the weights of a network that transformers can open, which have the names of transformers. */
+function readOriginWeights({ safetensors: what }: ResultFiles, graph: Graph, facts: TransformerFacts): Weights {
+  return transformerWeights(graph, { facts, tensors: openSafetensors(what, what), what });
+}
+
+async function readLayersModelWeights(files: ResultFiles, graph: Graph): Promise<ReadWeights> {
+  const file = path.join(files.modelFolder, weightsFileName);
+  const { weightsManifest } = await readJsonFile(files.modelJson, modelJsonSchema);
+  const specs = weightsManifest.flatMap(({ weights }) => weights);
+  const stored = decodeWeights(specs, await readResultFile(file), file);
+  const layerOf = new Map(graph.layers.flatMap((layer) => layer.weights.map(({ name }) => [name, layer.path])));
+  const keyOf = (name: string): string => {
+    const layer = layerOf.get(name) ?? '';
+    return `${kerasName(layer)}${name.slice(layer.length)}`;
+  };
+  return { weights: inGraphOrder(graph, stored, keyOf, file), file };
+}
+
+/**
+ * Reads a Keras file, which lists a layer's arrays in the graph's order. A Normalization also has the number of its
+ * samples.
+ */
+async function readKerasFile(file: string, graph: Graph): Promise<ReadWeights> {
+  const { layers } = await readKerasWeights(file);
+  const specsOf = new Map(graph.layers.map((layer) => [kerasName(layer.path), layer]));
+  const stored = new Map<string, Tensor>();
+  for (const { name, place, arrays } of layers) {
+    const { kind = '', weights = [] } = specsOf.get(name ?? '') ?? {};
+    for (const [index, array] of arrays.entries()) {
+      if (kind === 'Normalization' && index === weights.length) continue;
+      stored.set(weights[index]?.name ?? `${name ?? place}/${array.name}`, array.tensor);
+    }
+  }
+  return { weights: inGraphOrder(graph, stored, (name) => name, file), file };
+}
+
+/** The weights of exactly the graph's tensors, by the graph's names. */
+function inGraphOrder(graph: Graph, stored: Weights, keyOf: (name: string) => string, file: string): Weights {
+  const weights = new Map<string, Tensor>();
+  const problems: string[] = [];
+  const used = new Set<string>();
+  for (const { name, shape } of graph.layers.flatMap((layer) => layer.weights)) {
+    const key = keyOf(name);
+    const tensor = stored.get(key);
+    used.add(key);
+    if (tensor?.shape.join() === shape.join()) weights.set(name, tensor);
+    else problems.push(`${key}: found ${tensor ? `shape [${tensor.shape}]` : 'nothing'}; expected shape [${shape}]`);
+  }
+  for (const key of stored.keys()) if (!used.has(key)) problems.push(`${key}: found; expected no such tensor`);
+  if (problems.length === 0) return weights;
+  const more = problems.length > problemsShownMax ? `; and ${problems.length - problemsShownMax} more` : '';
+  throw new ThawError('ModelInvalid', `${file}: ${problems.slice(0, problemsShownMax).join('; ')}${more}`);
+}
+
+async function isThere(file: string): Promise<boolean> {
+  return (await stat(file).catch(() => null)) !== null;
+}

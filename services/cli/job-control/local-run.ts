@@ -1,0 +1,166 @@
+// A run on this machine. Its coordinator answers before it has decided, so it is asked again until what was wanted is
+// so. Where there is no coordinator any more, the run's folder says how it ended.
+
+import { setTimeout as delay } from 'node:timers/promises';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { adviceText } from '@thaw/common/results/advice-text.ts';
+import { isTerminalPhase } from '@thaw/common/results/phase.ts';
+import { phaseWords } from '@thaw/common/results/phase-words.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
+import { nextTime, shownPath, typedPath } from '../arguments/paths.ts';
+import { readStoppedRun, type StoppedRun } from '../inference/stopped-run.ts';
+import { openLogFiles, processesIn, requireLog } from '../logs/log-files.ts';
+import type { Printer } from '../logs/print-logs.ts';
+import type { Stopping } from '../processes/signals.ts';
+import { progressText } from '../view/progress-text.ts';
+import { statusLines } from '../view/status-lines.ts';
+import { line } from '../view/styled-line.ts';
+import type { World } from '../world.ts';
+import { ask, type FoundRun, reachRun, standingOf, untilOver, withRun } from './running-job.ts';
+import type { RunStatus, SteeredRun, WantedLogs } from './steered-run.ts';
+import { unlessStopped } from './unless-stopped.ts';
+import { hearJob, reopenMilliseconds } from './watch-job.ts';
+
+const pollMilliseconds = 100;
+const logsMilliseconds = 200;
+/** How long suspending may take: an evaluation under way is ended first, and then the state is stored. */
+const decisionMilliseconds = 600_000;
+
+export function localRun(world: World, run: FoundRun): SteeredRun {
+  const { out, mark } = run;
+  const stopped = (how: StoppedRun): RunStatus => {
+    const facts = { out, running: false, ...how };
+    const next = how.state === 'Succeeded' ? [] : [nextTime(world, out)];
+    return { facts, lines: statusLines(facts, { output: run.shown, next }), line: null };
+  };
+  return {
+    name: mark.name,
+    out,
+    typed: typedPath(world, out),
+    async status() {
+      const reached = await reachRun(run);
+      reached?.jobs.close();
+      if (reached) return runningStatus(run, reached.status, reached.page);
+      const standing = await standingOf(run);
+      return standing.isUnderWay ? unreached(run) : stopped(await readStoppedRun(out, standing.mark));
+    },
+    watch: (show) =>
+      unlessStopped(world, async (stopping) => {
+        await showUntilEnded(run, (now) => show(runningStatus(run, now, null)), stopping);
+        return stopping.asked ? null : stopped(await readStoppedRun(out, await untilOver(run)));
+      }),
+    logs: (wanted, print) => printLogs(world, run, wanted, print),
+    scale: (replicas) =>
+      withRun(world, run, async ({ jobs, status: { state, trainersWanted: from, trainersMax: most } }) => {
+        await ask<JobStatus__Output>((options, done) => jobs.scale({ replicas }, options, done));
+        return { from, most, isSuspended: state === 'Suspended' };
+      }),
+    suspend: (reason) =>
+      withRun(world, run, async ({ jobs }) => {
+        await ask<JobStatus__Output>((options, done) => jobs.suspend({ reason }, options, done));
+        return { step: stepOf(await until(jobs, isSuspended, 'suspended')) };
+      }),
+    resume: () =>
+      withRun(world, run, async ({ jobs, status }) => {
+        await ask<JobStatus__Output>((options, done) => jobs.resume({}, options, done));
+        const { trainersWanted } = await until(jobs, ({ state }) => state !== 'Suspended', 'resumed');
+        return { step: stepOf(status), trainersWanted };
+      }),
+    async cancel(reason) {
+      await withRun(world, run, ({ jobs }) =>
+        ask<JobStatus__Output>((options, done) => jobs.cancel({ reason }, options, done)),
+      );
+      const ended = await readStoppedRun(out, await untilOver(run));
+      // The launcher may have ended the run before it could report that it was cancelled.
+      const state = ended.state === 'Killed' ? 'Cancelled' : ended.state;
+      return { facts: { out, ...ended, state }, next: nextTime(world, out) };
+    },
+  };
+}
+
+/** `page`: address of the live page; null where it is not shown. */
+function runningStatus({ out, shown }: FoundRun, status: JobStatus__Output, page: string | null): RunStatus {
+  const facts = { out, running: true, ...status, ...(page !== null && { page }) };
+  const words = { doing: phaseWords(status), advice: adviceText(status), output: shown };
+  return {
+    facts,
+    lines: statusLines(facts, { ...words, page: page === null ? [] : [page] }),
+    line: isTerminalPhase(status.state) ? null : progressText(status),
+  };
+}
+
+/** The status of a run whose coordinator does not listen yet, or not any more. */
+function unreached({ out, mark: { name, pid } }: FoundRun): RunStatus {
+  const text = `${name} is just starting or ending (process ${pid})`;
+  return { facts: { out, running: true, name, state: 'StartingOrEnding' }, lines: [line(text)], line: text };
+}
+
+/**
+ * Shows the status until the run has ended. A coordinator that does not listen yet, or whose stream breaks off, is
+ * asked again as long as it lives.
+ */
+async function showUntilEnded(
+  run: FoundRun,
+  show: (now: JobStatus__Output) => void,
+  stopping: Stopping,
+): Promise<void> {
+  for (;;) {
+    const reached = await reachRun(run);
+    const hearing = reached && hearJob(reached.jobs, ({ status }) => void (status && show(status)));
+    void stopping.requested.then(() => hearing?.cancel());
+    const heard = await hearing?.ended;
+    reached?.jobs.close();
+    if (heard === 'whole' || stopping.asked || !(await standingOf(run)).isUnderWay) return;
+    await delay(reopenMilliseconds);
+  }
+}
+
+/** Prints what every process of the run has written. It only reads files, so that it works for a killed run too. */
+async function printLogs(world: World, run: FoundRun, { follow, trainer }: WantedLogs, print: Printer): Promise<void> {
+  const folder = resultFiles(run.out).logs;
+  // The log of a trainer may still come while the run is under way.
+  const mayCome = follow && (await standingOf(run)).isUnderWay;
+  if (trainer !== undefined && !mayCome)
+    requireLog(await processesIn(folder), trainer, ` in ${shownPath(world, folder)}`);
+  const files = openLogFiles(folder, trainer ?? null);
+  await printUntilOver(run, follow, async () => print(await files.read()));
+}
+
+/** Prints new lines until the run is over; once where it is not followed. */
+export async function printUntilOver(run: FoundRun, follow: boolean, printNew: () => Promise<void>): Promise<void> {
+  for (;;) {
+    // The state is asked before reading, so that everything is printed that a run writes while it ends.
+    const isOver = !(await standingOf(run)).isUnderWay;
+    await printNew();
+    if (!follow || isOver) return;
+    await delay(logsMilliseconds);
+  }
+}
+
+function stepOf({ progress }: JobStatus__Output): number {
+  return Number(progress?.step ?? 0);
+}
+
+/** Throws JobInvalid where the job ended first. */
+function isSuspended({ state }: JobStatus__Output): boolean {
+  if (!['Exporting', 'Succeeded', 'Failed', 'Cancelled'].includes(state)) return state === 'Suspended';
+  throw new ThawError('JobInvalid', `not suspended, because the job ended first: ${state}`);
+}
+
+/** Asks for the job's status until `is` returns true. `done`: what has been done then, for the case that it never is. */
+async function until(
+  jobs: JobsClient,
+  is: (status: JobStatus__Output) => boolean,
+  done: 'suspended' | 'resumed',
+): Promise<JobStatus__Output> {
+  const end = performance.now() + decisionMilliseconds;
+  while (performance.now() < end) {
+    const status = await ask<JobStatus__Output>((options, reply) => jobs.get({}, options, reply));
+    if (is(status)) return status;
+    await delay(pollMilliseconds);
+  }
+  const minutes = decisionMilliseconds / 60_000;
+  throw new ThawError('CoordinatorLost', `the job was not ${done} within ${minutes} minutes; see its log`);
+}

@@ -1,0 +1,129 @@
+// A sweep on this machine, known by the files in its folder: its record, and the logs of its trials. The process that
+// runs it heeds nothing but signals.
+
+import { setTimeout as delay } from 'node:timers/promises';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { sweepFiles } from '@thaw/common/results/sweep-files.ts';
+import { type SweepPlan, sweepPlan } from '@thaw/common/sweep/advance.ts';
+import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
+import { settingsText } from '@thaw/common/sweep/settings-text.ts';
+import { sweepProgress } from '@thaw/common/sweep/sweep-progress.ts';
+import { nextTime, typedPath } from '../arguments/paths.ts';
+import { readStoppedRun } from '../inference/stopped-run.ts';
+import { isOf, type LogFiles, openLogFiles, processesIn, requireLog } from '../logs/log-files.ts';
+import type { Printer } from '../logs/print-logs.ts';
+import { readSweepRecord, type SweepRecord } from '../sweep/sweep-folder.ts';
+import { factText, type StatusFacts, statusLines } from '../view/status-lines.ts';
+import type { World } from '../world.ts';
+import { printUntilOver } from './local-run.ts';
+import { type FoundRun, notUnderWay, type Standing, standingOf, untilOver } from './running-job.ts';
+import { type RunStatus, type SteeredRun, sweepHasNoTrainers, usualReason, type WantedLogs } from './steered-run.ts';
+import { unlessStopped } from './unless-stopped.ts';
+
+const pollMilliseconds = 1000;
+
+export function localSweep(world: World, run: FoundRun): SteeredRun {
+  const { out, shown, mark } = run;
+  const { name } = mark;
+  const typed = typedPath(world, out);
+  const next = nextTime(world, out);
+  // What the file means does not change, and takes long to find out in comparison with the rest.
+  let plan: SweepPlan | null = null;
+  const factsAt = async (standing: Standing): Promise<StatusFacts> => {
+    const record = (await readSweepRecord(out)) as SweepRecord;
+    plan ??= sweepPlan(parseSweep(record), record.shape);
+    return sweepFacts(out, standing, { record, plan });
+  };
+  const status = async (): Promise<RunStatus> => {
+    const facts = await factsAt(await standingOf(run));
+    const isOpen = !facts.running && facts.state !== 'Succeeded';
+    return { facts, lines: statusLines(facts, { output: shown, next: isOpen ? [next] : [] }), line: factText(facts) };
+  };
+  const notSuspended = (instead: string): Promise<never> => {
+    const found = 'a sweep on this machine can be stopped, but not suspended';
+    return Promise.reject(new ThawError('NotSupported', `${found}: ${instead}`));
+  };
+  return {
+    name,
+    out,
+    typed,
+    status,
+    watch: (show) =>
+      unlessStopped(world, async (stopping) => {
+        for (let last = ''; ; await delay(pollMilliseconds)) {
+          const now = await status();
+          if (!now.facts.running || stopping.asked) return now;
+          const text = JSON.stringify(now.facts);
+          if (text !== last) show(now);
+          last = text;
+        }
+      }),
+    logs: (wanted, print) => printTrials(run, wanted, print),
+    scale: () => Promise.reject(sweepHasNoTrainers(name)),
+    suspend: () => notSuspended(`\`${world.command} cancel ${typed}\` stores what was trained, and then ${next}`),
+    resume: () => notSuspended(next),
+    async cancel(reason) {
+      if (reason !== usualReason) {
+        const found = 'a sweep on this machine has no log that a reason could stand in';
+        throw new ThawError('NotSupported', `${found}; leave --reason out`);
+      }
+      const standing = await standingOf(run);
+      if (!standing.isUnderWay || standing.mark.pid === null) throw notUnderWay(world, run, standing);
+      process.kill(standing.mark.pid, 'SIGINT');
+      const facts = await factsAt({ mark: await untilOver(run), isUnderWay: false });
+      // A second Ctrl-C ends the process before it can say how the sweep ended.
+      return { facts: { ...facts, state: facts.state === 'Killed' ? 'Cancelled' : facts.state }, next };
+    },
+  };
+}
+
+interface ReadRecord {
+  readonly record: SweepRecord;
+  readonly plan: SweepPlan;
+}
+
+async function sweepFacts(
+  out: string,
+  { mark, isUnderWay }: Standing,
+  { record, plan }: ReadRecord,
+): Promise<StatusFacts> {
+  const { trials, winner, seconds } = record;
+  const ended = isUnderWay ? null : await readStoppedRun(winner === null ? out : sweepFiles(out).trial(winner), mark);
+  return {
+    out,
+    running: isUnderWay,
+    ...(ended ? { ...ended, seconds } : { name: mark.name, state: 'Training' }),
+    training: isUnderWay ? trials.filter(({ state }) => state === 'running').length : 0,
+    ...sweepProgress(plan, record),
+    trials: trials.map(({ places: _places, settings, ...trial }) => ({ ...trial, settings: settingsText(settings) })),
+  };
+}
+
+/** Prints the logs of all trials, each process with the number of its trial: `3/trainer-0`. */
+async function printTrials(run: FoundRun, { follow, trainer }: WantedLogs, print: Printer): Promise<void> {
+  const opened = new Map<number, LogFiles>();
+  // The log of a trial may still come while the sweep is under way.
+  const mayCome = follow && (await standingOf(run)).isUnderWay;
+  if (trainer !== undefined && !mayCome) requireLog(await processesOf(run), trainer, ` in ${run.shown}`);
+  await printUntilOver(run, follow, async () => {
+    const { trials } = (await readSweepRecord(run.out)) as SweepRecord;
+    const read = trials.map(async ({ number }) => {
+      const files = opened.get(number) ?? openLogFiles(resultFiles(sweepFiles(run.out).trial(number)).logs, null);
+      opened.set(number, files);
+      return (await files.read()).map((line) => ({ ...line, process: `${number}/${line.process}` }));
+    });
+    const lines = (await Promise.all(read)).flat().sort((a, b) => a.at - b.at);
+    print(lines.filter(({ process: from }) => trainer === undefined || isOf(from, trainer)));
+  });
+}
+
+/** Names of the processes of all trials that have a log, as they are printed. */
+async function processesOf({ out }: FoundRun): Promise<readonly string[]> {
+  const { trials } = (await readSweepRecord(out)) as SweepRecord;
+  const found = trials.map(async ({ number }) => {
+    const { logs } = resultFiles(sweepFiles(out).trial(number));
+    return (await processesIn(logs)).map((process) => `${number}/${process}`);
+  });
+  return (await Promise.all(found)).flat();
+}

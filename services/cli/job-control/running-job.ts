@@ -1,0 +1,188 @@
+// Finds a run and its coordinator, for commands that speak to one: from a job file or an output folder to the run in
+// it, from there to its coordinator. It has the messages for everything that may be in the way.
+
+import { stat } from 'node:fs/promises';
+import path from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { type CallOptions, status as grpcStatus, type requestCallback, type ServiceError } from '@grpc/grpc-js';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { parseJobFile } from '@thaw/common/job/parse.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { isSweep, placeOfSweep } from '@thaw/common/sweep/parse-sweep.ts';
+import { connectJobs } from '@thaw/common/wire/client/connect.ts';
+import { isUnderWay, type JobMark, readMark } from '@thaw/coordinator/output/output-folder.ts';
+import { readRunAddress } from '@thaw/coordinator/output/run-address.ts';
+import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
+import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
+import { readJobText } from '../arguments/options.ts';
+import { nextTime, outputFolder, shownPath } from '../arguments/paths.ts';
+import { operatorAccess } from '../processes/operator-access.ts';
+import type { World } from '../world.ts';
+import { runOfJob } from './run-of-job.ts';
+
+export const jobArgument = [
+  '<job>',
+  'job file, or the output folder of its run; with --kube the name of the job',
+] as const;
+
+export interface FoundRun {
+  readonly out: string;
+  /** The output folder as the user would type it. */
+  readonly shown: string;
+  readonly mark: JobMark;
+}
+
+export interface RunningJob {
+  readonly jobs: JobsClient;
+  readonly status: JobStatus__Output;
+  /** Address of the live page; null where there is none. */
+  readonly page: string | null;
+}
+
+/**
+ * How long a coordinator may take to answer. It answers within milliseconds, unless its machine is short of everything.
+ */
+const answerMilliseconds = 5000;
+const pollMilliseconds = 100;
+
+/**
+ * Finds a run. `job`: as the user wrote it. Throws SourceNotFound, JobInvalid, or NotRunning where there never was a
+ * run.
+ */
+export async function findRun(world: World, job: string): Promise<FoundRun> {
+  const given = path.resolve(world.cwd, job);
+  const found = await stat(given).catch((cause: unknown) => {
+    const message = `${job}: there is no such file or folder; expected a job file or the output folder of a run`;
+    throw new ThawError('SourceNotFound', message, { cause });
+  });
+  const out = found.isDirectory() ? given : await folderOfJob(world, given, job);
+  const shown = shownPath(world, out);
+  const mark = await readMark(resultFiles(out).jobMark);
+  if (mark) return { out, shown, mark };
+  const other = found.isDirectory() ? '' : '; for one that was begun with --out, give that folder';
+  throw new ThawError('NotRunning', `found no run in ${shown}; expected the output folder of \`thaw run\`${other}`);
+}
+
+/** `file`: where the job file is; `job`: as the user wrote it. */
+async function folderOfJob(world: World, file: string, job: string): Promise<string> {
+  const text = await readJobText(file);
+  if (isSweep(text)) {
+    const { name } = placeOfSweep(text, job);
+    return runOfJob(path.resolve(world.cwd, 'out', name), name);
+  }
+  const parsed = parseJobFile(text, job);
+  return runOfJob(outputFolder(world, parsed), parsed.job.metadata.name);
+}
+
+/**
+ * Connects to the run's coordinator; null where there is none. Throws AccessDenied, and CoordinatorLost where it is
+ * there and does not answer.
+ */
+export async function reachRun({ out, mark }: FoundRun): Promise<RunningJob | null> {
+  const where = await readRunAddress(out);
+  if (!where) return null;
+  const jobs = connectJobs(where.address, await operatorAccess(out, where.certificates ?? null));
+  try {
+    const status = await ask<JobStatus__Output>((options, done) => jobs.get({}, options, done));
+    // The process that listens there may belong to another run.
+    if (status.uid === mark.uid)
+      return { jobs, status, page: where.page === undefined ? null : `http://${where.page}/` };
+  } catch (thrown) {
+    jobs.close();
+    if (thrown instanceof ThawError && thrown.code === 'NotRunning') return null;
+    throw thrown;
+  }
+  jobs.close();
+  return null;
+}
+
+/**
+ * Runs `work` with a connection, and closes it afterwards. Throws NotRunning, with what became of the run, and what
+ * `work` throws.
+ */
+export async function withRun<T>(world: World, run: FoundRun, work: (job: RunningJob) => Promise<T>): Promise<T> {
+  const job = await reachRun(run);
+  if (!job) throw notUnderWay(world, run, await standingOf(run));
+  try {
+    return await work(job);
+  } finally {
+    job.jobs.close();
+  }
+}
+
+/**
+ * Asks one question with a deadline. Throws NotRunning when nobody listens, and JobInvalid when the coordinator refuses
+ * with a reason.
+ */
+export function ask<Reply>(
+  call: (options: CallOptions, done: requestCallback<Reply>) => unknown,
+  milliseconds = answerMilliseconds,
+): Promise<Reply> {
+  return new Promise((resolve, reject) => {
+    call({ deadline: Date.now() + milliseconds }, (error, reply) => {
+      if (error) reject(askError(error, milliseconds));
+      else resolve(reply as Reply);
+    });
+  });
+}
+
+function askError(error: ServiceError, milliseconds: number): ThawError {
+  const { code, details } = error;
+  const seconds = milliseconds / 1000;
+  switch (code) {
+    case grpcStatus.INVALID_ARGUMENT:
+      return new ThawError('JobInvalid', details);
+    case grpcStatus.UNIMPLEMENTED:
+      return new ThawError('NotSupported', details);
+    case grpcStatus.UNAUTHENTICATED:
+    case grpcStatus.PERMISSION_DENIED:
+      return new ThawError('AccessDenied', details, { cause: error });
+    case grpcStatus.UNAVAILABLE:
+      return new ThawError('NotRunning', `nobody listens there any more: ${details}`, { cause: error });
+    default:
+      return new ThawError(
+        'CoordinatorLost',
+        `the coordinator gave no answer within ${seconds} s (${details}); see its log`,
+        {
+          cause: error,
+        },
+      );
+  }
+}
+
+export interface Standing {
+  readonly mark: JobMark;
+  /** Whether the coordinator's process runs; it may not listen yet, or any more. */
+  readonly isUnderWay: boolean;
+}
+
+/**
+ * How a run stands. The coordinator writes how it ended before its process ends: where that is gone, the mark is read
+ * again after that was seen.
+ */
+export async function standingOf({ out, mark }: FoundRun): Promise<Standing> {
+  const read = async (): Promise<JobMark> => (await readMark(resultFiles(out).jobMark)) ?? mark;
+  const isThere = isUnderWay(await read());
+  return { mark: await read(), isUnderWay: isThere };
+}
+
+/** Waits until the run has ended. Returns the mark that says how. */
+export async function untilOver(run: FoundRun): Promise<JobMark> {
+  for (;;) {
+    const standing = await standingOf(run);
+    if (!standing.isUnderWay) return standing.mark;
+    await delay(pollMilliseconds);
+  }
+}
+
+export function notUnderWay(world: World, run: FoundRun, standing: Standing): ThawError {
+  return new ThawError('NotRunning', `no run is under way in ${run.shown}: ${becameOf(world, run, standing)}`);
+}
+
+/** What became of a run whose coordinator does not answer, in words. */
+function becameOf(world: World, { out }: FoundRun, { mark, isUnderWay: isThere }: Standing): string {
+  if (isThere) return `its coordinator (process ${mark.pid}) is just starting or ending; try again`;
+  if (mark.state === 'Succeeded') return `it has succeeded, see ${shownPath(world, resultFiles(out).page)}`;
+  const how = mark.pid === null ? `ended as ${mark.state}` : 'was killed';
+  return `it ${how}; ${nextTime(world, out)}`;
+}

@@ -1,0 +1,36 @@
+// Expected angles follow from the definitions: Su et al. (2021) for the base, and Llama 3.1's rule for longer texts, by
+// which a pair counts by how many whole turns it makes over the places that the model was first trained on.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as tf from '@tensorflow/tfjs-core';
+import '@tensorflow/tfjs-backend-cpu';
+import { anglesAt, type RotaryFacts } from './rope.ts';
+
+/**
+ * Llama 3.1's own factors, for a model in whose first texts the fastest pair, of one radian a place, turns so often.
+ */
+const llama3 = (turns: number): RotaryFacts => ({
+  base: 10_000,
+  scaling: { kind: 'llama3', factor: 8, low: 1, high: 4, places: turns * 2 * Math.PI },
+});
+
+for (const [what, facts, expected] of [
+  ['by powers of the base', { base: 10_000 }, [1, 0.01]],
+  ['less by a factor', { base: 10_000, scaling: { kind: 'linear', factor: 4 } }, [1 / 4, 0.01 / 4]],
+  ['as before where they turn often', llama3(500), [1, 0.01]],
+  ['less where they turn less than once', llama3(5), [1, 0.01 / 8]],
+  ['by the mean of both halfway between', llama3(2.5), [(1 + 1 / 8) / 2, 0.01 / 8]],
+] as const satisfies readonly [string, RotaryFacts, readonly number[]][]) {
+  test(`pairs of a head turn ${what}`, async () => {
+    await tf.setBackend('cpu');
+    const layer = { path: 'rotary', kind: 'Rotary', config: { ...facts, heads: 2 } };
+    // Two heads of two pairs each, at the third place of a text.
+    const { cosines, sines } = anglesAt(tf, layer, { before: 2, count: 1, width: 8 });
+    const [c, s] = [cosines.dataSync(), sines.dataSync()];
+    for (const [pair, step] of expected.entries()) {
+      const angle = Math.atan2(s[pair] as number, c[pair] as number);
+      assert.ok(Math.abs(angle - 2 * step) < 1e-6, `pair ${pair}: found ${angle}; expected ${2 * step}`);
+    }
+  });
+}

@@ -1,0 +1,146 @@
+// Draws on a picture what it shows, for people: boxes with the names of their classes and with their points, and
+// regions in their colours. Objects with outlines each have a colour of their own, so that two of a class differ.
+// Names are drawn with the machine's fonts; where it has none, colours and the table beside the picture say which is
+// which.
+
+import type { Sharp } from 'sharp';
+import { formOf } from '../../data/packed-objects.ts';
+import type { Regions } from '../../data/regions.ts';
+import { objectMask, objectNumber } from '../../objectives/instance-segmentation/object-mask.ts';
+import { type Mask, type Pose, unlabelled } from '../../objectives/label.ts';
+import type { Marked } from '../modality.ts';
+import { openPicture } from './decoding/open-picture.ts';
+
+/** How much a mask hides of its picture, from 0 to 1. */
+const opacity = 0.55;
+/** Characters of the longest caption; a longer one would hide the picture. */
+const captionCharactersMax = 40;
+
+/** Draws a PNG of the picture, upright and in its own size. Throws BadSample. */
+export async function drawnPicture(
+  bytes: Uint8Array,
+  marked: readonly Marked[],
+  names: readonly string[],
+): Promise<Uint8Array> {
+  const { data, info } = await (await openPicture(bytes)).png().toBuffer({ resolveWithObject: true });
+  const { default: sharp } = await import('sharp');
+  const layers = marked.flatMap((one) => {
+    const { regions, isTruth = false } = one;
+    const mask = maskIn(regions);
+    const ofMask = mask ? [maskLayer({ mask, isTruth }, info, sharp)] : [];
+    return regions.kind === 'mask' ? ofMask : [...ofMask, boxLayer(one, info, names)];
+  });
+  return sharp(data)
+    .composite((await Promise.all(layers)).map((input) => ({ input })))
+    .png()
+    .toBuffer();
+}
+
+interface Size {
+  readonly width: number;
+  readonly height: number;
+}
+
+function maskIn(regions: Regions): Mask | null {
+  if (regions.kind === 'mask') return regions.mask;
+  return regions.kind === 'boxes' && formOf(regions.boxes) === 'outlines' ? objectMask(regions) : null;
+}
+
+function boxLayer(marked: Marked, { width, height }: Size, names: readonly string[]): Buffer {
+  const { regions, captions, isTruth } = marked;
+  const line = Math.max(1, Math.round(Math.max(width, height) / 250));
+  const boxes = regions.kind === 'boxes' ? regions.boxes : [];
+  const shapes = boxes.map(({ label, edges, outline }, i) => {
+    const [left, top, right, bottom] = edges;
+    const place = `x="${left}" y="${top}" width="${right - left}" height="${bottom - top}"`;
+    if (isTruth)
+      return `<rect ${place} fill="none" stroke="#fff" stroke-width="${line}" stroke-dasharray="${3 * line}"/>`;
+    const colour = colourOf(outline ? objectNumber(i) : label);
+    const size = 6 * line + 6;
+    const caption = escaped((captions?.[i] ?? names[label] ?? '').slice(0, captionCharactersMax));
+    const text = `x="${left + 2 * line}" y="${Math.max(size, top - 2 * line)}" font-family="sans-serif" font-size="${size}"`;
+    return (
+      `<rect ${place} fill="none" stroke="${colour}" stroke-width="${line}"/>` +
+      `<text ${text} fill="${colour}" stroke="#000" stroke-width="${line / 2}" paint-order="stroke">${caption}</text>`
+    );
+  });
+  const poses = boxes.map(({ pose }) => (pose ? poseShapes(pose, marked, line) : ''));
+  const size = `width="${width}" height="${height}"`;
+  return Buffer.from(`<svg xmlns="http://www.w3.org/2000/svg" ${size}>${[...shapes, ...poses].join('')}</svg>`);
+}
+
+/** The lowest score of a point that is drawn; one below it is hidden or outside of the picture. */
+const pointScoreMin = 0.2;
+/** Colours of a point without a partner, of the first one of a pair, and of the second one. */
+const sideColours = ['#fff', '#ff8c00', '#00bfff'];
+
+function poseShapes({ points }: Pose, { skeleton, isTruth }: Marked, line: number): string {
+  const shown = points.map(([x, y, score]) => (score >= pointScoreMin ? { x, y } : null));
+  const stroke = isTruth ? `stroke="#fff" stroke-width="${line / 2}"` : `stroke="#7cfc00" stroke-width="${line}"`;
+  const lines = (skeleton?.links ?? []).map(([first, second]) => {
+    const [from, to] = [shown[first], shown[second]];
+    return from && to ? `<path d="M${from.x} ${from.y}L${to.x} ${to.y}" ${stroke}/>` : '';
+  });
+  const dots = shown.map((at, point) => {
+    const partner = skeleton?.mirrored[point] ?? point;
+    const fill = sideColours[partner === point ? 0 : partner > point ? 1 : 2];
+    const look = isTruth ? `fill="none" ${stroke}` : `fill="${fill}" stroke="#000" stroke-width="${line / 2}"`;
+    return at ? `<circle cx="${at.x}" cy="${at.y}" r="${1.5 * line}" ${look}/>` : '';
+  });
+  return [...lines, ...dots].join('');
+}
+
+function maskLayer(
+  { mask, isTruth }: { readonly mask: Mask; readonly isTruth: boolean },
+  { width, height }: Size,
+  open: (pixels: Uint8Array, options: object) => Sharp,
+): Promise<Buffer> {
+  const pixels = isTruth ? outlines(mask) : colours(mask);
+  return open(pixels, { raw: { width: mask.width, height: mask.height, channels: 4 } })
+    .resize(width, height, { fit: 'fill', kernel: 'nearest' })
+    .png()
+    .toBuffer();
+}
+
+/** Colours the regions of a mask. Background and places that nobody labelled stay as they are. */
+function colours({ classes }: Mask): Uint8Array {
+  const pixels = new Uint8Array(4 * classes.length);
+  for (const [place, label] of classes.entries()) {
+    if (label !== 0 && label !== unlabelled) pixels.set([...hueOf(label), Math.round(255 * opacity)], 4 * place);
+  }
+  return pixels;
+}
+
+/** Draws the outlines of a mask's regions, thick enough to be seen in a small picture. */
+function outlines({ classes, width, height }: Mask): Uint8Array {
+  const pixels = new Uint8Array(4 * classes.length);
+  const line = Math.ceil(width / 160);
+  for (const [place, label] of classes.entries()) {
+    const [x, y] = [place % width, Math.floor(place / width)];
+    const right = x + line < width ? classes[place + line] : label;
+    const below = y + line < height ? classes[place + line * width] : label;
+    if (right !== label || below !== label) pixels.fill(255, 4 * place, 4 * place + 4);
+  }
+  return pixels;
+}
+
+export function colourOf(label: number): string {
+  return `#${hueOf(label)
+    .map((part) => part.toString(16).padStart(2, '0'))
+    .join('')}`;
+}
+
+/** The colour of a class. Neighbouring numbers have hues that are far apart: each goes on by the golden angle. */
+function hueOf(label: number): readonly [number, number, number] {
+  const hue = (label * 137.508) % 360;
+  const part = (offset: number): number => {
+    const at = (offset + hue / 30) % 12;
+    return Math.round(255 * (0.55 - 0.45 * Math.max(-1, Math.min(at - 3, 9 - at, 1))));
+  };
+  return [part(0), part(8), part(4)];
+}
+
+function escaped(text: string): string {
+  const clean = text.replace(/[^\P{C} ]/gu, ' ');
+  return clean.replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
+}

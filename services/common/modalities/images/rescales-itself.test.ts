@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { network } from '@thaw/models/builtin/network.ts';
+import type { Graph } from '../../model/graph.ts';
+import { layerChain } from '../../testing/layer-chain.ts';
+import { rescaledTwice, rescalesItself } from './rescales-itself.ts';
+import { pixelPresets } from './settings.ts';
+
+/** A layer behind a padding, which changes no value. */
+function aNetwork(kind: string, config: Readonly<Record<string, unknown>>): Graph {
+  const net = network({ height: 8, width: 8 });
+  const padded = net.add('ZeroPadding2D', net.input, { padding: 1 });
+  return net.graph(net.add(kind, padded, { ...config, name: 'first' }));
+}
+
+const dividing = aNetwork('Rescaling', { scale: 1 / 255, offset: 0 });
+const multiplying = aNetwork('Rescaling', { scale: 255, offset: 0 });
+const none = aNetwork('Activation', { activation: 'relu' });
+const bytes = { ...pixelPresets.unit, scale: 1 };
+
+for (const [what, graph, input, isWarned] of [
+  ['divides and gets fractions', dividing, pixelPresets.unit, true],
+  ['divides and gets -1 to 1', dividing, pixelPresets.tf, true],
+  ['divides and gets bytes', dividing, bytes, false],
+  ['multiplies and gets fractions', multiplying, pixelPresets.unit, false],
+  ['halves and gets fractions', aNetwork('Rescaling', { scale: 0.5 }), pixelPresets.unit, false],
+  ['divides by 32 and gets fractions', aNetwork('Rescaling', { scale: 1 / 32 }), pixelPresets.unit, true],
+  [
+    'divides one channel and gets fractions',
+    aNetwork('Rescaling', { scale: [1 / 255, 1, 1] }),
+    pixelPresets.unit,
+    false,
+  ],
+  ['divides and gets 32 levels', dividing, { scale: 32, std: [255, 255, 255] }, false],
+  ['divides and gets few levels of one channel', dividing, { scale: 1, std: [1, 8, 1] }, true],
+  ['leaves pixels as they are', none, pixelPresets.unit, false],
+] as const) {
+  test(`a network that ${what} is ${isWarned ? 'warned of' : 'right'}`, () => {
+    assert.equal(rescalesItself(graph), graph !== none);
+    const warning = rescaledTwice(graph, input);
+    assert.equal(warning !== null, isWarned, `${warning}`);
+    if (warning) assert.match(warning, /in its layer first: .*expected \{range: \[0, 255\]\}/);
+  });
+}
+
+test('a rescaling counts behind dropout, and not behind a layer that changes the pixels', () => {
+  const behind = (kind: string, config: Readonly<Record<string, unknown>>) =>
+    rescalesItself(layerChain([8, 8, 3], ['first', kind, config], ['second', 'Rescaling', { scale: 1 / 255 }]));
+  assert.deepEqual([behind('Dropout', { rate: 0.1 }), behind('Dense', { units: 3 })], [true, false]);
+});

@@ -1,0 +1,156 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { network } from '@thaw/models/builtin/network.ts';
+import { tinyGraph } from '../../../../test/support/fixtures/tiny-graph.ts';
+import { ThawError } from '../../errors/thaw-error.ts';
+import { layerChain } from '../../testing/layer-chain.ts';
+import type { ModelFacts } from '../modality.ts';
+import type { PictureInput } from './input-fields.ts';
+import {
+  type PictureSettings,
+  type PixelValues,
+  pictureSettings,
+  type StatedSettings,
+  settingsText,
+} from './settings.ts';
+
+const own = { channelOrder: 'rgb', scale: 1 / 255, mean: [0, 0, 0], std: [1, 1, 1] } as const;
+
+/** Settings for a model that sees 24 x 24 pixels. */
+function settingsOf(input: PictureInput, model: Partial<ModelFacts<StatedSettings>> = {}): PictureSettings {
+  return pictureSettings(input, { source: 'file:model', graph: tinyGraph(), ...model });
+}
+
+/** What a byte becomes, per channel in the model's order. */
+function valuesOf({ scale, mean, std }: PixelValues, byte: number): number[] {
+  return mean.map((shift, channel) => (byte * scale - shift) / (std[channel] as number));
+}
+
+function assertNear(found: readonly number[], expected: readonly number[]): void {
+  for (const [i, value] of expected.entries()) assert.ok(Math.abs((found[i] as number) - value) < 1e-12, `${found}`);
+}
+
+// The published definitions of keras.applications.imagenet_utils.preprocess_input, for the bytes 0 and 255.
+for (const [preset, order, black, white] of [
+  ['caffe', 'bgr', [-103.939, -116.779, -123.68], [151.061, 138.221, 131.32]],
+  ['torch', 'rgb', [-0.485 / 0.229, -0.456 / 0.224, -0.406 / 0.225], [0.515 / 0.229, 0.544 / 0.224, 0.594 / 0.225]],
+  ['tf', 'rgb', [-1, -1, -1], [1, 1, 1]],
+  ['unit', 'rgb', [0, 0, 0], [1, 1, 1]],
+] as const) {
+  test(`preset ${preset} prepares pixels as Keras does`, () => {
+    const settings = settingsOf({ preset });
+    assert.equal(settings.channelOrder, order);
+    assertNear(valuesOf(settings, 0), black);
+    assertNear(valuesOf(settings, 255), white);
+  });
+}
+
+test('a range maps the bytes, then mean and deviation apply to it', () => {
+  const settings = settingsOf({ range: [-1, 1], mean: [0.5, 0, 0], std: [2, 1, 1], channels: 'bgr' });
+  assert.equal(settings.channelOrder, 'bgr');
+  assertNear(valuesOf(settings, 0), [-0.75, -1, -1]);
+  assertNear(valuesOf(settings, 255), [0.25, 1, 1]);
+});
+
+test('each of range, mean, deviation and channels alone replaces all that the model carries', () => {
+  const bytes = { height: 24, width: 24, resize: 'squash', ...own, scale: 1 };
+  for (const [input, changed] of [
+    [{ range: [-51, 0] }, { scale: 0.2, mean: [51, 51, 51] }],
+    [{ mean: [1, 2, 3] }, { mean: [1, 2, 3] }],
+    [{ std: [4, 5, 6] }, { std: [4, 5, 6] }],
+    [{ channels: 'bgr' }, { channelOrder: 'bgr' }],
+  ] satisfies [PictureInput, object][]) {
+    assert.deepEqual(settingsOf(input, { stated: own }), { ...bytes, ...changed });
+  }
+});
+
+test('a model takes pictures where its input has a height, a width and three channels', () => {
+  const { height, width } = settingsOf({ preset: 'unit' }, { graph: layerChain([6, 8, 3]) });
+  assert.deepEqual([height, width], [6, 8]);
+  for (const shape of [
+    [6, 8, 1],
+    [6, 8, 3, 3],
+    [0, 8, 3],
+    [6, 0, 3],
+  ]) {
+    assert.throws(() => settingsOf({ preset: 'unit' }, { graph: layerChain(shape) }), { code: 'ModelInvalid' });
+  }
+});
+
+test('a model that carries its preparation needs none, and the job may set another', () => {
+  const stated = own;
+  assert.deepEqual(settingsOf({ resize: 'crop' }, { stated }), { ...own, height: 24, width: 24, resize: 'crop' });
+  assert.equal(settingsOf({ preset: 'caffe' }, { stated }).scale, 1);
+});
+
+test('the part that a model crops to is kept, unless the job says how pictures are fitted', () => {
+  const stated = { ...own, resize: 'crop', cropFraction: 0.875 } as const;
+  assert.equal(settingsOf({ size: 32 }, { stated }).cropFraction, 0.875);
+  assert.equal(settingsOf({ resize: 'crop' }, { stated }).cropFraction, undefined);
+});
+
+test('size, or height and width, replace the size that the model was made for', () => {
+  const sizeOf = (input: PictureInput): number[] => {
+    const { height, width } = settingsOf({ preset: 'unit', ...input });
+    return [height, width];
+  };
+  assert.deepEqual(sizeOf({}), [24, 24]);
+  assert.deepEqual(sizeOf({ size: 32 }), [32, 32]);
+  assert.deepEqual(sizeOf({ height: 16, width: 40 }), [16, 40]);
+});
+
+test('a model that takes no pictures is refused', () => {
+  const net = network({ height: 8, width: 8 });
+  const [input] = net.graph(net.input).layers;
+  const graph = { ...net.graph(net.input), layers: [{ ...input, outputShape: [128] }] } as ModelFacts['graph'];
+  assert.throws(() => settingsOf({ preset: 'unit' }, { graph }), {
+    code: 'ModelInvalid',
+    message: 'spec.model.source: the model takes an input of shape [128]; expected [height, width, 3]',
+  });
+});
+
+test('what the network says of itself counts more than the name of its file', () => {
+  const net = network({ height: 24, width: 24 });
+  const rescaling = net.graph(net.add('Rescaling', net.input, { scale: 1 / 255, offset: 0, name: 'first' }));
+  const source = 'file:models/vgg16.h5';
+  const name = 'mobilenetv2_1.00_224';
+  for (const [model, hint] of [
+    [{}, /For "file:models\/vgg16\.h5" it is most likely \{preset: caffe\}\.$/],
+    [{ name }, /For "mobilenetv2_1\.00_224" it is most likely \{preset: tf\}\.$/],
+    [{ name, graph: rescaling }, /rescales its pixels itself, so it is most likely \{range: \[0, 255\]\}\.$/],
+  ] as const) {
+    assert.throws(() => settingsOf({}, { source, ...model }), hint);
+  }
+});
+
+test('without a known preparation the job is refused, naming the likely preset', () => {
+  for (const [source, hint] of [
+    ['file:models/vgg16', '{preset: caffe}'],
+    ['file:models/MobileNetV2', '{preset: tf}'],
+    ['file:models/timm-vit', '{preset: torch}'],
+    ['file:models/ResNet50', '{preset: caffe}'],
+    ['file:models/inception_v3', '{preset: tf}'],
+    ['file:models/xception', '{preset: tf}'],
+    ['file:models/from-torch', '{preset: torch}'],
+    ['file:models/unheard-of', 'Look it up where the model comes from'],
+  ] as const) {
+    assert.throws(
+      () => settingsOf({}, { source }),
+      (thrown) => {
+        assert.ok(thrown instanceof ThawError && thrown.code === 'JobInvalid');
+        assert.match(thrown.message, /^spec\.model\.input: found no preset, range, mean or std/);
+        assert.ok(thrown.message.includes(hint), thrown.message);
+        return true;
+      },
+    );
+  }
+});
+
+test('settings are said in words, with or without a size', () => {
+  const values = 'rgb, each byte times 0.00392157, minus 0, 0, 0, divided by 1, 1, 1';
+  assert.equal(settingsText(settingsOf({ preset: 'unit' })), `24 x 24 pixels, squash, ${values}`);
+  assert.equal(settingsText({ ...own, resize: 'crop', cropFraction: 0.875 }), `crop to the middle 87.5 %, ${values}`);
+  const uneven = { channelOrder: 'bgr', scale: 2, mean: [3, 4, 5], std: [6, 7, 8] } as const;
+  assert.equal(settingsText(uneven), 'bgr, each byte times 2, minus 3, 4, 5, divided by 6, 7, 8');
+  assert.match(settingsText({ ...uneven, height: 6, width: 8, resize: 'pad' }), /^6 x 8 pixels, pad, bgr/);
+});

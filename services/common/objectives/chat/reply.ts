@@ -1,0 +1,61 @@
+// Learning to answer in conversations: as a language model learns, but only from the words that the model is to say. A
+// label tells which tokens of a row these are.
+
+import type * as tf from '@tensorflow/tfjs-core';
+import { ThawError } from '../../errors/thaw-error.ts';
+import type { Ops } from '../../layers/layer-kind.ts';
+import { fixedPointScale } from '../../wire/frames/announcement.ts';
+import type { Mask } from '../label.ts';
+import { foretelling, nextToken } from '../language-modeling/next-token.ts';
+import type { AskedPlaces, Objective, Truth } from '../objective.ts';
+
+export const reply: Objective<Mask> = {
+  labels: 'replies',
+  losses: nextToken.losses,
+  metrics: nextToken.metrics,
+  output: nextToken.output,
+  learning: {
+    ...foretelling({ tokens: nextOfAsked, mean: meanOfLearned }),
+    // A token is foretold at the place before it.
+    askedPlaces: ({ classes }) => Array.from(classes.keys()).filter((place) => classes[place + 1] === 1),
+    // Each token counts alike, in whichever row it lies.
+    weightOf: learnedIn,
+  },
+  evaluation: {
+    ...nextToken.evaluation,
+    counting: ({ isTest }) => ({
+      add(part, { sample, label, loss, outputs: [right = Number.NaN] }) {
+        if (Number.isNaN(right)) throw new ThawError('NonFinite', `the output for sample ${sample} is NaN`);
+        const tokens = learnedIn(label);
+        part.add('tokens', tokens);
+        part.add('tokenLoss', tokens * loss);
+        part.add('nextTokens', tokens * right);
+        if (isTest) part.keep('mistakes', { sample, rank: loss, about: { nextTokens: right } });
+      },
+      counts: () => ({}),
+    }),
+    metrics({ sums, count }) {
+      const tokens = (sums.tokens ?? 0) / fixedPointScale;
+      const mean = (name: string): number => (tokens === 0 ? 0 : (sums[name] ?? 0) / fixedPointScale / tokens);
+      const loss = mean('tokenLoss');
+      return { loss, perplexity: Math.exp(loss), nextTokens: mean('nextTokens'), count };
+    },
+  },
+  answers: nextToken.answers,
+};
+
+function learnedIn({ classes }: Mask): number {
+  return classes.reduce((sum, one) => sum + one, 0);
+}
+
+/** The token after each asked place. */
+function nextOfAsked(ops: Ops, { targets, asked }: Truth): tf.Tensor1D {
+  const after = ops.add((asked as AskedPlaces).at, ops.scalar(1, 'int32')) as tf.Tensor1D;
+  return ops.cast(ops.gather(ops.reshape(targets, [-1]), after), 'int32') as tf.Tensor1D;
+}
+
+/** The mean over the tokens that are learned: [samples]. */
+function meanOfLearned(ops: Ops, values: tf.Tensor, { asked }: Truth): tf.Tensor {
+  const { count } = asked as AskedPlaces;
+  return ops.div(ops.sum(ops.mul(ops.reshape(values, count.shape), count), 1), ops.maximum(ops.sum(count, 1), 1));
+}

@@ -1,0 +1,103 @@
+// Describes the outlines of objects by cells, of which each place of the detector's grid has several. A cell says
+// whether it lies in any object, as in segmentation, and where the box of that object is, as in detection; the second
+// tells touching objects apart (Hou et al., CVPR 2020). So a picture may have any number of objects.
+
+import type * as tf from '@tensorflow/tfjs-core';
+import { eachPiece, type Outline, pixelsOf } from '../../data/outline.ts';
+import type { Ops } from '../../layers/layer-kind.ts';
+import type { Boxes, LabelledBox } from '../label.ts';
+import type { More, SplitBatch } from '../object-detection/beside-boxes.ts';
+import { boxErrors } from '../object-detection/losses.ts';
+import type { GridSize } from '../objective.ts';
+
+/** How many cells a place has in height and in width. */
+export const finer = 4;
+/** A cell's outputs: the logit of lying in an object, and four distances as a place of the detector has them. */
+export const cellOutputs = 5;
+/** A cell's targets: the share of it that objects cover, how much that counts, four distances, and how much they count. */
+const cellTargets = 7;
+
+export const cellNumbers: More = { outputs: finer ** 2 * cellOutputs, targets: finer ** 2 * cellTargets };
+
+/** Where a cell's numbers lie among those of all cells: those of one place follow each other. */
+export function cellAt(column: number, row: number, { width }: GridSize): number {
+  const place = Math.floor(row / finer) * width + Math.floor(column / finer);
+  return (place * finer + (row % finer)) * finer + (column % finer);
+}
+
+/** Adds outlines to a target, [places, cells of a place, 7]. */
+export function addCells(row: Float32Array, label: Boxes, grid: GridSize): void {
+  const cells = row.length / cellTargets;
+  const [across, down] = [grid.width / label.width, grid.height / label.height];
+  const learned = label.boxes.filter(({ isIgnored }) => !isIgnored);
+  const owned = new Float32Array(cells);
+  for (let cell = 0; cell < cells; cell++) row.set([0, 1 / cells, 1, 1, 1, 1, 0], cell * cellTargets);
+  for (const crowd of label.boxes.filter(({ isIgnored }) => isIgnored))
+    for (const { cell } of coveredBy(crowd, label, grid)) row[cell * cellTargets + 1] = 0;
+  // The smallest object comes last, so that it wins the cells that it shares with one behind it.
+  for (const object of learned.sort((a, b) => pixelsOf(b.outline as Outline) - pixelsOf(a.outline as Outline))) {
+    const covered = coveredBy(object, label, grid);
+    const whole = covered.reduce((sum, { share }) => sum + share, 0);
+    const [left, top, right, bottom] = object.edges;
+    for (const { cell, x, y, share } of covered) {
+      const at = cell * cellTargets;
+      row[at] = Math.min(1, (row[at] as number) + share);
+      row[at + 1] = 1 / cells;
+      if (share < (owned[cell] as number)) continue;
+      owned[cell] = share;
+      const distances = [x - left * across, y - top * down, right * across - x, bottom * down - y];
+      row.set(
+        distances.map((one) => Math.max(0.05, one)),
+        at + 2,
+      );
+      row[at + 6] = share / whole / learned.length;
+    }
+  }
+}
+
+interface Covered {
+  readonly cell: number;
+  /** The cell's middle, in places. */
+  readonly x: number;
+  readonly y: number;
+  /** How much of the cell the object covers, above 0 and at most 1. */
+  readonly share: number;
+}
+
+function coveredBy({ outline }: LabelledBox, { width, height }: Boxes, grid: GridSize): Covered[] {
+  const [columns, rows] = [finer * grid.width, finer * grid.height];
+  const [across, down] = [columns / width, rows / height];
+  const shares = new Map<number, number>();
+  eachPiece(outline as Outline, (x, top, bottom) => {
+    for (let column = Math.floor(x * across); column < Math.min(columns, (x + 1) * across); column++) {
+      const wide = Math.min(column + 1, (x + 1) * across) - Math.max(column, x * across);
+      for (let row = Math.floor(top * down); row < Math.min(rows, bottom * down); row++) {
+        const high = Math.min(row + 1, bottom * down) - Math.max(row, top * down);
+        shares.set(row * columns + column, (shares.get(row * columns + column) ?? 0) + wide * high);
+      }
+    }
+  });
+  return Array.from(shares, ([number, share]) => {
+    const [column, row] = [number % columns, Math.floor(number / columns)];
+    // Rounding must not decide between two objects that both cover all of a cell.
+    const rounded = Math.fround(Math.min(1, share));
+    return { cell: cellAt(column, row, grid), x: (column + 0.5) / finer, y: (row + 0.5) / finer, share: rounded };
+  });
+}
+
+/** How much the cross-entropy of the cells counts beside the detector's loss. Most cells are easy, so its mean is small. */
+const coverWeight = 8;
+
+/** The cross-entropy of what objects cover, and the generalised IoU of the boxes that their cells tell. */
+export function lossesOfCells(ops: Ops, { outputs, targets }: SplitBatch): tf.Tensor {
+  const [samples = 0] = outputs.shape;
+  const partsOf = (of: tf.Tensor, numbers: number, sizes: number[]) =>
+    ops.split(ops.reshape(of, [samples, -1, 1, numbers]), sizes, 3);
+  const [logits, distances] = partsOf(outputs, cellOutputs, [1, 4]) as [tf.Tensor, tf.Tensor];
+  const [share, counts, wanted, boxCounts] = partsOf(targets, cellTargets, [1, 1, 4, 1]) as [
+    ...[tf.Tensor, tf.Tensor, tf.Tensor, tf.Tensor],
+  ];
+  const entropy = ops.sub(ops.softplus(logits), ops.mul(logits, share));
+  const ofCover = ops.mul(ops.mul(entropy, counts), coverWeight);
+  return ops.sum(ops.add(ofCover, ops.mul(boxErrors(ops, distances, wanted), boxCounts)), [1, 2, 3]);
+}

@@ -1,0 +1,134 @@
+// Turns a network's answer into the outline of each object, in the picture's own pixels. A cell belongs to an object if
+// it lies in any, and the box that it tells is more like this object's than like that of a neighbour.
+
+import { edgesOf, type Outline, outlineOf, type Run } from '../../data/outline.ts';
+import { gridOf } from '../grid-of.ts';
+import { splitAnswer } from '../object-detection/beside-boxes.ts';
+import { type FoundBox, inPicture, shownMin } from '../object-detection/found-boxes.ts';
+import type { Box } from '../object-detection/match-boxes.ts';
+import { distanceOf, type PlacedObject, shareOf } from '../object-detection/places.ts';
+import type { GridSize, Seen } from '../objective.ts';
+import { cellAt, cellNumbers, cellOutputs, finer } from './cells.ts';
+
+/** The least overlap of a cell's box with that of its object. */
+export const likenessMin = 0.2;
+/** The logit that a lead of 1 in overlap is worth, which smooths the border between two objects. */
+export const leadWorth = 16;
+/** How far an outline may reach beyond its box, in shares of the box's sides. */
+export const margin = 0.15;
+
+/** The found objects with their outlines and the boxes around these, the surest first. */
+export function foundOutlines(outputs: Float32Array, seen: Seen, scoreMin: number): FoundBox[] {
+  const grid = gridOf(seen.grid);
+  const { objects, rest } = splitAnswer(outputs, grid, cellNumbers);
+  const cells = cellsIn(rest, grid);
+  // Objects that people are not shown take no cells away from others.
+  const neighbours = objects.filter(({ score }) => score >= shownMin);
+  return objects
+    .filter(({ score }) => score >= scoreMin)
+    .map((object) => {
+      const others = neighbours.filter((other) => other !== object);
+      const [found, outline] = [inPicture(object, seen), traced(fieldOf(object, others, cells), seen)];
+      return { ...found, edges: edgesOf(outline) ?? found.edges, outline };
+    });
+}
+
+interface Cells {
+  readonly columns: number;
+  readonly rows: number;
+  /** The logit of lying in an object, [rows, columns]. */
+  readonly logits: Float32Array;
+  /** The box that each cell tells, in shares of the row; absent for cells that lie in no object. */
+  readonly boxes: readonly (Box | undefined)[];
+}
+
+function cellsIn(outputs: Float32Array, grid: GridSize): Cells {
+  const [columns, rows] = [finer * grid.width, finer * grid.height];
+  const logits = new Float32Array(rows * columns);
+  const boxes = Array.from(logits, (_, number): Box | undefined => {
+    const [column, row] = [number % columns, Math.floor(number / columns)];
+    const at = cellAt(column, row, grid) * cellOutputs;
+    logits[number] = outputs[at] as number;
+    if ((outputs[at] as number) <= 0) return undefined;
+    const edge = (side: number, middle: number, places: number): number => {
+      const far = (side < 2 ? -1 : 1) * distanceOf(outputs[at + 1 + side] as number);
+      return Math.min(1, Math.max(0, ((middle + 0.5) / finer + far) / places));
+    };
+    const [left, top] = [edge(0, column, grid.width), edge(1, row, grid.height)];
+    return [left, top, edge(2, column, grid.width) - left, edge(3, row, grid.height) - top];
+  });
+  return { columns, rows, logits, boxes };
+}
+
+/** A number for each cell that is above 0 where the cell belongs to one object. */
+interface Field {
+  readonly columns: number;
+  readonly rows: number;
+  /** The part of the row in which the object may lie, in shares of the row: left, top, right and bottom. */
+  readonly window: readonly [number, number, number, number];
+  at(column: number, row: number): number;
+}
+
+function fieldOf({ box }: PlacedObject, neighbours: readonly PlacedObject[], cells: Cells): Field {
+  const { columns, rows, logits, boxes } = cells;
+  const [left, top, width, height] = box;
+  const known = new Map<number, number>();
+  const ofCell = (cell: number, told: Box): number => {
+    const best = neighbours.reduce((most, other) => Math.max(most, shareOf(told, other.box)), likenessMin);
+    const value = Math.min(logits[cell] as number, leadWorth * (shareOf(told, box) - best));
+    known.set(cell, value);
+    return value;
+  };
+  return {
+    columns,
+    rows,
+    window: [left - margin * width, top - margin * height, left + (1 + margin) * width, top + (1 + margin) * height],
+    at(column, row) {
+      const cell = Math.min(rows - 1, Math.max(0, row)) * columns + Math.min(columns - 1, Math.max(0, column));
+      const told = boxes[cell];
+      return told ? (known.get(cell) ?? ofCell(cell, told)) : (logits[cell] as number);
+    },
+  };
+}
+
+/**
+ * The pixels at which the bilinear enlargement of a field is above 0. Along a column it is linear between two cells, so
+ * that borders are computed and not searched for. A picture that is asked about is never turned or mirrored.
+ */
+function traced({ columns, rows, window, at }: Field, { placement, size }: Seen): Outline {
+  const { map, width, height } = placement;
+  /** The first pixel whose middle lies beyond a share of the row. */
+  const xBeyond = (share: number): number => pixelFrom((within(share) * width - map.left) / map.xx, size.width);
+  const yBeyond = (share: number): number => pixelFrom((within(share) * height - map.top) / map.yy, size.height);
+  const [top, bottom, right] = [yBeyond(window[1]), yBeyond(window[3]), xBeyond(window[2])];
+  const [firstRow, lastRow] = [Math.floor(window[1] * rows - 0.5), Math.ceil(window[3] * rows - 0.5)];
+  const runs: Run[] = [];
+  for (let x = xBeyond(window[0]); x < right; x++) {
+    const between = ((map.xx * (x + 0.5) + map.left) / width) * columns - 0.5;
+    const column = Math.floor(between);
+    const valueAt = (row: number): number =>
+      at(column, row) + (between - column) * (at(column + 1, row) - at(column, row));
+    const addRun = (from: number, to: number): void =>
+      void runs.push([x * size.height + Math.max(top, from), x * size.height + Math.min(bottom, to)]);
+    let [before, start] = [valueAt(firstRow), top];
+    for (let row = firstRow + 1; row <= lastRow; row++) {
+      const value = valueAt(row);
+      if (value > 0 !== before > 0) {
+        const border = yBeyond((row - 0.5 + before / (before - value)) / rows);
+        if (before > 0) addRun(start, border);
+        start = border;
+      }
+      before = value;
+    }
+    if (before > 0) addRun(start, bottom);
+  }
+  return outlineOf(runs, size.height);
+}
+
+function within(share: number): number {
+  return Math.min(1, Math.max(0, share));
+}
+
+function pixelFrom(place: number, side: number): number {
+  return Math.min(side, Math.max(0, Math.ceil(place - 0.5)));
+}

@@ -1,0 +1,36 @@
+// Python code for the model card by which other programs make masks of the network's numbers, with the rules of
+// found-outlines.ts.
+
+import { detectorCode } from '../object-detection/box-code.ts';
+import { shownMin } from '../object-detection/found-boxes.ts';
+import { finer } from './cells.ts';
+import { leadWorth, likenessMin, margin } from './found-outlines.ts';
+
+export const outlineCode = `${detectorCode}
+
+def enlarged(field, x, y):
+    along = lambda at, line: np.interp(at, (np.arange(len(line)) + 0.5) / len(line), line)
+    return np.array([along(y, column) for column in np.array([along(x, row) for row in field]).T]).T
+
+
+def objects(output, names, size, score_min=0.4):
+    """Of one picture, the surest first: class, score, box in shares, and a mask of the size (height, width)."""
+    height, width, _ = output.shape
+    cells = output[..., len(names) + 4 :].reshape(height, width, ${finer}, ${finer}, 5)
+    cells = cells.swapaxes(1, 2).reshape(${finer} * height, ${finer} * width, 5)
+    logits, told = cells[..., 0], boxes_of(cells[..., 1:], ${finer})
+    y, x = ((np.arange(side) + 0.5) / side for side in size)
+    every = detected(output, names, min(score_min, ${shownMin}))
+    found = []
+    for name, score, box, _ in (one for one in every if one[1] >= score_min):
+        others = [overlap(told, other) for _, sure, other, _ in every if sure >= ${shownMin} and other is not box]
+        lead = overlap(told, box) - np.max([np.full_like(logits, ${likenessMin}), *others], 0)
+        field = np.where(logits > 0, np.minimum(logits, ${leadWorth} * lead), logits)
+        (left, top), (right, bottom) = box.reshape(2, 2) + np.outer([-${margin}, ${margin}], box[2:] - box[:2])
+        window = np.outer((y >= top) & (y < bottom), (x >= left) & (x < right))
+        mask = window & (enlarged(field, x, y) > 0)
+        inside = np.argwhere(mask)[:, ::-1]
+        around = np.concatenate([inside.min(0), inside.max(0) + 1]) / np.tile(size[::-1], 2) if mask.any() else box
+        found.append((name, score, around, mask))
+    return found
+`;

@@ -1,0 +1,127 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { newTally } from '../../evaluation/totals.ts';
+import { unmovedPlaces } from '../../modalities/placement.ts';
+import { assertNear } from '../../testing/assert-near.ts';
+import type { LabelledBox, Point } from '../label.ts';
+import { type FoundBox, shownMin } from '../object-detection/found-boxes.ts';
+import { unscaled as scale } from '../objective.ts';
+import { outputOfScore, outputsOfDistances } from '../testing/place-outputs.ts';
+import { foundPoints } from './found-points.ts';
+import { addPoints } from './point-places.ts';
+import { bySimilarity, countPoints, pointTable } from './similarity.ts';
+
+const skeleton = { names: ['nose'], mirrored: [0], sigmas: [0.5], links: [] };
+
+function withNose(nose: Point, more: Partial<LabelledBox> = {}): LabelledBox {
+  return { label: 0, isIgnored: false, edges: [0, 0, 32, 12], pose: { area: 50, points: [nose] }, ...more };
+}
+
+/** Where the targets of a point have how much the guess and being near count, the way across, and how much it counts. */
+const [guessWeight, nearWeight, wayAcross, wayWeight] = [2, 4, 5, 7];
+
+/** One of the targets, for three rows of four places of 8 x 4 pixels. */
+function targetsAt(number: number, ...boxes: LabelledBox[]): number[] {
+  const row = new Float32Array(12 * (7 + 8));
+  addPoints(row, { kind: 'boxes', width: 32, height: 12, boxes }, { height: 3, width: 4 }, skeleton);
+  return [...row.subarray(12 * 7)].filter((_, i) => i % 8 === number);
+}
+
+test('places within a crowd learn nothing of points, not even of its own', () => {
+  const crowd = withNose([12, 6, 1], { isIgnored: true, edges: [8, 4, 24, 8] });
+  assert.deepEqual(targetsAt(nearWeight, crowd), [...[1, 1, 1, 1], ...[1, 0, 0, 1], ...[1, 1, 1, 1]]);
+});
+
+test('places around a labelled point learn of it within a crowd too', () => {
+  const weights = targetsAt(nearWeight, withNose([0, 0, 0], { isIgnored: true }), withNose([12, 6, 1]));
+  // Five places are near the nose.
+  assertNear(weights, [...[0.2, 0.2, 0.2, 0], ...[0.2, 0.2, 0.2, 0], ...[0.2, 0.2, 0.2, 0]]);
+});
+
+test('a place learns the way to the nearest point, and none from beyond the edge of the grid', () => {
+  const two = [withNose([12, 6, 1]), withNose([22, 6, 1])];
+  for (const boxes of [two, two.toReversed()]) {
+    assertNear(targetsAt(wayAcross, ...boxes).slice(4, 8), [1, 0, 0.25, -0.75]);
+  }
+  const weights = targetsAt(wayWeight, withNose([31, 6, 1]));
+  assertNear(weights, [...[0, 0, 0, 0.25], ...[0, 0, 0.25, 0.25], ...[0, 0, 0, 0.25]]);
+});
+
+test('a point is the mean of the votes that agree with the surest near its guess, by their squared scores', () => {
+  const place = (ofObject: number, vote: number, way = 0): number[] => [
+    ...[outputOfScore(ofObject), ...outputsOfDistances(2, 0.5, 2, 0.5)],
+    ...[0, 0, outputOfScore(vote), way, 0],
+  ];
+  // The votes are for 1.5, 2 and 3.5 places, and the guess is 1.5.
+  const outputs = Float32Array.from([place(0, 0), place(0.5, 0.8), place(0, 0.4, -0.5), place(0, 0.9)].flat());
+  const size = { width: 64, height: 16 };
+  const network = { outputs: 10, grid: { height: 1, width: 4 }, scale, skeleton };
+  const found = (scoreMin: number) =>
+    foundPoints(outputs, { ...network, size, placement: { ...size, map: unmovedPlaces } }, scoreMin);
+  assertNear(found(0.5)[0]?.pose?.points[0] ?? [], [(16 * (0.64 * 1.5 + 0.16 * 2)) / 0.8, 8, 0.8]);
+  assert.deepEqual(found(0.51), []);
+});
+
+test('similarity falls with the distance to the point, or to thrice the box where nobody labelled one', () => {
+  const { overlapOf } = bySimilarity(skeleton);
+  const unposed = withNose([0, 0, 0], { edges: [10, 20, 30, 30] });
+  const ofFive = Math.exp(-(5 ** 2) / (2 * 50));
+  assertNear([overlapOf(withNose([13, 2, 1]), withNose([10, 6, 1]))], [ofFive]);
+  assertNear([overlapOf(withNose([53, 6, 1]), unposed), overlapOf(withNose([-10, 40, 1]), unposed)], [ofFive, 1]);
+});
+
+test('points count by objects of their own class that people are shown, and those of a crowd not at all', () => {
+  const truth = withNose([10, 6, 1]);
+  const rowsOf = (found: FoundBox, ...truths: LabelledBox[]) => {
+    const part = newTally();
+    countPoints(part, { found: [found], truths }, skeleton);
+    return pointTable({ ...part.totals(), count: 1, badSamples: 0 }, skeleton).rows;
+  };
+  assert.deepEqual(rowsOf({ ...truth, score: shownMin }, truth, { ...truth, isIgnored: true }), [['nose', 1, 1]]);
+  assert.deepEqual(rowsOf({ ...truth, score: 1, label: 1 }, truth), [['nose', 1, 0]]);
+  assert.deepEqual(rowsOf({ ...truth, score: 1 }, truth, { ...truth, label: 1 }), [['nose', 2, 0.5]]);
+});
+
+test('a vote is worth the less the further it is from the guess, by a quarter of the size of its object', () => {
+  const [grid, size] = [
+    { width: 10, height: 5 },
+    { width: 20, height: 15 },
+  ];
+  const seen = { outputs: 10, grid, scale, skeleton, size, placement: { ...size, map: unmovedPlaces } };
+  const poseWith = (score: number) => {
+    const outputs = new Float32Array(50 * 10).fill(-30);
+    outputs.set(
+      [outputOfScore(0.9), ...outputsOfDistances(1.5, 0.5, 7.5, 3.5), 0, 0, outputOfScore(score), 0, 0],
+      12 * 10,
+    );
+    outputs.set([outputOfScore(0.9), 0, 0], 24 * 10 + 7);
+    const { points = [], area = 0 } = foundPoints(outputs, seen, 0.5)[0]?.pose ?? {};
+    return [...points.flat(), area];
+  };
+  // The object has 9 x 4 places. A vote two across and one down is worth 0.9 · exp(-5 / (2 · 1.5²)) = 0.296.
+  assertNear(poseWith(0.29), [9, 7.5, 0.9, 18 * 12]);
+  assertNear(poseWith(0.3), [5, 4.5, 0.3, 18 * 12]);
+});
+
+test('a guess counts by the size of its object, wherever that lies', () => {
+  // Four places tell of an object of two by two, and a guess is in units of four places.
+  const weights = targetsAt(guessWeight, withNose([12, 6, 1], { edges: [8, 4, 24, 12] }));
+  assertNear(weights, [...[0, 0, 0, 0], ...[0, 0.5, 0.5, 0], ...[0, 0.5, 0.5, 0]]);
+});
+
+test('places learn the way to a point up to one and a half places away', () => {
+  const weights = targetsAt(wayWeight, withNose([9.6, 6, 1]));
+  assertNear(
+    weights.map((weight) => 7 * weight),
+    [...[1, 1, 0, 0], ...[1, 1, 1, 0], ...[1, 1, 0, 0]],
+  );
+});
+
+test('an object without labelled points is ignored once, and a crowd again and again', () => {
+  const objects = [withNose([1, 1, 1]), withNose([0, 0, 0]), withNose([1, 1, 1], { isIgnored: true })];
+  assert.deepEqual(objects.map(bySimilarity(skeleton).truthOf), [
+    { isIgnored: false, isSingle: true },
+    { isIgnored: true, isSingle: true },
+    { isIgnored: true, isSingle: false },
+  ]);
+});

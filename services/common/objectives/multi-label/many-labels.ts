@@ -1,0 +1,42 @@
+// Multi-label classification: a sample has any number of labels, or none. The network tells of each by itself whether
+// it applies, and a threshold for each decides from which probability on that counts.
+
+import { type ClassLoss, classLosses, logitsOfClasses, lossesOfClasses } from '../classification/losses.ts';
+import type { Tags } from '../label.ts';
+import type { Objective } from '../objective.ts';
+import { tagAnswers } from './answers.ts';
+import { tagCounting, tagMetrics, tagProblem } from './evaluation.ts';
+import { tagDetails } from './test-details.ts';
+import { chosenThresholds } from './thresholds.ts';
+
+export const manyLabels: Objective<Tags> = {
+  labels: 'tags',
+  losses: { binaryCrossEntropy: classLosses.binaryCrossEntropy },
+  metrics: {
+    averagePrecision: {
+      title: 'average precision',
+      about: 'mean over the labels',
+      better: 'more',
+      shown: 'percent',
+    },
+    microF1: { title: 'micro-F1', about: 'of all labels together', better: 'more', shown: 'number' },
+    macroF1: { title: 'macro-F1', about: 'mean over the classes', better: 'more', shown: 'number' },
+  },
+  output: ({ names }) => [{ kind: 'dense', units: names.length, activation: 'sigmoid', useBias: true }],
+  learning: {
+    ending: () => 'sigmoid',
+    addTarget(row, { tags }, { share }) {
+      for (const tag of tags) row[tag] = (row[tag] as number) + share;
+    },
+    losses: (ops, batch, loss) => lossesOfClasses(ops, batch, loss as ClassLoss),
+    logitsOf: logitsOfClasses,
+  },
+  evaluation: {
+    counting: tagCounting,
+    problem: tagProblem,
+    thresholds: chosenThresholds,
+    metrics: tagMetrics,
+    details: tagDetails,
+  },
+  answers: tagAnswers,
+};

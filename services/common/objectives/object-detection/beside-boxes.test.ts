@@ -1,0 +1,157 @@
+// A network that answers exactly what its targets say has to tell the labelled points and outlines, in a picture that
+// was squashed into its row.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runsIn } from '../../data/coco-runs.ts';
+import { type Outline, outlineOfCounts, outlineWithin, pixelsOf } from '../../data/outline.ts';
+import { movedBoxes } from '../../modalities/moved-labels.ts';
+import { unmovedPlaces } from '../../modalities/placement.ts';
+import { cellNumbers } from '../instance-segmentation/cells.ts';
+import { objectMask } from '../instance-segmentation/object-mask.ts';
+import { byPixels, outlines } from '../instance-segmentation/outlines.ts';
+import { pointNumbers } from '../keypoints/point-places.ts';
+import { points } from '../keypoints/points.ts';
+import type { Boxes, LabelledBox } from '../label.ts';
+import { type Objective, type Seen, unscaled } from '../objective.ts';
+import type { More } from './beside-boxes.ts';
+import { judgedObjects } from './beside-boxes.ts';
+import { scoreShift, usualDistance } from './places.ts';
+
+const grid = { width: 12, height: 8 };
+const places = grid.width * grid.height;
+const size = { width: 384, height: 128 };
+const placement = { width: 192, height: 128, map: { ...unmovedPlaces, xx: 0.5 } };
+const names = ['cat', 'dog'];
+const skeleton = { names: ['nose', 'tail'], mirrored: [0, 1], sigmas: [0.05, 0.05], links: [] };
+
+function targetOf({ learning }: Objective<Boxes>, more: More, boxes: readonly LabelledBox[]) {
+  const network = { outputs: names.length + 4 + more.outputs, grid, skeleton, scale: unscaled };
+  const row = new Float32Array(learning.targetSize?.(network as never) ?? 0);
+  learning.addTarget?.(row, movedBoxes(boxes, placement), network as never);
+  const ofPlace = (place: number): [own: number[], rest: number[]] => [
+    [...row.subarray(8 * place, 8 * place + 8)],
+    [...row.subarray(8 * places + place * more.targets).subarray(0, more.targets)],
+  ];
+  return { network, parts: Array.from({ length: places }, (_, place) => ofPlace(place)) };
+}
+
+const logit = (is: number): number => scoreShift + 20 * (is - 0.5);
+const logs = (distances: readonly number[]): number[] => distances.map((one) => Math.log(one / usualDistance));
+const inGroups = (numbers: readonly number[], length: number): number[][] =>
+  Array.from({ length: numbers.length / length }, (_, i) => numbers.slice(i * length, (i + 1) * length));
+
+interface Told {
+  readonly class: string;
+  readonly box: readonly [number];
+  readonly points: readonly object[];
+  readonly area: number;
+  readonly segmentation: { readonly size: readonly number[]; readonly counts: string };
+}
+
+/** What is told by a network that has learned the labels by heart. `answerOf`: its outputs for the other targets. */
+function told(
+  objective: Objective<Boxes>,
+  more: More,
+  boxes: readonly LabelledBox[],
+  answerOf: (rest: number[]) => number[],
+) {
+  const { network, parts } = targetOf(objective, more, boxes);
+  const outputs = Float32Array.from(
+    parts.flatMap(([own, rest]) => [...own.slice(0, 2).map(logit), ...logs(own.slice(2, 6)), ...answerOf(rest)]),
+  );
+  const seen = { ...network, size, placement } as Seen;
+  const { objects } = objective.answers.answer('a', outputs, names, seen).fields as { objects: Told[] };
+  return { objects: objects.toSorted((a, b) => a.box[0] - b.box[0]), found: objective.answers.found?.(outputs, seen) };
+}
+
+const posed = (left: number, nose: readonly [number, number, number]): LabelledBox => ({
+  label: 1,
+  isIgnored: false,
+  edges: [left, 10, left + 150, 120],
+  pose: { area: 9000, points: [nose, [left + 141, 113, nose[2]]] },
+});
+
+test('each object gets its own points, though its guesses are off and a neighbour has the same kinds', () => {
+  const boxes = [posed(20, [31, 17.5, 1]), posed(140, [150, 25, 1])];
+  const { objects } = told(points, pointNumbers(skeleton), boxes, (rest) =>
+    inGroups(rest, 8).flatMap(([x = 0, y = 0, , isNear = 0, , wayX = 0, wayY = 0]) => [
+      x + 0.2,
+      y - 0.1,
+      logit(isNear),
+      wayX,
+      wayY,
+    ]),
+  );
+  assert.deepEqual(
+    objects.map((one) => [one.class, ...one.points.map(Object.values)]),
+    [
+      ['dog', ['nose', 31, 17.5, 1], ['tail', 161, 113, 1]],
+      ['dog', ['nose', 150, 25, 1], ['tail', 281, 113, 1]],
+    ],
+  );
+});
+
+test('a point for which no place votes stays where it was guessed, with a score of 0', () => {
+  const { objects } = told(points, pointNumbers(skeleton), [posed(20, [31, 17.5, 1])], (rest) =>
+    inGroups(rest, 8).flatMap(([x = 0, y = 0]) => [x, y, logit(0), 0, 0]),
+  );
+  assert.deepEqual(objects[0]?.points[0], { name: 'nose', x: 31, y: 17.5, score: 0 });
+});
+
+test('nothing is learned within an object without labelled points', () => {
+  const { parts } = targetOf(points, pointNumbers(skeleton), [posed(20, [0, 0, 0])]);
+  const [inside, ofPoints] = parts[4 * grid.width + 2] ?? [];
+  const [outside, ofOthers] = parts[4 * grid.width + 9] ?? [];
+  assert.deepEqual([inside?.[7], ofPoints?.[4]], [0, 0]);
+  assert.deepEqual([outside?.[7], ofOthers?.[4]], [1, 0.5]);
+});
+
+function ellipse(label: number, edges: LabelledBox['edges'], behind?: LabelledBox): LabelledBox {
+  const [left, top, right, bottom] = edges;
+  const [across, down] = [(right - left) / 2, (bottom - top) / 2];
+  const covers = (x: number, y: number): boolean =>
+    Math.hypot((x + 0.5 - left - across) / across, (y + 0.5 - top - down) / down) < 1 &&
+    x < (behind?.edges[0] ?? right);
+  return { label, isIgnored: false, edges, outline: outlineWithin(edges, size.height, covers) };
+}
+
+test('objects that touch get their own pixels, as run lengths and in one mask', () => {
+  const front = { label: 1, isIgnored: false, edges: [160, 8, 300, 120] } as const;
+  const block = { ...front, outline: outlineWithin(front.edges, size.height, () => true) };
+  const boxes = [ellipse(0, [20, 12, 200, 110], block), block];
+  const { objects, found } = told(outlines, cellNumbers, boxes, (rest) =>
+    inGroups(rest, 7).flatMap(([share = 0, , ...distances]) => [8 * (share - 0.5), ...logs(distances.slice(0, 4))]),
+  );
+  assert.deepEqual(
+    objects.map((one) => one.class),
+    ['cat', 'dog'],
+  );
+  for (const [i, { segmentation, area }] of objects.entries()) {
+    const outline: Outline = outlineOfCounts(runsIn(segmentation.counts), size.height);
+    const overlap = byPixels.overlapOf({ ...front, outline }, boxes[i] as LabelledBox);
+    assert.ok(overlap > 0.95, `object ${i}: overlap ${overlap}`);
+    assert.deepEqual([segmentation.size, area], [[size.height, size.width], pixelsOf(outline)]);
+  }
+  const { classes } = objectMask(found as Boxes);
+  assert.deepEqual([5, 100, 250].map((x) => classes[60 * size.width + x]).sort(), [0, 1, 2]);
+});
+
+test('the cells of a crowd count for nothing', () => {
+  const { parts } = targetOf(outlines, cellNumbers, [{ ...ellipse(0, [20, 12, 200, 110]), isIgnored: true }]);
+  const weightsAt = (place: number) => new Set(inGroups(parts[place]?.[1] ?? [], 7).map(([, counts]) => counts));
+  assert.deepEqual(weightsAt(4 * grid.width + 3), new Set([0]));
+  assert.deepEqual(weightsAt(4 * grid.width + 10), new Set([Math.fround(1 / (16 * places))]));
+});
+
+test('objects are judged class by class, up to the last one that was found or labelled', () => {
+  const at = (label: number, isIgnored = false): LabelledBox => ({ label, isIgnored, edges: [0, 0, 1, 1] });
+  const measure = { foundMax: 9, truthOf: ({ isIgnored }: LabelledBox) => ({ isIgnored }), overlapOf: () => 0.5 };
+  const found = [{ ...at(3), score: 0.9 }, { ...at(0), score: 0.8 }]; // biome-ignore format: a table
+  assert.deepEqual(judgedObjects(found, [at(0), at(1), at(1), at(1, true)], measure), [
+    { found: [{ score: 0.8, right: 1, ignored: 0 }], objects: 1 },
+    { found: [], objects: 2 },
+    { found: [], objects: 0 },
+    { found: [{ score: 0.9, right: 0, ignored: 0 }], objects: 0 },
+  ]);
+});

@@ -1,0 +1,193 @@
+// Answers of networks that find boxes, moments, points and outlines, with figures that were worked out by hand.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { outlineWithin } from '../../data/outline.ts';
+import { unmovedPlaces } from '../../modalities/placement.ts';
+import { assertNear } from '../../testing/assert-near.ts';
+import { moments } from '../action-detection/moments.ts';
+import { outlines } from '../instance-segmentation/outlines.ts';
+import { regionsAbout } from '../kept-regions.ts';
+import { points } from '../keypoints/points.ts';
+import type { Boxes, LabelledBox } from '../label.ts';
+import { unscaled as scale } from '../objective.ts';
+import { evaluated } from '../testing/evaluated.ts';
+import { outputOfScore, outputsOfDistances } from '../testing/place-outputs.ts';
+import { boxes } from './boxes.ts';
+
+const ownPlace = outputsOfDistances(0.5, 0.5, 0.5, 0.5);
+
+function shownOf({ sums }: ReturnType<typeof evaluated>): readonly LabelledBox[] {
+  const shown = regionsAbout(sums.kept.mistakes?.samples[0]?.about ?? {});
+  return shown?.kind === 'boxes' ? shown.boxes : [];
+}
+
+/** A picture of two rows of four places, with two cats, a dog and a crowd of dogs that each fill one. */
+function pets(isTest = true) {
+  const at = (place: number, label: number, isIgnored = false): LabelledBox => {
+    const [left, top] = [20 * (place % 4), 10 * Math.floor(place / 4)];
+    return { label, isIgnored, edges: [left, top, left + 20, top + 10] };
+  };
+  const label: Boxes = { kind: 'boxes', width: 80, height: 20, boxes: [at(0, 0), at(2, 0), at(5, 1), at(7, 1, true)] };
+  const cats = [0.85, 0.75, 0.65, 0, 0, 0, 0, 0];
+  const dogs = [0, 0, 0, 0, 0, 0.25, 0, 0.95];
+  const outputs = cats.flatMap((cat, place) => [outputOfScore(cat), outputOfScore(dogs[place] as number), ...ownPlace]);
+  const empty = { label: { ...label, boxes: [] }, outputs: Array<number>(48).fill(-30), loss: 1 };
+  const network = { outputs: 6, grid: { height: 2, width: 4 }, scale, isTest };
+  return evaluated(boxes, network, [empty, { label, outputs, loss: 2 }]);
+}
+
+test('average precision is the mean over 101 recalls, and a box in a crowd is neither right nor wrong', () => {
+  const { metrics, problem, details } = pets();
+  // A wrong cat comes between the two right ones.
+  const ofCats = (51 + (50 * 2) / 3) / 101;
+  assertNear([metrics.map, metrics.map50, metrics.loss, metrics.count], [(ofCats + 1) / 2, (ofCats + 1) / 2, 1.5, 2]);
+  assert.equal(problem, null);
+  assert.deepEqual(details(['cat', 'dog']).tables?.[0]?.rows, [
+    ['cat', 2, 0.835, 0.835, 0.667, 1],
+    ['dog', 1, 1, 1, '–', 0],
+  ]);
+});
+
+test('the report tells precision and recall for each lowest score', () => {
+  const { rows = [] } = pets().details(['cat', 'dog']).tables?.[1] ?? {};
+  assert.deepEqual(
+    [1, 2, 6, 7, 8].map((row) => rows[row]),
+    [
+      ['from 0.2', 0.75, 1],
+      ['from 0.3', 0.667, 0.667],
+      ['from 0.7', 0.5, 0.333],
+      ['from 0.8', 1, 0.333],
+      ['from 0.9', '–', 0],
+    ],
+  );
+});
+
+test('a test picture with mistakes is kept with the boxes that people are shown, the surest first', () => {
+  const found = pets();
+  assert.deepEqual(found.details(['cat', 'dog']).worstMistakes, [
+    { id: 'b', prediction: '2 objects missed, or found where there is none' },
+  ]);
+  assertNear(
+    shownOf(found).flatMap(({ label, edges }) => [label, ...edges]),
+    [...[1, 60, 10, 80, 20], ...[0, 0, 0, 20, 10], ...[0, 20, 0, 40, 10], ...[0, 40, 0, 60, 10]],
+  );
+  assert.deepEqual(pets(false).sums.kept, {});
+  assert.ok(shownOf(found).every(({ isIgnored }) => !isIgnored));
+});
+
+test('a moment counts at the overlaps 0.3, 0.4 … 0.7 that it reaches, and is a mistake below one half', () => {
+  // The fourth place of eight tells of the seconds from 20 to 60.
+  const outputs = [0, 0, 0, 0.9, 0, 0, 0, 0].flatMap((score) => [
+    outputOfScore(score),
+    ...outputsOfDistances(1.5, 2.5),
+  ]);
+  for (const [overlap, momentMap, map50, mistakes] of [
+    [0.275, 0, 0, 1],
+    [0.475, 0.4, 0, 1],
+    [0.525, 0.6, 1, 0],
+    [0.725, 1, 1, 0],
+  ] as const) {
+    const action = { label: 0, isIgnored: false, edges: [20, 0, 20 + 40 * overlap, 1] } as const;
+    const label: Boxes = { kind: 'boxes', width: 80, height: 1, boxes: [action] };
+    const network = { outputs: 3, grid: { height: 1, width: 8 }, scale };
+    const { metrics, details } = evaluated(moments, network, [{ label, outputs }]);
+    assertNear(
+      [metrics.momentMap, metrics.map50, details(['run']).worstMistakes?.length],
+      [momentMap, map50, mistakes],
+    );
+  }
+});
+
+/** A picture of 64 x 16 that was squashed into a row of two places. */
+const twoPlaces = { grid: { height: 1, width: 2 }, scale };
+function squashed(...truths: LabelledBox[]): Boxes {
+  const row = { width: 32, height: 16 };
+  const placement = { ...row, map: { ...unmovedPlaces, xx: 0.5 } };
+  return { kind: 'boxes', ...row, boxes: [], original: { width: 64, height: 16, placement, boxes: truths } };
+}
+
+const names = ['nose', 'tail', 'ear'];
+const skeleton = { names, mirrored: [0, 1, 2], sigmas: [0.01, 0.05, 0.01], links: [] };
+const posed = (left: number, sureness = 1): LabelledBox => ({
+  ...{ label: 0, isIgnored: false, edges: [left, 0, left + 32, 16] },
+  pose: { area: 200, points: [[left + 16, 8, sureness], [left + 18, 8, sureness], [0, 0, 0]] }, // biome-ignore format: a table
+});
+
+/** Each place guesses all points of its object at its own middle. */
+function judgedPoints(scores: readonly number[], ...truths: LabelledBox[]) {
+  const outputs = scores.flatMap((score) => [
+    outputOfScore(score),
+    ...ownPlace,
+    ...names.flatMap(() => [0, 0, -30, 0, 0]),
+  ]);
+  return evaluated(points, { ...twoPlaces, outputs: 20, skeleton }, [{ label: squashed(...truths), outputs }]);
+}
+
+test("points are judged by COCO's similarity, in the pixels of the picture itself", () => {
+  // The tail is two pixels off: exp(-2² / (2 · 200 · 0.1²)) = 0.368. With the nose that is 0.684, four of ten levels.
+  const { metrics, details } = judgedPoints([0.8, 0], posed(0));
+  assertNear([metrics.keypointMap50, metrics.keypointMap], [1, 0.4]);
+  assert.deepEqual(details(['cat']).tables?.at(-1)?.rows, [
+    ['nose', 1, 1],
+    ['tail', 1, 0.368],
+    ['ear', 0, '–'],
+  ]);
+});
+
+test('a point is as near as in the shown object that fits best, and far where none is shown', () => {
+  const noseOf = (...scores: number[]) => judgedPoints(scores, posed(0)).details(['cat']).tables?.at(-1)?.rows[0];
+  assert.deepEqual(noseOf(0.5, 0.9), ['nose', 1, 1]);
+  assert.deepEqual(noseOf(0.3, 0), ['nose', 1, 0]);
+});
+
+test('finding an object without labelled points is no mistake, finding one that is not there is', () => {
+  assertNear([judgedPoints([0.5, 0.9], posed(0), posed(32, 0)).metrics.keypointMap50], [1]);
+  assertNear([judgedPoints([0.5, 0.9], posed(0)).metrics.keypointMap50], [0.5]);
+  const shown = shownOf(judgedPoints([0.3, 0.9], posed(0)));
+  assertNear(
+    shown.flatMap(({ edges }) => edges),
+    [16, 0, 32, 16],
+  );
+});
+
+test('outlines are judged by the pixels that they share', () => {
+  // All cells of the first place lie in an object that fills it.
+  const cells = (inside: number): number[] =>
+    Array.from({ length: 16 }, (_, cell) => {
+      const [x, y] = [((cell % 4) + 0.5) / 4, (Math.floor(cell / 4) + 0.5) / 4];
+      return [inside, ...outputsOfDistances(x, y, 1 - x, 1 - y)];
+    }).flat();
+  const outputs = [outputOfScore(0.9), ...ownPlace, ...cells(8), outputOfScore(0), ...ownPlace, ...cells(-8)];
+  const edges = [0, 0, 32, 16] as const;
+  const truth = { label: 0, isIgnored: false, edges, outline: outlineWithin(edges, 16, (_x, y) => y < 10) };
+  const { metrics, problem } = evaluated(outlines, { ...twoPlaces, outputs: 85 }, [
+    { label: squashed(truth), outputs },
+  ]);
+  // Ten rows of sixteen are enough at 0.5, 0.55 and 0.6.
+  assertNear([metrics.maskMap50, metrics.maskMap], [1, 0.3]);
+  assert.equal(problem, null);
+});
+
+test('a class without objects is no part of the mean, and a box just above the shown score is no mistake', () => {
+  const label: Boxes = {
+    kind: 'boxes',
+    width: 20,
+    height: 10,
+    boxes: [{ label: 1, isIgnored: false, edges: [0, 0, 20, 10] }],
+  };
+  const network = { outputs: 6, grid: { height: 1, width: 1 }, scale };
+  const { metrics, details } = evaluated(boxes, network, [
+    { label, outputs: [outputOfScore(0), outputOfScore(0.401), ...ownPlace] },
+  ]);
+  const { worstMistakes, tables: [table] = [] } = details(['cat', 'dog']);
+  assertNear([metrics.map, metrics.map50, worstMistakes?.length], [1, 1, 0]);
+  assert.deepEqual(table, {
+    title: 'How well objects are found; precision and recall from a score of 0.4',
+    columns: ['class', 'objects', 'AP50', 'AP', 'precision', 'recall'],
+    rows: [
+      ['cat', 0, '–', '–', '–', '–'],
+      ['dog', 1, 1, 1, 1, 1],
+    ],
+  });
+});

@@ -1,0 +1,85 @@
+// Question answering: the answer to a question about a text is a piece of the text. The network says of each token how
+// likely it begins the answer, and how likely it ends it (Devlin et al., 2018).
+
+import type * as tf from '@tensorflow/tfjs-core';
+import { ThawError } from '../../errors/thaw-error.ts';
+import type { Loss } from '../../job/resolved-job.ts';
+import type { Ops } from '../../layers/layer-kind.ts';
+import { charactersIn } from '../../text/characters.ts';
+import { shareText } from '../../text/number-text.ts';
+import { type Quote, quoteAround } from '../../text/quote-around.ts';
+import { type ClassLoss, classLosses, lossesOfClasses } from '../classification/losses.ts';
+import { gridOf } from '../grid-of.ts';
+import type { RightAnswer } from '../label.ts';
+import type { Answer, Batch, Objective } from '../objective.ts';
+import { answerCounting, answerDetails, answerMetrics, answerProblem } from './answer-figures.ts';
+import { type FoundAnswer, joinWindows, readWindow, textOf } from './read-windows.ts';
+
+export const oneAnswer: Objective<RightAnswer> = {
+  labels: 'answers',
+  losses: { crossEntropy: classLosses.crossEntropy },
+  metrics: {
+    exactMatch: { title: 'exact match', better: 'more', shown: 'percent' },
+    answerF1: { title: 'answer F1', better: 'more', shown: 'percent' },
+  },
+  output: () => [{ kind: 'dense', units: 2, activation: 'linear', useBias: true }],
+  grid: { stride: 1, microBatch: 4, layers: ['dense', 'dropout', 'activation'], head: () => [] },
+  learning: {
+    ending: () => 'linear',
+    targetSize: ({ grid }) => 2 * gridOf(grid).width,
+    addTarget(row, { first, last }, { share }) {
+      const places = row.length / 2;
+      row[first] = (row[first] as number) + share;
+      row[places + last] = (row[places + last] as number) + share;
+    },
+    losses: lossesOfAnswers,
+  },
+  evaluation: { counting: answerCounting, problem: answerProblem, metrics: answerMetrics, details: answerDetails },
+  answers: {
+    output: 'two logits for each token, [tokens, 2]: that the answer begins there, and that it ends there',
+    headings: [['answer', 'prob.']],
+    answer(sample, outputs, _names, seen) {
+      if (!outputs.every(Number.isFinite)) throw new ThawError('NonFinite', `${sample}: the answer is no number`);
+      const windows = seen?.windows ?? [];
+      const size = outputs.length / windows.length;
+      const read = windows.map((window, i) => readWindow(outputs.subarray(i * size, (i + 1) * size), window));
+      return answerOf(joinWindows(read), windows[0]?.question ?? '');
+    },
+  },
+};
+
+const quotedAround = 60;
+
+/** An answer for people and programs. Places are characters as Python counts them. */
+function answerOf({ read, probability }: FoundAnswer, question: string): Answer {
+  const figure = shareText(probability);
+  if (!read)
+    return {
+      fields: { question, answer: '', probability },
+      shown: [['(the text does not say)', figure]],
+      quote: { question, ...nothing },
+    };
+  const { window, start, end } = read;
+  const answer = textOf(read);
+  const first = window.start + charactersIn(window.text.slice(0, start));
+  return {
+    fields: { question, answer, start: first, end: first + charactersIn(answer), probability },
+    shown: [[answer, figure]],
+    quote: { question, ...quoteAround(window.text, start, end, quotedAround) },
+  };
+}
+
+const nothing: Quote = { before: '', found: '', after: '' };
+
+/**
+ * The loss of each answer: the mean of two losses, for the first token and the last one, each over all tokens of the
+ * row.
+ */
+function lossesOfAnswers(ops: Ops, { outputs, targets }: Batch, loss: Loss): tf.Tensor {
+  const [samples = 0, places = 0] = outputs.shape;
+  const flat = {
+    outputs: ops.reshape(ops.transpose(outputs, [0, 2, 1]), [2 * samples, places]),
+    targets: ops.reshape(targets, [2 * samples, places]),
+  };
+  return ops.mul(ops.sum(ops.reshape(lossesOfClasses(ops, flat, loss as ClassLoss), [samples, 2]), 1), 1 / 2);
+}

@@ -1,0 +1,111 @@
+// Reads time lines of Label Studio, exported as JSON or JSON-MIN: `TimelineLabels` of a video, which count frames, and
+// `Labels` of its sound, which count seconds.
+
+import path from 'node:path';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { plural } from '@thaw/common/text/number-text.ts';
+import { isFileOf } from '../listed-place.ts';
+import { objectLists, objectsOf } from '../tables/json-objects.ts';
+import { textOf } from '../texts/text-lists.ts';
+import type { ListedMoment, ListedVideo, MomentSource } from './listed-video.ts';
+import { momentFormat } from './moment-format.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Frames a second that Label Studio takes for any video, where its tag <Video> has no `frameRate`. */
+const usualFrames = 24;
+/** Names that the frame rate may have among the data of a task, from where `frameRate="$fps"` takes it. */
+const rateNames = ['fps', 'frameRate', 'framerate', 'frame_rate'];
+
+export const labelStudio = momentFormat(
+  'an export of Label Studio with a time line',
+  async (source) => {
+    const { file, of } = source;
+    if (!objectLists.test(file)) return null;
+    const text = await textOf(file, source);
+    if (!/"(annotations|timelinelabels|labels)"/.test(text)) return null;
+    const videos: ListedVideo[] = [];
+    let [unlabelled, areTasks, areLabels, areCounted] = [0, false, false, false];
+    for (const { object, line, place } of objectsOf(text, file)) {
+      areTasks ||= Array.isArray(object.annotations) && isFields(object.data);
+      const values = valuesIn(object);
+      if (values === null) {
+        unlabelled += 1;
+        continue;
+      }
+      const data = isFields(object.data) ? object.data : object;
+      const name = videoIn(data, of);
+      if (name === null) return null;
+      const rate = rateNames.map((one) => Number(data[one])).find((one) => one > 0);
+      const timeline = { rate: rate ?? usualFrames, place: `${path.basename(file)}:${place ?? line}` };
+      const moments = values.flatMap((value) => momentsIn(value, timeline));
+      areLabels ||= moments.length > 0;
+      areCounted ||= rate === undefined && values.some(({ ranges }) => Array.isArray(ranges));
+      videos.push({ name, line, moments });
+    }
+    if (areTasks && !areLabels) {
+      const found = `${plural(videos.length + unlabelled, 'task')} of Label Studio without a moment`;
+      const expected = 'expected regions of TimelineLabels on a video, or of Labels on its sound';
+      throw new ThawError('DataInvalid', `${file}: found ${found}; ${expected}`);
+    }
+    if (!areLabels) return null;
+    return { videos, misplaced: [], warnings: [...ofUnlabelled(unlabelled), ...(areCounted ? [ofFrames] : [])] };
+  },
+  begins,
+);
+
+const ofFrames =
+  `frames of Label Studio are taken for ${usualFrames} a second, as it counts them by itself; where its tag <Video> has ` +
+  'another frameRate, each task needs that as "fps" among its data';
+
+function ofUnlabelled(tasks: number): string[] {
+  return tasks === 0 ? [] : [`${plural(tasks, 'task')} without an annotation yet, left out`];
+}
+
+/** Whether the first task of an export has a time line. */
+function begins(task: Fields): boolean {
+  return (valuesIn(task) ?? []).some((value) => Array.isArray(value.ranges) && Array.isArray(value.timelinelabels));
+}
+
+/** What people have marked in a task; null where nobody has worked on it. JSON-MIN has it beside the data. */
+function valuesIn(task: Fields): Fields[] | null {
+  const { annotations } = task;
+  if (!Array.isArray(annotations)) return Object.values(task).filter(Array.isArray).flat().filter(isFields);
+  const done: unknown = annotations.find((one) => isFields(one) && one.was_cancelled !== true);
+  if (!isFields(done)) return null;
+  const results: unknown[] = Array.isArray(done.result) ? done.result : [];
+  return results.flatMap((result) => (isFields(result) && isFields(result.value) ? [result.value] : []));
+}
+
+interface Timeline {
+  readonly rate: number;
+  readonly place: string;
+}
+
+function momentsIn(value: Fields, { rate, place }: Timeline): ListedMoment[] {
+  const { ranges, timelinelabels, labels = timelinelabels, start, end } = value;
+  const names = (Array.isArray(labels) ? labels : []).filter((one) => typeof one === 'string');
+  const isTime = typeof start === 'number' && typeof end === 'number';
+  // The first frame has the number 1, and the last one belongs to the range.
+  const spans = Array.isArray(ranges)
+    ? ranges.filter(isFields).map((one) => [(Number(one.start) - 1) / rate, Number(one.end) / rate] as const)
+    : isTime
+      ? [[start, end] as const]
+      : [];
+  const where = Array.isArray(ranges) ? `${place} (${rate} frames a second)` : place;
+  return names.flatMap((name) => spans.map(([start, end]) => ({ name, start, end, place: where })));
+}
+
+/** The name of the task's video, without what an address has around it; null where there is none. */
+function videoIn(data: Fields, of: MomentSource['of']): string | null {
+  for (const value of Object.values(data)) {
+    if (typeof value !== 'string') continue;
+    const name = value.replace(/^.*\?d=/, '').replace(/[?#].*$/, '');
+    if (isFileOf(of, name)) return name;
+  }
+  return null;
+}
+
+function isFields(value: unknown): value is Fields {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}

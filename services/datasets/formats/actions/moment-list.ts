@@ -1,0 +1,130 @@
+// Reads lists in columns with a moment of a video in each row: its file, start, end and class. A row with nothing but a
+// file says that nothing happens there.
+
+import path from 'node:path';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { setNamed } from '../folders/set-words.ts';
+import { columnKey, type ListColumns, otherTimes, type StretchColumns, timeKey } from '../tables/column-names.ts';
+import { readRows } from '../tables/csv-rows.ts';
+import { whyNoValue } from '../tables/gap-words.ts';
+import { structureText } from '../tables/json-rows.ts';
+import { findColumns } from '../tables/list-columns.ts';
+import type { CsvRows, Row } from '../tables/list-rows.ts';
+import { wholeRows } from '../tables/missing.ts';
+import { withSources } from '../tables/source-columns.ts';
+import type { ListedVideo, ListedVideos, MomentSource } from './listed-video.ts';
+import { momentFormat } from './moment-format.ts';
+import { secondsIn } from './moment-times.ts';
+
+/** Names of columns that say how long the whole video is. */
+const lengthNames = new Set(['videoduration', 'videolength', 'mediaduration', 'medialength', 'fileduration']);
+
+export const momentList = momentFormat('a list with the columns path, start, end and label', async (source) =>
+  momentsOf(await readRows({ ...source, encoding: source.encoding }), source),
+);
+
+/** The videos of a list in columns. Throws DataInvalid. */
+export function momentsOf(list: CsvRows, source: MomentSource): ListedVideos {
+  const { file, field } = source;
+  const columns = columnsOf(list, source);
+  const { header, rows, separator, warnings = [] } = list;
+  const seconds = header.findIndex((name) => lengthNames.has(timeKey(name)));
+  const reading = { columns, seconds, header, file };
+  const misplaced: ListedVideos['misplaced'][number][] = [];
+  const videos: ListedVideo[] = [];
+  for (const row of rows) {
+    const read = videoOf(row, reading);
+    if (read === null) continue;
+    if (typeof read.reason === 'string') misplaced.push({ id: placeOf(row, file), reason: read.reason });
+    if (read.video) videos.push(read.video);
+  }
+  if (videos.length === 0) throw new ThawError('DataInvalid', `${field}: ${file} holds no row with a video`);
+  return {
+    ...{ videos, misplaced, separator },
+    warnings: [...warnings, ...columns.warnings],
+    groupColumn: header[columns.likelyGroup ?? -1],
+  };
+}
+
+type MomentColumns = ListColumns & { readonly label: number; readonly stretch: StretchColumns };
+
+/** Throws DataInvalid where a column is missing. */
+function columnsOf(list: CsvRows, source: MomentSource): MomentColumns {
+  const { file, field, of, group, columns: named, mayLackNamed, dataRules } = source;
+  const ofVideos = { ...of, hasStretches: true, standsInLists: false };
+  const found = findColumns(list, { file, field, of: ofVideos, group, named, mayLackNamed, dataRules });
+  const { label, stretch } = found;
+  if (label === undefined || !stretch) throw new ThawError('DataInvalid', `${file}: ${withoutTimes(list)}`);
+  const mayGroup = field === 'spec.data.source' && group === undefined && found.likelyGroup === undefined;
+  const whole = { ...list, rows: wholeRows(list.rows, found) };
+  return { ...(mayGroup ? withSources(found, whole, { of, hasClasses: false }) : found), label, stretch };
+}
+
+function withoutTimes({ header }: CsvRows): string {
+  const other = header.filter((name) => otherTimes.test(columnKey(name)));
+  const remedy =
+    'expected "start" and "end" in seconds, or data.columns with their names here: {start: NAME, end: NAME}';
+  if (other.length === 0) return `found the columns ${header.join(', ')}; ${remedy}`;
+  const found = `found times in "${other.join('" and "')}"`;
+  return `${found}; ${remedy}. Frames are divided by the frames per second, and milliseconds by 1000`;
+}
+
+interface Reading {
+  readonly columns: MomentColumns;
+  /** Column of the video's length; -1 where there is none. */
+  readonly seconds: number;
+  readonly header: readonly string[];
+  readonly file: string;
+}
+
+interface ReadRow {
+  readonly video?: ListedVideo;
+  /** Why the row has no moment, as the end of a sentence; absent where all is right. */
+  readonly reason?: string;
+}
+
+/** Null for a row that holds nothing. Throws DataInvalid where a row cannot be understood. */
+function videoOf(row: Row, { columns, seconds: ofVideo, header, file }: Reading): ReadRow | null {
+  const { values, line } = row;
+  const value = (place: number | undefined): string => {
+    const structure = row.structures?.get(place ?? -1);
+    if (!structure) return (values[place ?? -1] ?? '').trim();
+    const found = `column "${header[place as number]}" holds ${structureText(structure)}`;
+    throw new ThawError(
+      'DataInvalid',
+      `${file}:${line}: found that ${found}; expected one value, and a row for each moment`,
+    );
+  };
+  const { path: ofPath, label, stretch, split, group, likelyGroup } = columns;
+  const places = [label, stretch.start, stretch.end];
+  const [name = '', first = '', last = ''] = places.map(value);
+  const isEmpty = name === '' && first === '' && last === '';
+  if (value(ofPath) === '') return isEmpty ? null : { reason: `has no "${header[ofPath]}"` };
+  const set = setNamed(value(split));
+  if (split !== undefined && !set)
+    throw new ThawError(
+      'DataInvalid',
+      `${file}:${line}: found the set "${value(split)}"; expected train, validation or test`,
+    );
+  const seconds = secondsIn(value(ofVideo));
+  const video = {
+    ...{ name: value(ofPath), line, moments: [] },
+    ...(set && { set }),
+    ...(group !== undefined && { group: value(group) }),
+    ...(value(likelyGroup) !== '' && { likelyGroup: value(likelyGroup) }),
+    ...(seconds > 0 && { seconds }),
+  };
+  if (isEmpty) return { video };
+  const lacking = places.find((place) => value(place) === '');
+  if (lacking !== undefined) return { video, reason: `has no "${header[lacking]}"` };
+  const gap = whyNoValue(name);
+  if (gap !== null) return { video, reason: `has the label "${name}", ${gap}` };
+  const [start, end] = [secondsIn(first), secondsIn(last)];
+  const wrong = Number.isNaN(start) ? first : Number.isNaN(end) ? last : null;
+  if (wrong !== null) return { video, reason: `has the time "${wrong}", which is neither 62.5 nor 0:01:02.5` };
+  return { video: { ...video, moments: [{ name, start, end, place: placeOf(row, file) }] } };
+}
+
+function placeOf({ place, line }: Row, file: string): string {
+  return `${path.basename(file)}:${place ?? line}`;
+}

@@ -1,0 +1,59 @@
+// Finds the files of a folder that are lists of COCO, and the folders in which their pictures may lie.
+
+import path from 'node:path';
+import { boxTasks } from '../../label-studio/write-tasks.ts';
+import type { RegionSource } from '../listed-picture.ts';
+import { pairFiles, setOfPath } from '../pair-files.ts';
+import { regionFormat } from '../region-format.ts';
+import { haveSets, setWarnings } from '../splits/own-sets.ts';
+import { type CocoList, readCoco } from './coco.ts';
+import { openJson } from './json-pieces.ts';
+import { cocoWriter } from './write-coco.ts';
+
+/** Usual names of lists with objects. COCO also has lists of captions, and of points. */
+const knownName = /(^|\/)(instances_[^/]*|_annotations\.coco|result)\.json$/;
+const nameWithPoints = /(^|\/)person_keypoints_[^/]*\.json$/;
+const openedMax = 16;
+
+export const coco = regionFormat('COCO', [cocoWriter, boxTasks], async (source) => {
+  if (source.only?.endsWith('.xml')) return null;
+  const names = source.only === undefined ? listsIn(source) : [source.only];
+  const lists: CocoList[] = [];
+  for (const name of names) {
+    const file = path.join(source.root, name);
+    const json = await openJson(file);
+    const isCoco = json.fields().has('images') && json.fields().has('annotations');
+    if (isCoco || source.only !== undefined)
+      lists.push({
+        ...{ file, json, isAsBefore: source.isAsBefore, wantsPoints: source.wanted === 'points' },
+        set: setOfPath(`${name.replace(/\.json$/, '')}/-`),
+        ...pictureFolders(name, source),
+      });
+  }
+  if (lists.length === 0) return null;
+  const listed = readCoco(haveSets(lists) ? lists : lists.map((list) => ({ ...list, set: undefined })), source.root);
+  return { ...listed, warnings: [...listed.warnings, ...setWarnings(lists)] };
+});
+
+/** Files that may be lists of COCO. A JSON beside each picture is LabelMe's. */
+function listsIn({ files, pictures, wanted }: RegionSource): readonly string[] {
+  const all = files.filter((file) => file.endsWith('.json'));
+  const withPoints = wanted === 'points' ? all.filter((file) => nameWithPoints.test(file)) : [];
+  const known = withPoints.length > 0 ? withPoints : all.filter((file) => knownName.test(file));
+  return known.length > 0 ? known : pairFiles(pictures, all).lost.slice(0, openedMax);
+}
+
+/** Folders for a list's pictures: that of the list, `images`, or one with the name of the list. */
+function pictureFolders(name: string, { root, pictures }: RegionSource): Pick<CocoList, 'folders' | 'others'> {
+  const folder = path.dirname(path.join(root, name));
+  const above = /^(annotations|labels)$/i.test(path.basename(folder)) ? path.dirname(folder) : folder;
+  const subset = path.basename(name, '.json').replace(/^(instances|person_keypoints)_/, '');
+  const folders = [
+    folder,
+    path.join(above, 'images', subset),
+    path.join(above, subset),
+    path.join(above, 'images'),
+    above,
+  ];
+  return { folders, others: pictures.map((picture) => path.join(root, picture)) };
+}

@@ -1,0 +1,27 @@
+// Writes boxes as COCO's JSON, with the place that CVAT, FiftyOne and others expect it at. A score stands where COCO's
+// own results have it.
+
+import { hundredths } from '@thaw/common/objectives/object-detection/found-boxes.ts';
+import { type LabelWriter, labelOf } from '../../label-writer.ts';
+
+export const cocoWriter: LabelWriter = {
+  name: 'coco',
+  of: 'boxes',
+  copyTo: ({ name }) => `images/${name}`,
+  write(samples, { classes }) {
+    const images = samples.map(({ name, size }, i) => ({ id: i + 1, file_name: name, ...size }));
+    const annotations = samples.flatMap((sample, i) =>
+      labelOf(sample, 'boxes').boxes.map(({ name, score, edges: [left, top, right, bottom] }) => {
+        const [width, height] = [right - left, bottom - top];
+        return {
+          ...{ image_id: i + 1, category_id: classes.indexOf(name) + 1, score },
+          ...{ bbox: [left, top, width, height].map(hundredths), area: hundredths(width * height), iscrowd: 0 },
+        };
+      }),
+    );
+    const categories = classes.map((name, i) => ({ id: i + 1, name, supercategory: '' }));
+    const numbered = annotations.map((one, i) => ({ id: i + 1, ...one, segmentation: [] }));
+    const content = `${JSON.stringify({ images, categories, annotations: numbered })}\n`;
+    return [{ path: 'annotations/instances_default.json', content }];
+  },
+};

@@ -1,0 +1,100 @@
+// Labels that the last release took for others. A run that it began keeps what it had.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { temporaryFolder, writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { indexDataSet } from '../../index-data-set.ts';
+import { boxLines, photograph, takePictures } from './testing/take-pictures.ts';
+
+const size = { width: 10, height: 8 };
+const picture = await photograph(size);
+const images = [{ id: 1, file_name: 'a.jpg', ...size }];
+const categories = [{ id: 1, name: 'cat' }];
+const annotation = { image_id: 1, category_id: 1, bbox: [2, 3, 6, 2] };
+const coco = (one: object): string => JSON.stringify({ images, categories, annotations: [{ ...annotation, ...one }] });
+const voc = (rotation: string): string =>
+  `<annotation><object><name>cat</name><bndbox><xmin>2</xmin><ymin>3</ymin><xmax>8</xmax><ymax>5</ymax></bndbox>
+  <attributes><attribute><name>rotation</name><value>${rotation}</value></attribute></attributes></object></annotation>`;
+const corners = [
+  [4, 1],
+  [6, 1],
+  [6, 7],
+  [4, 7],
+];
+const rectangle = { label: 'dog', shape_type: 'rectangle', points: [corners[0], corners[2]] };
+const shapes = [rectangle, { label: 'cat', shape_type: 'rotation', points: corners }];
+/** Two ids that are one number in JavaScript. */
+const longIds = coco({ image_id: '#9' })
+  .replace('"id":1,"file_name"', '"id":1234567890123456789,"file_name"')
+  .replace('"#9"', '1234567890123456789');
+
+const cases: readonly (readonly [what: string, file: string, text: string, now: string[], before?: string[]])[] = [
+  [
+    'a box that was turned in CVAT, in its COCO',
+    'result.json',
+    coco({ segmentation: [], attributes: { occluded: false, rotation: 90 } }),
+    ['cat 4 1 6 7'],
+    ['cat 2 3 8 5'],
+  ],
+  [
+    'an outline beside an angle',
+    'result.json',
+    coco({ segmentation: [[2, 3, 8, 3, 8, 5]], attributes: { rotation: 90 } }),
+    ['cat 2 3 8 5'],
+    ['cat 2 3 8 5'],
+  ],
+  ['a box that was turned in CVAT, in its Pascal VOC', 'a.xml', voc('270.0'), ['cat 4 1 6 7'], ['cat 2 3 8 5']],
+  ['a box that was not turned', 'a.xml', voc('0.0'), ['cat 2 3 8 5'], ['cat 2 3 8 5']],
+  [
+    'a box that was turned in X-AnyLabeling',
+    'a.json',
+    JSON.stringify({ imagePath: 'a.jpg', shapes }),
+    ['dog 4 1 6 7', 'cat 4 1 6 7'],
+    ['dog 4 1 6 7'],
+  ],
+  ['an id of 64 bits', 'result.json', longIds, ['cat 2 3 8 5']],
+];
+
+for (const [what, file, text, now, before] of cases) {
+  test(`${what} is read as it is meant`, async (context) => {
+    const root = await temporaryFolder(context);
+    await writeFiles(root, { [file]: text, 'a.jpg': picture });
+    const named = (lines: string[]): string[] => lines.map((line) => `a.jpg ${line}`);
+    assert.deepEqual(boxLines(await takePictures(root)), named(now));
+    if (before) assert.deepEqual(boxLines(await takePictures(root, 'boxes', 3)), named(before));
+    else await assert.rejects(takePictures(root, 'boxes', 3));
+  });
+}
+
+test('ids that differ in their last digits are of two pictures', async (context) => {
+  const root = await temporaryFolder(context);
+  const text = JSON.stringify({
+    images: ['b', 'a'].map((name, i) => ({ id: `#${i}`, file_name: `${name}.jpg`, ...size })),
+    categories: [
+      { id: '#0', name: 'cat' },
+      { id: '#1', name: 'dog' },
+    ],
+    annotations: [{ image_id: '#1', category_id: '#1', bbox: [2, 3, 6, 2] }],
+  }).replace(/"#(\d)"/g, '123456789012345678$1');
+  await writeFiles(root, { 'result.json': text, 'a.jpg': picture, 'b.jpg': picture });
+  assert.deepEqual(boxLines(await takePictures(root)), ['a.jpg dog 2 3 8 5']);
+});
+
+test('the digest of the data tells by which rules a run was begun', async (context) => {
+  const root = await temporaryFolder(context);
+  const names = Array.from({ length: 12 }, (_, i) => `${i}`);
+  const files = names.flatMap((name) => [
+    [`${name}.jpg`, picture],
+    [`${name}.xml`, voc('90.0')],
+  ]);
+  await writeFiles(root, Object.fromEntries(files));
+  const split = { kind: 'hash', train: 0.5, validation: 0.25, test: 0.25 } as const;
+  const digestBy = async (dataRules?: EarlierRules): Promise<string> => {
+    const places = { baseDirectory: root, cacheDirectory: `${root}/.cache`, dataRules };
+    const found = await indexDataSet({ source: 'file:.', split, of: pictures, labels: 'boxes' }, places);
+    return found.manifest.digest;
+  };
+  assert.notEqual(await digestBy(), await digestBy(3));
+});

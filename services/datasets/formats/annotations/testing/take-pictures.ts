@@ -1,0 +1,55 @@
+// Reads all labelled pictures of a place, for tests.
+
+import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
+import { type Regions, unpackRegions } from '@thaw/common/data/regions.ts';
+import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import type { SampleSize } from '@thaw/common/modalities/placement.ts';
+import sharp from 'sharp';
+import { listPlace } from '../../../list-samples.ts';
+import type { ListedSample } from '../../../sample-list.ts';
+import type { Wanted } from '../listed-picture.ts';
+
+interface Taken {
+  readonly taken: readonly (Pick<ListedSample, 'id' | 'set' | 'group'> & { readonly regions: Regions })[];
+  /** Classes by number. */
+  readonly names: readonly string[];
+  readonly warnings: readonly string[];
+  readonly missing: readonly string[];
+}
+
+export async function takePictures(
+  location: string,
+  labels: Wanted = 'boxes',
+  dataRules?: EarlierRules,
+): Promise<Taken> {
+  const wishes = { of: pictures, labels, dataRules };
+  const { samples, column, warnings } = await listPlace(location, 'spec.data.source', wishes);
+  const taken = samples.map((sample) => ({ ...sample, regions: unpackRegions(sample.regions as Uint8Array) }));
+  return { taken, names: column.regionNames, warnings, missing: column.missing };
+}
+
+/** A line for each object, such as `a.jpg cat 1 2 30 40`, with a `~` for one that is ignored. */
+export function boxLines({ taken, names }: Taken): string[] {
+  return taken.flatMap(({ id, regions }) => {
+    if (regions.kind !== 'boxes') throw new Error('expected boxes');
+    return regions.boxes.map(({ label, edges, isIgnored }) => {
+      const places = edges.map((edge) => Math.round(edge * 100) / 100);
+      return `${id} ${isIgnored ? '~' : ''}${names[label]} ${places.join(' ')}`;
+    });
+  });
+}
+
+/** A line for each row of a picture's mask, with the first letter of each class, and a `?` for unlabelled places. */
+export function maskLines({ taken, names }: Taken, place = 0): string[] {
+  const regions = taken[place]?.regions;
+  if (regions?.kind !== 'mask') throw new Error('expected a mask');
+  const { width, height, classes } = regions.mask;
+  const letters = Array.from(classes, (label) => names[label]?.[0] ?? '?');
+  return Array.from({ length: height }, (_, y) => letters.slice(y * width, (y + 1) * width).join(''));
+}
+
+/** A grey picture of this size. */
+export async function photograph({ width, height }: SampleSize, orientation = 1): Promise<Buffer> {
+  const grey = { create: { width, height, channels: 3, background: '#808080' } } as const;
+  return sharp(grey).withMetadata({ orientation }).jpeg().toBuffer();
+}

@@ -1,0 +1,124 @@
+// Reads Pascal VOC's XML: a file for each picture, with a box for each object, and tags in any order. Two formats of
+// LabelMe and that of Roboflow have polygons as well.
+
+import path from 'node:path';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { SampleSize } from '@thaw/common/modalities/placement.ts';
+import type { ListedObject, ListedObjects, RegionSource } from './listed-picture.ts';
+import { pairFiles } from './pair-files.ts';
+import { pictureList } from './picture-list.ts';
+import { turnedBox } from './place-objects.ts';
+import { readXml, unescaped } from './read-xml.ts';
+import { regionFormat } from './region-format.ts';
+import { readImageSets } from './splits/image-sets.ts';
+import { vocWriter } from './write-voc.ts';
+
+/** Folders with masks, and with labels drawn for people to look at: their pictures are called like the photographs. */
+const drawnFolder = /(^|\/)(Segmentation(Class|Object)\w*|\w+Visualization)\//i;
+
+export const voc = regionFormat('Pascal VOC', [vocWriter], async (source) => {
+  const { root, files } = source;
+  const pictures = source.pictures.filter((file) => !drawnFolder.test(file));
+  const pairs = pairFiles(
+    pictures,
+    files.filter((file) => /\.xml$/i.test(file)),
+  );
+  const first = pairs.labelled[0]?.labels ?? pairs.lost[0];
+  if (first === undefined) return null;
+  const text = await readXml(path.join(root, first));
+  if (!/<annotation[\s>]/.test(text)) return null;
+  return pictureList(source, {
+    pairs,
+    read: async (file) => picturesObjects(await readXml(file), file, source),
+    ...(await readImageSets(source, { pictures })),
+    whyEmpty: 'expected objects with boxes: Label Studio leaves out polygons here, and COCO has them',
+  });
+});
+
+function picturesObjects(text: string, file: string, { isAsBefore }: RegionSource): ListedObjects {
+  const size = sizeIn(contentOf(text, 'size') ?? contentOf(text, 'imagesize') ?? '');
+  const first = firstPixel(text);
+  const objects = [...text.matchAll(/<object>([\s\S]*?)<\/object>/g)].flatMap(([, object = ''], i) => {
+    // Parts, such as a person's head, have names and boxes of their own.
+    const own = object.replace(/<part>[\s\S]*?<\/part>/g, '');
+    return contentOf(own, 'deleted') === '1'
+      ? []
+      : [objectIn(own, { first, place: `${file}: object ${i + 1}`, isAsBefore })];
+  });
+  return { kind: 'objects', objects, ...(size && { size }) };
+}
+
+/**
+ * Number of the first pixel. VOC itself and Roboflow count pixels from 1, and include a box's last one; other tools
+ * write places from 0.
+ */
+function firstPixel(text: string): 0 | 1 {
+  return /^(The VOC\d+ Database|roboflow\.)/i.test(contentOf(text, 'database') ?? '') ? 1 : 0;
+}
+
+/** Size of the picture; undefined where the fields are missing or 0. */
+function sizeIn(text: string): SampleSize | undefined {
+  const [width, height] = [
+    Number(contentOf(text, 'width') ?? contentOf(text, 'ncols')),
+    Number(contentOf(text, 'height') ?? contentOf(text, 'nrows')),
+  ];
+  return width > 0 && height > 0 ? { width, height } : undefined;
+}
+
+interface Around {
+  readonly first: 0 | 1;
+  readonly place: string;
+  readonly isAsBefore: boolean;
+}
+
+function objectIn(text: string, { first, place, isAsBefore }: Around): ListedObject {
+  const name = contentOf(text, 'name') ?? '';
+  const polygons = polygonsIn(text).map((points) => points.map((value) => value - first));
+  const written = contentOf(text, 'bndbox') ?? '';
+  const edges = ['xmin', 'ymin', 'xmax', 'ymax'].map((edge) => Number.parseFloat(contentOf(written, edge) ?? ''));
+  const hasBox = !edges.some(Number.isNaN);
+  if (name === '' || (!hasBox && polygons.length === 0)) {
+    const found = name === '' ? 'found no name' : `found "${name}" without the four numbers of a bndbox`;
+    const expected = text.includes('<mask>')
+      ? 'expected the export "Segmentation mask" of CVAT, because this one has a file for each mask'
+      : 'expected both, as Pascal VOC has them';
+    throw new ThawError('DataInvalid', `${place}: ${found}; ${expected}`);
+  }
+  const [x0, y0, x1, y1] = edges as [number, number, number, number];
+  const box = [Math.min(x0, x1) - first, Math.min(y0, y1) - first, Math.max(x0, x1), Math.max(y0, y1)] as const;
+  return {
+    name,
+    isIgnored: contentOf(text, 'difficult') === '1',
+    ...(hasBox && { edges: isAsBefore ? box : turnedBox(box, rotationIn(text)) }),
+    ...(polygons.length > 0 && { polygons }),
+  };
+}
+
+/** Degrees by which CVAT says that a box was turned; the box is written as it was before. */
+function rotationIn(text: string): number {
+  const [, degrees] = /<name>rotation<\/name>\s*<value>([-+.\de]+)<\/value>/.exec(text) ?? [];
+  return Number(degrees ?? 0);
+}
+
+/** Outlines of an object, which has several where something hides a part of it. */
+function polygonsIn(text: string): number[][] {
+  const outlines = ['polygon', 'segm'].map((tag) =>
+    [...text.matchAll(new RegExp(`<${tag}>([\\s\\S]*?)</${tag}>`, 'g'))]
+      .map(([, points = '']) => pointsIn(points))
+      .filter((points) => points.length >= 6),
+  );
+  return outlines.find((found) => found.length > 0) ?? [];
+}
+
+/** Points written as `<pt><x>1</x><y>2</y></pt>` or as `<x1>1</x1><y1>2</y1>`. */
+function pointsIn(text: string): number[] {
+  const [xs, ys] = ['x', 'y'].map((axis) =>
+    [...text.matchAll(new RegExp(`<${axis}\\d*>\\s*([-+.\\de]+)\\s*</`, 'g'))].map(([, value]) => Number(value)),
+  ) as [number[], number[]];
+  return xs.length === ys.length ? xs.flatMap((x, i) => [x, ys[i] as number]) : [];
+}
+
+function contentOf(text: string, tag: string): string | undefined {
+  const found = new RegExp(`<${tag}>([\\s\\S]*?)</${tag}>`).exec(text)?.[1]?.trim();
+  return found === undefined ? undefined : unescaped(found);
+}

@@ -1,0 +1,136 @@
+// Reads YOLO's texts, which have a line for each object with the number of its class and a box or a polygon in shares
+// of the picture's sides; points follow a box. A picture without a text, or with an empty one, is background.
+
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { SampleSize } from '@thaw/common/modalities/placement.ts';
+import type { Point } from '@thaw/common/objectives/label.ts';
+import { eachAhead } from '../../each-ahead.ts';
+import { type ClassList, findClassList, isClassList } from './classes/class-list.ts';
+import type { ListedObject, RegionSource } from './listed-picture.ts';
+import { pairFiles } from './pair-files.ts';
+import { pictureList } from './picture-list.ts';
+import { regionFormat } from './region-format.ts';
+import { type SetPlace, setPlacesIn } from './splits/data-yaml.ts';
+import { readImageSets } from './splits/image-sets.ts';
+import { yoloWriter } from './write-yolo.ts';
+
+export const yolo = regionFormat('YOLO', [yoloWriter], async (source) => {
+  const { root, files, pictures, field, wanted } = source;
+  const pairs = pairFiles(
+    pictures,
+    files.filter((file) => file.endsWith('.txt') && !isClassList(file)),
+  );
+  const lost = await objectTexts(root, pairs.lost);
+  const [first = lost[0]] = pairs.labelled.map(({ labels }) => labels);
+  const classes = first === undefined ? null : await findClassList(source);
+  const texts = pairs.labelled.slice(0, openedMax).map(({ labels }) => labels);
+  const hasObjects = lost.length > 0 || (await objectTexts(root, texts)).length > 0;
+  if (first === undefined || (!hasObjects && !(classes && (await areEmpty(root, texts))))) return null;
+  if (!classes) {
+    const found = `found texts of YOLO, such as ${first}, and no names for the numbers of their classes`;
+    throw new ThawError(
+      'DataInvalid',
+      `${field}: ${root}: ${found}; expected a data.yaml with names, or a classes.txt`,
+    );
+  }
+  const sets = await readImageSets(source, { pictures, places: await placesOf(classes, source) });
+  const folders = new Set(pairs.labelled.map(({ picture }) => path.posix.dirname(picture)));
+  return pictureList(source, {
+    pairs: { ...pairs, lost },
+    read: async (file, size) => ({
+      kind: 'objects',
+      objects: objectsIn(await textOf(file), { file, classes, size, wanted }),
+    }),
+    setOf: sets.setOf,
+    isInNone: sets.isInNone,
+    isBackground: (picture) => folders.has(path.posix.dirname(picture)),
+    names: classes.names.filter((name) => name !== undefined),
+    skeletons: classes.points ? [classes.points] : [],
+    whyEmpty: 'expected texts with objects: CVAT leaves out polygons and masks in "YOLO 1.1", and COCO has them',
+  });
+});
+
+/** The places of the sets that the data.yaml with the classes names; one above the folder tells of others too. */
+async function placesOf({ file }: ClassList, { root, named }: RegionSource): Promise<SetPlace[]> {
+  const isOwn = file === named || file.startsWith(root + path.sep);
+  return isOwn && /\.ya?ml$/.test(file) ? setPlacesIn(file, root) : [];
+}
+
+const openedMax = 16;
+
+/** The texts that have objects. Other texts, written for people, may lie among the labels. */
+async function objectTexts(root: string, files: readonly string[]): Promise<string[]> {
+  const found: string[] = [];
+  const read = eachAhead(files, async (file) => ({ file, text: await textOf(path.join(root, file)) }));
+  for await (const { file, text } of read) if (/^\s*\d+(\.0+)?([ \t]+[-+.\de]+){4,}\s*$/im.test(text)) found.push(file);
+  return found;
+}
+
+async function areEmpty(root: string, files: readonly string[]): Promise<boolean> {
+  const texts = await Promise.all(files.map((file) => textOf(path.join(root, file))));
+  return texts.every((text) => text.trim() === '');
+}
+
+/** The content of a text of labels, which has only numbers, so that any encoding will do. */
+async function textOf(file: string): Promise<string> {
+  return (await readFile(file)).toString('latin1');
+}
+
+interface OfPicture {
+  readonly file: string;
+  readonly classes: ClassList;
+  readonly size: SampleSize;
+  readonly wanted: RegionSource['wanted'];
+}
+
+function objectsIn(text: string, picture: OfPicture): ListedObject[] {
+  return text.split('\n').flatMap((line, i) => (line.trim() === '' ? [] : [objectIn(line.trim(), i + 1, picture)]));
+}
+
+/** Largest value that counts as a share of a side; larger ones are pixels. */
+const shareMax = 2;
+
+function objectIn(line: string, number: number, { file, classes, size, wanted }: OfPicture): ListedObject {
+  const refuse = (expected: string): never => {
+    const shown = line.length > 60 ? `${line.slice(0, 60)}…` : line;
+    throw new ThawError('DataInvalid', `${file}:${number}: found "${shown}"; expected ${expected}`);
+  };
+  const [label = -1, ...all] = line.split(/\s+/).map(Number);
+  const shares = classes.points ? all.slice(0, 4) : all;
+  const name = classes.names[label];
+  if (shares.length === 5) refuse('a class and four numbers: the fifth seems to be the score of a prediction');
+  if (shares.length < 4 || shares.length % 2 === 1)
+    refuse('a class with a box of four numbers, or with a polygon of six or more');
+  if (shares.some((share) => !(Math.abs(share) <= shareMax)))
+    refuse("places as shares of the picture's sides, from 0 to 1");
+  if (name === undefined) return refuse(`a class below ${classes.names.length}, as ${classes.file} has them`);
+  const points = shares.map((share, i) => share * (i % 2 === 0 ? size.width : size.height));
+  if (points.length > 4) return { name, polygons: [points] };
+  const [x, y, width, height] = points as [number, number, number, number];
+  const edges = [x - width / 2, y - height / 2, x + width / 2, y + height / 2] as const;
+  if (wanted !== 'points' || !classes.points) return { name, edges };
+  const own = pointsIn(all.slice(4), classes.points, size);
+  return typeof own === 'string' ? refuse(own) : { name, edges, points: own };
+}
+
+/** The points after a box, or what was expected in their place. Without a visibility, one at 0 or below is unlabelled. */
+function pointsIn(
+  all: readonly number[],
+  { count, numbers, place }: NonNullable<ClassList['points']>,
+  size: SampleSize,
+): Point[] | string {
+  if ((numbers !== 2 && numbers !== 3) || all.length !== count * numbers)
+    return `a class, a box and ${count} points of 2 or 3 numbers each, as kpt_shape in ${place} says`;
+  const points = Array.from({ length: count }, (_, point): Point => {
+    const [x = 0, y = 0, visibility = Number(x >= 0 && y >= 0 && x + y > 0)] = all.slice(
+      point * numbers,
+      (point + 1) * numbers,
+    );
+    return visibility > 0 ? [x, y, 1] : [0, 0, 0];
+  });
+  if (all.some(Number.isNaN) || points.flat().some((share) => Math.abs(share) > shareMax))
+    return "points as shares of the picture's sides, from 0 to 1";
+  return points.map(([x, y, sureness]) => [x * size.width, y * size.height, sureness]);
+}

@@ -1,0 +1,63 @@
+// Lists questions with their texts as samples. Each sample is a question with its text, and its answers are boxes of
+// one line over the characters, as names in texts are. Questions about the same text form a group, so that no text is
+// in two sets.
+
+import { digestOf } from '@thaw/common/data/digest.ts';
+import { packRegions } from '@thaw/common/data/regions.ts';
+import { answer, noAnswer } from '@thaw/common/modalities/texts/question-text.ts';
+import type { LabelledBox } from '@thaw/common/objectives/label.ts';
+import { nameKey } from '@thaw/common/text/same-name.ts';
+import { SampleList } from '../../sample-list.ts';
+import type { SampleFormat, SampleWishes } from '../sample-format.ts';
+import { readRows } from '../tables/csv-rows.ts';
+import type { CsvRows } from '../tables/list-rows.ts';
+import { type TextList, textListFormat } from '../texts/text-lists.ts';
+import { type ListedQuestion, questionOf, type Reading, readQuestions } from './read-answers.ts';
+
+export const answers: SampleFormat = textListFormat({
+  title: 'a list of questions: a JSON of SQuAD, or JSON lines with question, context and answers',
+  names: /\.(jsonl?|ndjson|csv|tsv)$/i,
+  begins: ({ question, data }) => typeof question === 'string' || Array.isArray(data),
+  async read(lists, { location, field }, { encoding, of, written, dataRules, isAsked = false }) {
+    const reading = { needsAnswers: !isAsked, dataRules };
+    const samples = new SampleList(location);
+    for await (const list of lists) {
+      const questions = /\.[ct]sv$/i.test(list.name)
+        ? questionRows(await readRows({ file: list.file, field, encoding, of, dataRules }), list.file, reading)
+        : readQuestions(list.text, list.file, reading);
+      for (const one of questions) add(samples, one, { list, written });
+    }
+    samples.regionNames = [answer, noAnswer];
+    return { samples, warnings: [] };
+  },
+});
+
+/** Questions of a spreadsheet that has columns for them. */
+function* questionRows({ header, rows }: CsvRows, file: string, reading: Reading): Generator<ListedQuestion> {
+  const names = header.map((name) => nameKey(name).toLowerCase());
+  for (const { values, line } of rows) {
+    const fields = Object.fromEntries(names.map((name, i) => [name, values[i]]));
+    yield questionOf(fields, { file, place: String(line) }, reading);
+  }
+}
+
+interface From {
+  readonly list: TextList;
+  readonly written: SampleWishes['written'];
+}
+
+function add(samples: SampleList, { place, text, context, answers, misplaced }: ListedQuestion, from: From): void {
+  const { file, name, set } = from.list;
+  const id = `${name}:${place}`;
+  const [reason] = misplaced;
+  if (reason !== undefined) samples.misplaced.push({ id, reason });
+  // A misplaced answer is a mistake in the list, not a question without an answer.
+  if (reason !== undefined && answers.length === 0) return;
+  const boxes = answers.map(
+    ({ start, end }): LabelledBox => ({ label: 0, edges: [start, 0, end, 1], isIgnored: false }),
+  );
+  const none: LabelledBox = { label: 1, edges: [0, 0, 0, 1], isIgnored: false };
+  const regions = packRegions({ kind: 'boxes', width: 1, height: 1, boxes: boxes.length > 0 ? boxes : [none] });
+  const group = digestOf(context).slice(-16);
+  samples.push({ id, label: '', group, regions, file, ...from.written?.add(text), ...(set && { set }) });
+}

@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { pictures } from '@thaw/common/modalities/images/pictures.ts';
+import { readRows } from './csv-rows.ts';
+
+/** The header, then each row behind its line. A slash stands between values. */
+async function read(text: string | Buffer, more: Partial<Parameters<typeof readRows>[0]> = {}): Promise<string[]> {
+  const source = { file: 'a.csv', field: 'spec.data.source', encoding: undefined, of: pictures };
+  const { header, rows } = await readRows({ ...source, bytes: Buffer.from(text), ...more });
+  return [header.join('/'), ...Array.from(rows, ({ line, values }) => `${line}: ${values.join('/')}`)];
+}
+
+for (const [what, text, ...expected] of [
+  ['a separator that it names', 'sep=:\nfile:kind\na,b:c', 'file/kind', '3: a,b/c'],
+  ['the most frequent separator, below an empty line', '\na;b;c,d\n1;2;3', 'a/b/c,d', '3: 1/2/3'],
+  ['commas where others are as frequent', 'a,b;c\n1,2', 'a/b;c', '2: 1/2'],
+  ['the separator that gives it paths and labels', '"Path";"Label";a,b,c,d\n1;2;3', 'Path/Label/a,b,c,d', '2: 1/2/3'],
+  ['a title among empty cells', 'Pets,,\n\npath,label,age\na,b,c', 'path/label/age', '4: a/b/c'],
+  ['a note that is called as a column', 'Pets\ntext,what it says\ntext,label\na,b', 'text/label', '4: a/b'],
+  ['a header of its own above the usual one', ' \na,b\npath,label', 'a/b', '3: path/label'],
+  ['one column, whose texts look like headers', 'text\n"text,label"\ntext', 'text', '2: text,label', '3: text'],
+  ['empty cells behind a row', 'a,b\n1,2,,', 'a/b', '2: 1/2'],
+  ['no header, an empty line and capitals', '\nA.PNG cat', 'path/label', '2: A.PNG/cat'],
+] as const) {
+  test(`a list is read with ${what}`, async () => assert.deepEqual(await read(text), expected));
+}
+
+test('earlier rules keep an apostrophe before a formula and a repeated header, and know no title', async () => {
+  const text = "text,label\n'=1,a\ntext,label";
+  assert.deepEqual(await read(text), ['text/label', '2: =1/a']);
+  assert.deepEqual(await read(text, { dataRules: 3 }), ['text/label', "2: '=1/a", '3: text/label']);
+  await assert.rejects(read(`Pets\n${text}`, { dataRules: 3 }), /a\.csv:2: found 2 values; expected 1/);
+});
+
+test('a list that cannot be read is refused with what would be right for it', async () => {
+  for (const [text, encoding, message] of [
+    [
+      Buffer.from('text\né', 'latin1'),
+      undefined,
+      /^a\.csv:2: found letters .*, or its code page as spec\.data\.encoding/,
+    ],
+    ['text\né', 'cp1252', /^a\.csv: found UTF-8, .*, or another spec\.data\.encoding than cp1252$/],
+    ['A.PNG 1 3', undefined, /^a\.csv:1: found "A\.PNG 1 3", a path with 2 labels; .* such as a\.png run$/],
+  ] as const)
+    await assert.rejects(read(text, { encoding }), { code: 'DataInvalid', message });
+});

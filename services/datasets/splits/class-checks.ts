@@ -1,0 +1,105 @@
+// Checks what a data set needs before training: two classes, samples in every set, and every class in training.
+
+import path from 'node:path';
+import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { ResolvedSplit } from '@thaw/common/job/resolved-job.ts';
+import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
+import { whyNoValue } from '../formats/tables/gap-words.ts';
+import type { SampleList } from '../sample-list.ts';
+
+const classesListedMax = 5;
+
+/** Requires at least two classes. `place`: the folder or the list. Throws DataInvalid. */
+export function requireClasses(classes: readonly string[], samples: SampleList, place: string): void {
+  if (classes.length >= 2) return;
+  const [only = ''] = classes;
+  const inner = new Set<string | undefined>();
+  let areDeep = true;
+  for (const id of samples.ids) {
+    const parts = id.split('/');
+    areDeep &&= parts.length > 2;
+    if (id.startsWith(`${only}/`)) inner.add(parts[1]);
+  }
+  const hint = inner.size > 1 && areDeep ? `, as in "file:${path.join(place, only)}"` : '';
+  const found = `${place} has one class only ("${only}")`;
+  throw new ThawError('DataInvalid', `spec.data.source: ${found}; expected two or more${hint}`);
+}
+
+/** Refuses errors of spreadsheets as classes in lists; names of folders are taken as they are. Throws DataInvalid. */
+export function requireNoErrors(samples: SampleList): void {
+  if (samples.lists.length === 0) return;
+  const wrong = samples.labels.find((label) => whyNoValue(label) !== null);
+  if (wrong === undefined) return;
+  const found = `found the label "${wrong}", ${whyNoValue(wrong)}`;
+  const expected = 'expected a class in every row: mend the cell, or delete the row';
+  throw new ThawError('DataInvalid', `spec.data.source: ${samples.placeOf(wrong)}: ${found}; ${expected}`);
+}
+
+export interface Division {
+  /** The set of each sample. */
+  readonly sets: readonly SplitName[];
+  readonly split: ResolvedSplit;
+  readonly dividedBy: 'fractions' | 'column' | 'folders';
+}
+
+export function emptySet(sets: readonly SplitName[]): SplitName | undefined {
+  return splitNames.find((set) => !sets.includes(set));
+}
+
+/** Requires samples in every set. Throws DataInvalid. */
+export function requireSamples(samples: SampleList, { sets, split, dividedBy }: Division): void {
+  const empty = emptySet(sets);
+  if (empty === undefined) return;
+  if (dividedBy === 'column') {
+    const found = `the column "split" names no ${empty} sample`;
+    const expected = `expected some of each, or the column by another name, and ${samples.length} samples divided by their hash`;
+    throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${expected}`);
+  }
+  const wanted = split.kind === 'hash' ? `${split[empty]} of ${amount(samples)}` : split[empty];
+  const found = `the ${empty} set is empty (${wanted})`;
+  const isStable = split.kind === 'hash' && split.isStable;
+  const remedy = isStable
+    ? ': in a job that repeats their hashes decide, so give it more, or name the sets in a list'
+    : '';
+  throw new ThawError('DataInvalid', `spec.data.split.${empty}: ${found}; every set needs samples${remedy}`);
+}
+
+/** The number of samples, with that of their groups, which counts because groups are never divided. */
+function amount(samples: SampleList): string {
+  const groups = new Set(Array.from(samples, ({ group }) => group));
+  return groups.has(undefined) ? `${samples.length} samples` : `${samples.length} samples in ${groups.size} groups`;
+}
+
+/** Classes that each set lacks. */
+export function lackedClasses(samples: SampleList, sets: readonly SplitName[]): Record<SplitName, string[]> {
+  const found = { train: new Set<string>(), validation: new Set<string>(), test: new Set<string>() };
+  let place = 0;
+  for (const { label } of samples) {
+    found[sets[place] as SplitName].add(label);
+    place += 1;
+  }
+  const lackedBy = (set: SplitName): string[] =>
+    samples.labels.filter((name) => !found[set].has(name)).sort(compareNames);
+  return { train: lackedBy('train'), validation: lackedBy('validation'), test: lackedBy('test') };
+}
+
+/**
+ * Requires training samples of every class, because a model could only guess the others. Returns warnings about classes
+ * that another set lacks. Throws DataInvalid.
+ */
+export function requireTrainSamples(samples: SampleList, sets: readonly SplitName[]): string[] {
+  const { train, validation, test } = lackedClasses(samples, sets);
+  if (train.length > 0) {
+    const expected = 'expected every class in the training set';
+    throw new ThawError('DataInvalid', `spec.data.split: found no training sample of ${firstOf(train)}; ${expected}`);
+  }
+  const ofValidation = `no validation sample shows ${firstOf(validation)}: the best epoch is chosen without looking at that`;
+  const ofTest = `no test sample shows ${firstOf(test)}: the test says nothing about that`;
+  return [...(validation.length > 0 ? [ofValidation] : []), ...(test.length > 0 ? [ofTest] : [])];
+}
+
+function firstOf(classes: readonly string[]): string {
+  const more = classes.length > classesListedMax ? ` and ${classes.length - classesListedMax} more` : '';
+  return `${classes.slice(0, classesListedMax).join(', ')}${more}`;
+}

@@ -1,0 +1,61 @@
+// The networks that `builtin:NAME` names, with what their users have to know: how they want their pixels, and for which
+// size of picture their published weights were made.
+
+import type { BuiltinName } from '@thaw/common/job/builtin-networks.ts';
+import { type PixelValues, pixelPresets } from '@thaw/common/modalities/images/settings.ts';
+import type { Graph, Weights } from '@thaw/common/model/graph.ts';
+import { resnet50 as torchResnet50 } from '../torch/families/resnet.ts';
+import type { TorchNetwork } from '../torch/torch-network.ts';
+import { arePublished, efficientnetB0 } from './efficientnet-b0.ts';
+import { inceptionV3 } from './inception-v3.ts';
+import { mobilenetV2 } from './mobilenet-v2.ts';
+import type { BuildOptions } from './network.ts';
+import { resnet50 } from './resnet50.ts';
+import { vgg16, vgg19 } from './vgg.ts';
+
+export interface Architecture {
+  /** Builds the graph for pictures of that size: padding depends on whether a length is odd. Throws ModelInvalid. */
+  readonly build: (options: BuildOptions & { readonly published?: boolean }) => Graph;
+  readonly preprocessing: PixelValues;
+  /** Height and width of the pictures that the published weights were made for. */
+  readonly size: number;
+  /** Whether weights need the graph that `published` builds. */
+  readonly arePublished?: (weights: Weights) => boolean;
+  /** The same network as torchvision builds it, for weights that come from there. */
+  readonly torch?: TorchVariant;
+}
+
+export interface TorchVariant extends Pick<Architecture, 'preprocessing'> {
+  readonly build: TorchNetwork;
+  /** A tensor by which a file of this network is told from one of another. */
+  readonly typical: string;
+}
+
+const { caffe, tf, torch } = pixelPresets;
+/** Bytes without any scaling. */
+const bytes: PixelValues = { channelOrder: 'rgb', scale: 1, mean: [0, 0, 0], std: [1, 1, 1] };
+
+export const architectures = {
+  vgg16: { build: vgg16, preprocessing: caffe, size: 224 },
+  vgg19: { build: vgg19, preprocessing: caffe, size: 224 },
+  resnet50: {
+    build: resnet50,
+    preprocessing: caffe,
+    size: 224,
+    torch: { build: torchResnet50, preprocessing: torch, typical: 'layer1.0.conv3.weight' },
+  },
+  inceptionV3: { build: inceptionV3, preprocessing: tf, size: 299 },
+  mobilenetV2: { build: mobilenetV2, preprocessing: tf, size: 224 },
+  efficientnetB0: {
+    build: efficientnetB0,
+    preprocessing: bytes,
+    size: 224,
+    arePublished,
+  },
+} as const satisfies Readonly<Record<BuiltinName, Architecture>>;
+
+/** The network of that name; undefined where there is none. */
+export function architectureOf(name: string): Architecture | undefined {
+  const known: Readonly<Record<string, Architecture>> = architectures;
+  return Object.hasOwn(known, name) ? known[name] : undefined;
+}

@@ -1,0 +1,118 @@
+// Reads the preprocessor_config.json of transformers, which says how a network wants its pictures. It has two forms.
+// ConvNext's gives a size and the part of the picture to keep, and squashes pictures from 384 pixels on; the others
+// give a size and, if they crop, the size to crop to.
+
+import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import type { StatedSettings } from '@thaw/common/modalities/images/settings.ts';
+import { z } from 'zod';
+
+export interface PictureProcessor {
+  /** Height and width of the network's pictures, in pixels. */
+  readonly size: number;
+  readonly preprocessing: StatedSettings;
+  /** How pictures were scaled in training, in words. */
+  readonly interpolation: string;
+}
+
+export const pixelCount = z.int().min(8).max(4096);
+export const cropFraction = z.number().gt(0).max(1);
+export const channels = z.tuple([z.number(), z.number(), z.number()]);
+export const deviations = z.tuple([z.number().gt(0), z.number().gt(0), z.number().gt(0)]);
+
+const square = z
+  .object({ height: pixelCount, width: pixelCount })
+  .refine(({ height, width }) => height === width, 'expected a square');
+const edge = z.object({ shortest_edge: pixelCount });
+
+const processorSchema = z.object({
+  image_processor_type: z.string().optional(),
+  feature_extractor_type: z.string().optional(),
+  size: z.union([pixelCount, edge, square]),
+  crop_pct: cropFraction.optional(),
+  crop_size: z.union([pixelCount, square]).optional(),
+  do_center_crop: z.boolean().optional(),
+  do_resize: z.literal(true).default(true),
+  do_rescale: z.literal(true).default(true),
+  do_normalize: z.boolean().default(true),
+  rescale_factor: z
+    .number()
+    .gt(0)
+    .default(1 / 255),
+  resample: z.int().default(3),
+  image_mean: channels.default([0.485, 0.456, 0.406]),
+  image_std: deviations.default([0.229, 0.224, 0.225]),
+});
+type Processor = z.infer<typeof processorSchema>;
+
+/** Names of PIL's filters; the place of each is its number in PIL. */
+const interpolations = ['nearest', 'lanczos', 'bilinear', 'bicubic', 'box', 'hamming'];
+/** Size in pixels from which ConvNext's processor squashes pictures instead of cropping them. */
+const squashedFrom = 384;
+
+/** Reads a parsed preprocessor_config.json; `what` names the file in errors. Throws NotSupported. */
+export function readPictureProcessor(file: unknown, what: string): PictureProcessor {
+  if (file === null) {
+    const remedy = '`processor.save_pretrained(FOLDER)` writes it in transformers';
+    throw new ThawError('NotSupported', `${what}: found no such file beside config.json; ${remedy}`);
+  }
+  const { success, data, error } = processorSchema.safeParse(withoutNulls(file));
+  if (!success) {
+    const [issue] = error.issues;
+    throw new ThawError('NotSupported', `${what}: ${issue?.path.join('.')}: ${issue?.message}`);
+  }
+  const { do_normalize: isNormalized, image_mean: mean, image_std: std, rescale_factor: scale, resample } = data;
+  const { size, ...fit } = isConvNexts(data) ? fitOfConvNext(data) : fitOfOthers(data);
+  return {
+    size,
+    preprocessing: {
+      channelOrder: 'rgb',
+      scale,
+      mean: isNormalized ? mean : [0, 0, 0],
+      std: isNormalized ? std : [1, 1, 1],
+      ...fit,
+    },
+    interpolation: interpolations[resample] ?? String(resample),
+  };
+}
+
+/** Some versions of transformers write each field that a processor could have, and null where it has none. */
+function withoutNulls(file: unknown): unknown {
+  if (typeof file !== 'object' || file === null || Array.isArray(file)) return file;
+  return Object.fromEntries(Object.entries(file).filter(([, value]) => value !== null));
+}
+
+/** Warns of a network whose pictures were scaled by another rule than Thaw's; `name` is the network's. */
+export function scaledOtherwise(name: string, interpolation: string): string[] {
+  if (interpolation === 'bicubic') return [];
+  return [`${name} was trained on pictures that were scaled ${interpolation}; Thaw scales them bicubic`];
+}
+
+type Fit = Pick<StatedSettings, 'resize' | 'cropFraction'> & { readonly size: number };
+
+function isConvNexts({
+  crop_pct: kept,
+  image_processor_type: type,
+  feature_extractor_type: older,
+}: Processor): boolean {
+  return typeof kept === 'number' || /^ConvNext/.test(type ?? older ?? '');
+}
+
+function fitOfConvNext({ size: given, crop_pct: kept }: Processor): Fit {
+  const size = lengthOf(given);
+  if (size >= squashedFrom) return { size, resize: 'squash' };
+  return { size, resize: 'crop', cropFraction: kept ?? 224 / 256 };
+}
+
+function fitOfOthers({ size, crop_size: crop, do_center_crop: isCropped = crop !== undefined }: Processor): Fit {
+  const scaled = lengthOf(size);
+  if (!isCropped && typeof size === 'object' && 'shortest_edge' in size) return { size: scaled, resize: 'crop' };
+  if (!isCropped) return { size: scaled, resize: 'squash' };
+  const kept = crop === undefined ? scaled : lengthOf(crop);
+  // Squashing first and then cropping would be a third way, but pictures as wide as that are rare.
+  return { size: kept, resize: 'crop', ...(kept < scaled && { cropFraction: kept / scaled }) };
+}
+
+function lengthOf(size: Processor['size']): number {
+  if (typeof size === 'number') return size;
+  return 'height' in size ? size.height : size.shortest_edge;
+}

@@ -1,0 +1,83 @@
+// Whatever Thaw writes as ONNX it reads again, to a network that computes the same.
+
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
+import { inputShapeOf } from '@thaw/common/model/grid.ts';
+import { replaceHead } from '@thaw/common/model/head.ts';
+import { addLayer } from '@thaw/common/model/infer.ts';
+import { drawnWeights, smallGraph, smallPreprocessing } from '@thaw/trainer/testing/small-network.ts';
+import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
+import { frozenCases, layerCases } from '../../../../test/support/layer-cases.ts';
+import { caseValues } from '../../../../test/support/layer-gradients.ts';
+import { relativeDistance } from '../../../../test/support/tensor-distance.ts';
+import { tokenCases } from '../../../../test/support/token-cases.ts';
+import { writePieces } from '../../large-fields.ts';
+import type { Model } from '../../program/model-program.ts';
+import type { ModelSource } from '../../sources/model-source.ts';
+import { openModelSource } from '../../sources/open-model-source.ts';
+import { onnxProgram } from '../onnx-program.ts';
+import { onnxFile } from '../write-onnx.ts';
+import { outputOf, someNumbers } from './testing/an-onnx-file.ts';
+
+const tolerance = 1e-5;
+const plain = { task: 'regression', preprocessing: smallPreprocessing, temperature: 1 } as const;
+
+async function readBack(context: TestContext, model: Model): Promise<ModelSource> {
+  const baseDirectory = await temporaryFolder(context);
+  const metadata = { preprocessing: JSON.stringify(model.preprocessing), labels: '["a","b"]' };
+  await writePieces(path.join(baseDirectory, 'model.onnx'), onnxFile(onnxProgram(model), metadata));
+  return openModelSource('file:model.onnx', { baseDirectory });
+}
+
+test('every layer on pictures is read back, also from the file that is written of that', async (context) => {
+  // A ReLU with a threshold compares, which the reader does with constants only.
+  const cases = [...layerCases, ...frozenCases, ...tokenCases].filter(
+    ({ name, graph }) =>
+      inputShapeOf(graph).length === 3 && inputShapeOf(graph)[2] === 3 && !name.includes('threshold'),
+  );
+  assert.ok(cases.length > 90, `${cases.length} cases`);
+  for (const one of cases) {
+    const { input, weights } = caseValues(one);
+    // A vector has no axes that a file could have in another order.
+    const layers = new Map(one.graph.layers.map((layer) => [layer.path, layer]));
+    const { path: output } = addLayer(layers, {
+      path: 'x/flat',
+      kind: 'Flatten',
+      config: {},
+      inputs: [one.graph.output],
+    });
+    const graph = { ...one.graph, layers: [...layers.values()], output };
+    const once = await readBack(context, { ...plain, graph, weights });
+    const twice = await readBack(context, { ...plain, ...once, preprocessing: smallPreprocessing });
+    const expected = await outputOf({ graph, weights }, input);
+    for (const read of [once, twice]) {
+      const distance = relativeDistance(await outputOf(read, input), expected);
+      assert.ok(distance <= tolerance, `${one.name}: ${distance.toExponential(1)} of its norm apart`);
+    }
+  }
+});
+
+test('a result says how it wants its pixels, in the order in which its file takes them', async (context) => {
+  const graph = smallGraph();
+  const preprocessing = { ...smallPreprocessing, ...pixelPresets.caffe };
+  const read = await readBack(context, { ...plain, graph, weights: drawnWeights(graph), preprocessing });
+  assert.deepEqual(read.preprocessing, { ...preprocessing, channelOrder: 'rgb', mean: [123.68, 116.779, 103.939] });
+  assert.deepEqual(read.labels, ['a', 'b']);
+  const rgb = someNumbers([2, ...inputShapeOf(graph)]);
+  const bgr = { ...rgb, data: rgb.data.map((_, i) => rgb.data[i + 2 - 2 * (i % 3)] as number) };
+  const expected = await outputOf({ graph, weights: drawnWeights(graph) }, bgr);
+  assert.ok(relativeDistance(await outputOf(read, rgb), expected) <= tolerance);
+});
+
+test('a result of a network from ONNX has the layers with weights that it was trained with', async (context) => {
+  const graph = smallGraph();
+  const once = await readBack(context, { ...plain, graph, weights: drawnWeights(graph) });
+  const head = [{ kind: 'dense', units: 2, activation: 'linear', useBias: true }] as const;
+  const headed = replaceHead(once.graph, { cut: once.defaultCut, head, inputShape: inputShapeOf(graph) });
+  const twice = await readBack(context, { ...plain, graph: headed, weights: drawnWeights(headed) });
+  const kernels = ({ layers }: typeof graph) => layers.flatMap(({ path: own, kind }) => (/Conv/.test(kind) ? own : []));
+  assert.deepEqual(kernels(twice.graph), ['backbone/block1_conv', 'backbone/block2_depthwise', 'backbone/block3_conv']);
+  assert.deepEqual(kernels(twice.graph), kernels(once.graph));
+});

@@ -1,0 +1,47 @@
+// The program of a finished model, as other programs want to call it: from what people have, pixels or tokens, to the
+// answers by their names.
+
+import type { PixelValues } from '@thaw/common/modalities/images/settings.ts';
+import { inputShapeOf } from '@thaw/common/model/grid.ts';
+import type { FinishedNetwork } from '../finished-network.ts';
+import { modelAnswers } from './model-answers.ts';
+import { type PixelForm, pixelInputs, textInputs } from './model-inputs.ts';
+import { openTexts, samples } from './open-sizes.ts';
+import type { Program } from './program.ts';
+import { type NetworkToRecord, recordNetwork } from './record-network.ts';
+import { type Recording, startRecording } from './recording.ts';
+import { opsForLayers, type RecordingOps, recordingOps } from './recording-ops.ts';
+
+export type Model = Pick<FinishedNetwork, 'graph' | 'weights' | 'task' | 'preprocessing' | 'temperature'>;
+
+/** How a network is written that keeps the names and nodes of its source. */
+export interface SourceForm extends Pick<NetworkToRecord, 'weightName'> {
+  readonly inputName: string;
+  around(recording: Recording, ops: RecordingOps): NetworkToRecord['around'];
+}
+
+/** Writes the model's program down. Throws NotSupported, naming the layer that has no form in exported files. */
+export function modelProgram(model: Model, pixels: PixelForm, source?: SourceForm): Program {
+  const { weights, preprocessing } = model;
+  const shape = inputShapeOf(model.graph);
+  const isText = shape.length === 1;
+  const open = isText ? openTexts(model.graph) : null;
+  const graph = open?.graph ?? model.graph;
+  const { inputs, enter } = isText
+    ? textInputs(open?.tokens ?? (shape[0] as number))
+    : pixelInputs(shape, preprocessing as PixelValues, pixels, source?.inputName);
+  const recording = startRecording({ input: inputs[0], tokens: open?.tokens });
+  const ops = recordingOps(recording);
+  const asSource = { weightName: source?.weightName, around: source?.around(recording, ops) };
+  const recorded = recordNetwork({
+    ...recording,
+    ...asSource,
+    graph,
+    weights,
+    input: enter(ops),
+    ops: opsForLayers(ops),
+  });
+  recording.begin('');
+  const named = new Map([[samples, 'batch'], ...(open ? [[open.tokens, 'sequence'] as const] : [])]);
+  return { open: named, inputs, outputs: modelAnswers(ops, recorded, model) };
+}

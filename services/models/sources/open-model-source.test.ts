@@ -1,0 +1,111 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import path from 'node:path';
+import { test } from 'node:test';
+import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
+import { writeSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { layerChain } from '@thaw/common/testing/layer-chain.ts';
+import { smallHub } from '@thaw/fetching/hub/testing/small-hub.ts';
+import { drawnWeights } from '@thaw/trainer/testing/small-network.ts';
+import { functional, kerasInput, kerasLayer } from '../../../test/support/fixtures/keras-topology.ts';
+import { temporaryFolder, writeFiles } from '../../../test/support/fixtures/temporary-folder.ts';
+import { chain } from '../../../test/support/layer-cases.ts';
+import { caseValues } from '../../../test/support/layer-gradients.ts';
+import { writeKerasH5 } from '../keras/write-h5.ts';
+import { digestOfNetwork } from './network-digest.ts';
+import { folderFiles, openFolder } from './open-folder.ts';
+import { openModelSource } from './open-model-source.ts';
+
+test('a source of an unknown kind is refused with the known ones', async () => {
+  for (const source of ['ftp:model.json', 'model.json']) {
+    const message = new RegExp(`^spec\\.model\\.source: found "${source}"; expected file:PATH, `);
+    await assert.rejects(openModelSource(source, { baseDirectory: '.' }), { code: 'JobInvalid', message });
+  }
+});
+
+test('layers that only vary samples are passed over with a warning that names them', async (context) => {
+  const baseDirectory = await temporaryFolder(context);
+  const varying = [kerasLayer('RandomFlip', 'flip', ['input']), kerasLayer('RandomZoom', 'zoom', ['flip'])];
+  const modelTopology = functional([kerasInput(), ...varying, kerasLayer('Flatten', 'flat', ['zoom'])]);
+  await writeFiles(baseDirectory, { 'model.json': JSON.stringify({ modelTopology, weightsManifest: [] }) });
+  const { warnings } = await openModelSource('file:.', { baseDirectory });
+  assert.match(warnings?.join() ?? '', /^the model's layers flip, zoom do nothing outside of training/);
+});
+
+test('a Keras file that Thaw wrote tells its classes, pixels and cut, from disk and from the web', async (context) => {
+  const folder = await temporaryFolder(context);
+  const one = chain('x', [['ReLU'], ['Flatten'], ['Dense', { units: 2 }]], [8, 8, 3]);
+  const preprocessing = { ...pixelPresets.tf, height: 8, width: 8, resize: 'squash' };
+  const metadata = { labels: ['cat', 'dog'], preprocessing, cut: 'x_layer0' };
+  await writeKerasH5(path.join(folder, 'm.h5'), { ...one, ...caseValues(one), metadata });
+  const bytes = await readFile(path.join(folder, 'm.h5'));
+  const server = createServer((_, response) => response.end(bytes));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  context.after(() => void server.close());
+  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/m.h5`;
+  const options = { baseDirectory: folder, cacheDirectory: folder };
+  const [local, fetched] = [await openModelSource('file:m.h5', options), await openModelSource(address, options)];
+  for (const { labels, preprocessing: said, defaultCut: cut } of [local, fetched]) {
+    assert.deepEqual({ labels, preprocessing: said, cut }, metadata);
+  }
+  assert.deepEqual([local.origin, fetched.origin], ['the Keras model m.h5', `the Keras model m.h5, from ${address}`]);
+  assert.deepEqual([local.warnings, fetched.warnings?.length, fetched.digest], [undefined, 1, local.digest]);
+  assert.equal(local.modelName, 'thaw');
+});
+
+test('a layers-model that Thaw wrote tells its classes and cut, and keeps its own warnings when it is fetched', async (context) => {
+  const folder = await temporaryFolder(context);
+  const layers = [kerasInput(), kerasLayer('ReLU', 'first', ['input']), kerasLayer('RandomFlip', 'flip', ['first'])];
+  const modelTopology = functional([...layers, kerasLayer('ReLU', 'second', ['flip'])]);
+  const userDefinedMetadata = { labels: ['cat', 'dog'], cut: 'first' };
+  const model = JSON.stringify({ generatedBy: 'thaw', modelTopology, weightsManifest: [], userDefinedMetadata });
+  const server = await smallHub({ 'model.json': Buffer.from(model) });
+  context.after(server.close);
+  const address = `${server.endpoint}/owner/net/resolve/${server.commit}/model.json`;
+  const { labels, defaultCut, warnings, origin } = await openModelSource(address, {
+    baseDirectory: folder,
+    cacheDirectory: folder,
+  });
+  assert.deepEqual({ labels, cut: defaultCut }, userDefinedMetadata);
+  assert.equal(origin, `the tfjs layers-model ${address}`);
+  assert.match(warnings?.join('\n') ?? '', /^the model's layers flip .*\n.* is taken as it is today/);
+});
+
+test('a result is opened from its own files beside the config.json of an export, unless it has a layers-model', async (context) => {
+  const baseDirectory = await temporaryFolder(context);
+  const graph = layerChain([4, 4, 3], ['conv', 'Conv2D', { filters: 2, kernel_size: 1 }], ['last', 'ReLU']);
+  const weights = drawnWeights(graph);
+  const open = (source = 'file:.') => openFolder(source, { baseDirectory });
+  await writeFiles(baseDirectory, { 'model.safetensors': writeSafetensors(weights) });
+  assert.equal(await open(), null);
+  await writeFiles(baseDirectory, { 'graph.json': JSON.stringify(graph), 'config.json': '{}' });
+  const result = await open();
+  assert.deepEqual([result?.weights, result?.defaultCut, result?.origin], [weights, 'last', 'the result file:.']);
+  assert.deepEqual([result?.graph.input, result?.digest], [graph.input, digestOfNetwork(graph, weights)]);
+  assert.equal(await open('sftp:.'), null);
+  await writeFiles(baseDirectory, { 'model.json': '{}' });
+  assert.equal(await open(), null);
+});
+
+test('a result for texts without a config.json is refused', async (context) => {
+  const baseDirectory = await temporaryFolder(context);
+  const { graph } = chain('x', [['Embedding', { input_dim: 10, output_dim: 4 }]], [6]);
+  await writeFiles(baseDirectory, { 'model/graph.json': JSON.stringify(graph), 'model/model.safetensors': '' });
+  await assert.rejects(openModelSource('file:.', { baseDirectory }), {
+    code: 'NotSupported',
+    message: /found a network for texts with a head that transformers does not have/,
+  });
+});
+
+test('of a folder, only the files that its network is read from are copied elsewhere', async (context) => {
+  const folder = await temporaryFolder(context);
+  const wanted = ['chat_template.jinja', 'config.json', 'model.safetensors', 'vocab.txt'].map(
+    (name) => `net/model/${name}`,
+  );
+  const others = ['net/model/model.onnx', 'net/report.json', 'tfjs/config.json', 'tfjs/model.json', 'bare/graph.json'];
+  await writeFiles(folder, Object.fromEntries([...wanted, ...others].map((name) => [name, ''])));
+  const found = await Promise.all(['net', 'tfjs', 'bare'].map((name) => folderFiles(path.join(folder, name))));
+  assert.deepEqual(found, [wanted.map((name) => path.join(folder, name)), null, null]);
+});

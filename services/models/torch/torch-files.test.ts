@@ -1,0 +1,158 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { test } from 'node:test';
+import { pixelPresets } from '@thaw/common/modalities/images/settings.ts';
+import type { Tensor } from '@thaw/common/model/graph.ts';
+import { replaceHead } from '@thaw/common/model/head.ts';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { readSafetensors } from '@thaw/common/tensors/safetensors.ts';
+import { drawnWeights } from '@thaw/trainer/testing/small-network.ts';
+import { temporaryFolder } from '../../../test/support/fixtures/temporary-folder.ts';
+import { madeTensors, timmGraph, timmNetwork } from '../../../test/support/made-timm.ts';
+import { requireFormats } from '../require-formats.ts';
+import { openModelSource } from '../sources/open-model-source.ts';
+import { writeModel } from '../write-model.ts';
+import { readTorchConfig } from './read-config.ts';
+import { transformersProblem, writeForTimm, writeTransformersFolder } from './torch-files.ts';
+import { readTorchWeights } from './torch-weights.ts';
+
+const graph = timmGraph('mobilenetv2_050')({ height: 96, width: 96, classes: 2 });
+const weights = new Map(graph.layers.flatMap((layer) => layer.weights.map(({ name, shape }) => [name, { shape, data: new Float32Array(shape.reduce((a, b) => a * b, 1)) }]))); // biome-ignore format: one line
+const network = {
+  ...{
+    graph,
+    weights,
+    weightsDigest: 'sha256:0',
+    classes: ['cat', 'dog'],
+    task: 'imageClassification' as const,
+    temperature: 1,
+  },
+  preprocessing: { ...pixelPresets.tf, height: 96, width: 96, resize: 'pad' as const },
+};
+
+test('timm gets its own names, and pixels as fractions of 255', async () => {
+  const out = await mkdtemp(path.join(tmpdir(), 'thaw-timm-'));
+  requireFormats(network, ['timm']);
+  await writeForTimm(out, network);
+  const { timmConfig, timmWeights } = resultFiles(out);
+  const { pretrained_cfg: how, ...config } = JSON.parse(await readFile(timmConfig, 'utf8'));
+  assert.deepEqual(config, { architecture: 'mobilenetv2_050', num_classes: 2, label_names: ['cat', 'dog'] });
+  // Bytes that are divided by 127.5, minus 1, are fractions minus a half, divided by a half.
+  assert.deepEqual([how.crop_mode, how.mean, how.std], ['border', [0.5, 0.5, 0.5], [0.5, 0.5, 0.5]]);
+  const { tensors } = readSafetensors(await readFile(timmWeights), 'it');
+  assert.ok(tensors.has('classifier.weight') && tensors.has('blocks.0.0.conv_dw.weight'));
+  await rm(out, { recursive: true });
+});
+
+test('timm gets no names for a regression, and the part of a picture that is kept', async (context) => {
+  const out = await temporaryFolder(context);
+  const pixels = { channelOrder: 'rgb', scale: 1, mean: [51, 102, 153], std: [255, 204, 51] };
+  const preprocessing = { ...pixels, height: 96, width: 64, resize: 'crop', cropFraction: 0.9 };
+  await writeForTimm(out, { ...network, task: 'regression', classes: [], preprocessing });
+  assert.deepEqual(JSON.parse(await readFile(resultFiles(out).timmConfig, 'utf8')), {
+    ...{ architecture: 'mobilenetv2_050', num_classes: 2 },
+    pretrained_cfg: {
+      ...{ input_size: [3, 96, 64], interpolation: 'bicubic', crop_pct: 0.9, crop_mode: 'center' },
+      ...{ mean: [0.2, 0.4, 0.6], std: [1, 0.8, 0.2], num_classes: 2 },
+    },
+  });
+});
+
+test('refused: pixels in another order, and a network that timm does not have', () => {
+  const turned = { ...network, preprocessing: { ...network.preprocessing, channelOrder: 'bgr' } } as const;
+  assert.throws(() => requireFormats(turned, ['timm']), { code: 'NotSupported', message: /found timm for a model that takes blue/ }); // biome-ignore format: one line
+  const cut = { ...network, graph: timmGraph('resnet18')({ height: 96, width: 96 }) };
+  assert.throws(() => requireFormats(cut, ['timm']), { code: 'NotSupported', message: /^spec\.output\.formats: .*does not have/ }); // biome-ignore format: one line
+});
+
+const stages = { hidden_sizes: [8, 16, 24, 32], depths: [1, 2, 1, 1] };
+const sizes = { hidden_size: 8, intermediate_size: 12, num_hidden_layers: 1, num_attention_heads: 2 };
+const ofTransformers = (config: object) => readTorchConfig(config, 'it').build;
+
+for (const [name, format, build] of [
+  ['MobileNetV3', 'timm', timmNetwork('mobilenetv3_small_050')],
+  ['ResNet', 'transformers', ofTransformers({ model_type: 'resnet', embedding_size: 4, ...stages })],
+  ['ConvNeXt', 'transformers', ofTransformers({ model_type: 'convnext', ...stages })],
+  ['ConvNeXt V2', 'transformers', ofTransformers({ model_type: 'convnextv2', ...stages })],
+  [
+    'Swin',
+    'transformers',
+    ofTransformers({ model_type: 'swin', embed_dim: 4, depths: [2, 1], num_heads: [1, 2], window_size: 4 }),
+  ],
+  ['SigLIP', 'transformers', ofTransformers({ model_type: 'siglip', vision_config: sizes })],
+] as const) {
+  test(`a trained ${name} opens again as a source, from Thaw's own files and from those for ${format}`, async (context) => {
+    const out = await temporaryFolder(context);
+    const built = build({ height: 96, width: 96, classes: 2 });
+    const values = [...readTorchWeights(built, madeTensors(built), name).values()];
+    const pooling = built.graph.layers.at(-2)?.path.endsWith(built.cut)
+      ? []
+      : [{ kind: 'globalAveragePooling' } as const];
+    const head = [...pooling, { kind: 'dense', units: 2, activation: 'softmax', useBias: true } as const];
+    const trained = replaceHead(built.graph, { cut: built.cut, head, inputShape: [96, 96, 3] });
+    const names = trained.layers.flatMap((layer) => layer.weights.map((one) => one.name));
+    const preprocessing = { ...network.preprocessing, resize: 'squash' };
+    const finished = {
+      ...network,
+      graph: trained,
+      weights: new Map(names.map((one, i) => [one, values[i] as Tensor])),
+      preprocessing,
+    };
+    requireFormats(finished, [format]);
+    await writeModel(out, finished, { formats: ['safetensors', format], endedAt: 0 });
+    for (const folder of ['.', `model/${format}`]) {
+      const opened = await openModelSource(`file:${folder}`, { baseDirectory: out });
+      assert.deepEqual([...opened.weights.values()], values, folder);
+      assert.equal(opened.defaultCut, built.cut);
+      assert.equal(Object(opened.preprocessing).resize, 'squash');
+    }
+  });
+}
+
+test("transformers' folder is refused for a Swin whose last windows are smaller, and where safetensors has its names", () => {
+  const small = ofTransformers({ model_type: 'swin' })({ height: 96, width: 96, classes: 2 }).graph;
+  assert.throws(
+    () => requireFormats({ ...network, graph: small }, ['transformers']),
+    /that transformers does not have/,
+  );
+  assert.throws(
+    () => requireFormats({ ...network, transformersConfig: {} }, ['transformers']),
+    /of transformers already/,
+  );
+});
+
+test('transformers is told the loss of the task, and the classes by their names or else their numbers', async (context) => {
+  const out = await temporaryFolder(context);
+  const small = ofTransformers({ model_type: 'siglip', vision_config: { ...sizes, patch_size: 4 } })({
+    height: 8,
+    width: 8,
+    classes: 2,
+  }).graph;
+  const preprocessing = { ...network.preprocessing, resize: 'squash' };
+  for (const [task, classes, problem, [first, second]] of [
+    ['imageClassification', ['cat', 'dog'], 'single_label_classification', ['cat', 'dog']],
+    ['imageTagging', ['cat', 'dog'], 'multi_label_classification', ['cat', 'dog']],
+    ['regression', [], 'regression', ['LABEL_0', 'LABEL_1']],
+  ] as const) {
+    await writeTransformersFolder(out, {
+      ...network,
+      graph: small,
+      weights: drawnWeights(small),
+      preprocessing,
+      task,
+      classes,
+    });
+    const { problem_type, id2label, label2id } = JSON.parse(await readFile(resultFiles(out).classifierConfig, 'utf8'));
+    assert.deepEqual(
+      [problem_type, id2label, label2id],
+      [problem, { 0: first, 1: second }, { [first]: 0, [second]: 1 }],
+    );
+  }
+  assert.match(transformersProblem({ ...network, graph: small }) ?? '', /no processor of transformers/);
+  assert.match(
+    transformersProblem({ graph: small, preprocessing: { ...preprocessing, channelOrder: 'bgr' } }) ?? '',
+    /takes blue/,
+  );
+});

@@ -1,0 +1,105 @@
+// mAP is pycocotools' and mean IoU scikit-learn's, for the same drawn answers, however an evaluation was divided. Their numbers are
+// recorded; UPDATE_GOLDEN=1 installs them and asks them again.
+
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { addTotals, newTally } from '@thaw/common/evaluation/totals.ts';
+import {
+  averagePrecisions,
+  type BoxFigures,
+  boxFigures,
+  countBoxes,
+} from '@thaw/common/objectives/object-detection/average-precision.ts';
+import { judged } from '@thaw/common/objectives/object-detection/match-boxes.ts';
+import { type Asked, unscaled } from '@thaw/common/objectives/objective.ts';
+import { maskCounting, maskMetrics } from '@thaw/common/objectives/semantic-segmentation/overlap.ts';
+import { type DrawnBoxes, type DrawnMasks, drawnBoxes, drawnMasks } from './drawn-answers.ts';
+import { recorded } from './recorded.ts';
+
+interface Golden {
+  /** Null where no class has an object, or nothing was found. */
+  readonly boxes: readonly (BoxFigures | null)[];
+  readonly tied: readonly (BoxFigures | null)[];
+  readonly masks: readonly { readonly meanIou: number; readonly pixelAccuracy: number }[];
+}
+
+const sets = (count: number): number[] => [...Array(count).keys()];
+const drawn = {
+  boxes: sets(400).map((set) => drawnBoxes(set, 2 ** 22)),
+  /** Few scores, so that many boxes share one. */
+  tied: sets(100).map((set) => drawnBoxes(set, 5)),
+  masks: sets(200).map(drawnMasks),
+};
+const tolerance = 1e-12;
+const golden = await recorded<Golden>('figures', drawn, ['numpy==2.4.6', 'pycocotools==2.0.11', 'scikit-learn==1.9.0']);
+
+/** Each picture is a part of its own, and the last is added first. */
+function figuresOfBoxes({ classes, pictures }: DrawnBoxes): BoxFigures {
+  const parts = pictures.map(({ truths, found }) => {
+    const part = newTally();
+    for (let label = 0; label < classes; label++) {
+      const own = truths.filter((truth) => truth.label === label);
+      const wanted = own.map(({ box, isCrowd }) => ({ box, isIgnored: isCrowd }));
+      const objects = own.filter(({ isCrowd }) => !isCrowd).length;
+      const ofClass = found.filter((one) => one.label === label);
+      countBoxes(part, label, { found: judged(ofClass, wanted), objects });
+    }
+    return part.totals();
+  });
+  return boxFigures(averagePrecisions(addTotals(parts.reverse()).counts, classes));
+}
+
+function figuresOfMasks({ classes, width, height, pictures }: DrawnMasks) {
+  const asked = { outputs: classes, grid: { width, height }, scale: unscaled } as Asked;
+  const parts = pictures.map(({ truth, found }, sample) => {
+    const outputs = Float32Array.from({ length: found.length * classes }, (_, i) => {
+      return found[Math.floor(i / classes)] === i % classes ? 1 : 0;
+    });
+    const part = newTally();
+    const label = { kind: 'mask', width, height, classes: Uint8Array.from(truth) } as const;
+    maskCounting(asked).add(part, { sample, label, loss: 0, outputs });
+    return part.totals();
+  });
+  return maskMetrics({ ...addTotals(parts.reverse()), count: pictures.length, badSamples: 0 }, asked);
+}
+
+describe('figures of answers that have places', () => {
+  it('mAP is what pycocotools has, crowds included', () => {
+    let compared = 0;
+    for (const [set, expected] of golden.boxes.entries()) {
+      if (expected === null) continue;
+      assertNear(figuresOfBoxes(drawn.boxes[set] as DrawnBoxes), expected, `set ${set}`);
+      compared += 1;
+    }
+    assert.ok(compared > 380, `${compared} compared`);
+  });
+
+  it('boxes of equal scores never make mAP better than pycocotools, which goes by the order of the pictures, has it', () => {
+    let lower = 0;
+    for (const [set, expected] of golden.tied.entries()) {
+      if (expected === null) continue;
+      const { map } = figuresOfBoxes(drawn.tied[set] as DrawnBoxes);
+      assert.ok(map <= expected.map + tolerance, `set ${set}: ${map}; pycocotools has ${expected.map}`);
+      if (map < expected.map - tolerance) lower += 1;
+    }
+    assert.ok(lower > 50, `${lower} are lower`);
+  });
+
+  it('mean IoU and accuracy are what scikit-learn has', () => {
+    for (const [set, expected] of golden.masks.entries()) {
+      assertNear(figuresOfMasks(drawn.masks[set] as DrawnMasks), expected, `set ${set}`);
+    }
+    assert.equal(golden.masks.length, drawn.masks.length);
+  });
+});
+
+function assertNear<Name extends string>(
+  found: Readonly<Record<Name, number>>,
+  expected: Readonly<Record<Name, number>>,
+  what: string,
+): void {
+  for (const name of Object.keys(expected) as Name[]) {
+    const difference = Math.abs(found[name] - expected[name]);
+    assert.ok(difference < tolerance, `${what}: ${name} is ${found[name]}; expected ${expected[name]}`);
+  }
+}

@@ -1,0 +1,74 @@
+// Figures of several labels for a sample are scikit-learn's for the same drawn answers, however an evaluation was divided. Its
+// numbers are recorded; UPDATE_GOLDEN=1 installs it and asks it again.
+
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { type EvaluationSums, sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
+import { newTally } from '@thaw/common/evaluation/totals.ts';
+import { tagSet } from '@thaw/common/objectives/label.ts';
+import { f1Of, labelFigures } from '@thaw/common/objectives/multi-label/evaluation.ts';
+import { manyLabels } from '@thaw/common/objectives/multi-label/many-labels.ts';
+import { type Outputs, unscaled } from '@thaw/common/objectives/objective.ts';
+import { type DrawnTags, drawnTags } from './drawn-answers.ts';
+import { recorded } from './recorded.ts';
+
+interface Golden {
+  readonly averagePrecision: number;
+  readonly microF1: number;
+  readonly macroF1: number;
+  /** The best F1 that any threshold gives each label; null where no sample has it. */
+  readonly bestF1: readonly (number | null)[];
+}
+
+const { evaluation } = manyLabels;
+// In every other set few probabilities occur, so that many samples share one.
+const drawn = Array.from({ length: 300 }, (_, set) => drawnTags(set, set % 2 ? 6 : 2 ** 22));
+const golden = await recorded<readonly Golden[]>('tags', drawn, ['numpy==2.4.6', 'scikit-learn==1.9.0']);
+
+/** The sums over a set of which `members` trainers have evaluated every so many samples, the last one first. */
+function sumsOf({ samples }: DrawnTags, network: Outputs, members: number): EvaluationSums {
+  const evaluated = Array.from({ length: members }, (_, member) => {
+    const counting = evaluation.counting({ ...network, temperatures: [], isTest: false, samples: samples.length });
+    const [part, own] = [newTally(), samples.map((one, sample) => ({ ...one, sample }))];
+    const mine = own.filter(({ sample }) => sample % members === member);
+    part.add('loss', 0);
+    for (const { sample, tags, probabilities } of mine)
+      counting.add(part, { sample, label: tagSet(tags), loss: 0, outputs: Float32Array.from(probabilities) });
+    const parts = [{ part: member, count: mine.length, badSamples: 0, ...part.totals() }];
+    const found = { parts, counts: counting.counts() };
+    assert.equal(evaluation.problem(found, { ...network, temperatures: [], samples: samples.length }), null);
+    return found;
+  });
+  return sumEvaluated(evaluated.reverse());
+}
+
+it('mean average precision and F1 are what scikit-learn has, for one trainer and for three', () => {
+  assert.equal(golden.length, drawn.length);
+  for (const [set, one] of drawn.entries()) {
+    const network = { outputs: one.thresholds.length, scale: unscaled, thresholds: one.thresholds };
+    const sums = sumsOf(one, network, 1);
+    assert.deepEqual(sumsOf(one, network, 3), sums);
+    const found = evaluation.metrics(sums, network);
+    for (const name of ['averagePrecision', 'microF1', 'macroF1'] as const) {
+      const expected = golden[set]?.[name] ?? Number.NaN;
+      assert.ok(
+        Math.abs((found[name] as number) - expected) < 1e-12,
+        `set ${set}: ${name} ${found[name]}; ${expected}`,
+      );
+    }
+  }
+});
+
+it('a threshold gives its label the best F1 that any could, where enough samples have the label', () => {
+  let compared = 0;
+  for (const [set, one] of drawn.entries()) {
+    const network = { outputs: one.thresholds.length, scale: unscaled };
+    for (const [label, figures] of labelFigures(sumsOf(one, network, 1), network).entries()) {
+      if (Math.min(figures.support, one.samples.length - figures.support) < 5) continue;
+      const best = golden[set]?.bestF1[label] ?? Number.NaN;
+      assert.ok(Math.abs(f1Of(figures) - best) < 1e-12, `set ${set}, label ${label}: ${f1Of(figures)}; ${best}`);
+      compared += 1;
+    }
+  }
+  assert.ok(compared > 200, `${compared} compared`);
+});

@@ -1,0 +1,24 @@
+// How well objects are found after the same processor time: the example of Thaw, and transformers' DETR on the same pictures. By hand:
+// `node --import tsx test/proof/detection/beside-detr.ts`, some ten minutes on two idle cores, and 5 GB of packages the first time.
+
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
+import { exampleScenes } from '@thaw/datasets/examples/scenes.ts';
+import { regionPython } from '../../support/torch.ts';
+import { inFolder } from '../texts/beside-transformers.ts';
+import { timedRun } from './timed-run.ts';
+
+const python = await regionPython();
+assert.ok(typeof python !== 'string', String(python));
+const scenes = await exampleScenes(cacheDirectory(process.env));
+await inFolder(async (folder) => {
+  const { test, seconds } = await timedRun('find-objects', folder);
+  const own = test.map50 as number;
+  const said = await python.run(path.join(import.meta.dirname, 'detr.py'), [scenes, String(seconds)]);
+  const { map50, steps } = JSON.parse(said.trim().split('\n').at(-1) ?? '') as { map50: number; steps: number };
+  console.log(
+    `after ${seconds.toFixed(0)} s of processor: Thaw mAP50 ${own.toFixed(3)}, DETR ${map50.toFixed(3)} (${steps} steps)`,
+  );
+  assert.ok(own > map50);
+});

@@ -1,0 +1,27 @@
+// One network of each kind, with made weights, through `thaw run`: frozen and then thawed by one, two and four trainers,
+// which have to come to the same bits, and then with adapters. By hand, in a quarter of an hour:
+// `node --import tsx test/proof/models/same-bits.ts [PATTERN]`.
+
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { resultFiles } from '@thaw/common/results/result-files.ts';
+import { adapting, madeFamilies, thawing, writeFamilyJob } from '../../support/fixtures/made-family.ts';
+import { trainedBy } from '../../support/same-bits.ts';
+
+const families = Object.keys(madeFamilies) as (keyof typeof madeFamilies)[];
+for (const family of families.filter((name) => new RegExp(process.argv[2] ?? '').test(name))) {
+  const folder = await mkdtemp(path.join(tmpdir(), 'thaw-family-'));
+  try {
+    await writeFamilyJob(folder, family, thawing(family.startsWith('MobileNet') ? 3 : 2));
+    const { weightsDigest } = await trainedBy([1, 2, 4], folder);
+    await writeFamilyJob(folder, family, adapting);
+    await trainedBy([1], folder, { out: 'adapted' });
+    assert.ok(existsSync(resultFiles(path.join(folder, 'adapted-1')).adapterWeights), `${family}: adapters for PEFT`);
+    console.log(`${family}: ${weightsDigest.slice(0, 15)} by 1, 2 and 4 trainers; adapters learn`);
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}
