@@ -1,5 +1,6 @@
-# LoRA: small layers learn beside those of the last two blocks, 0.8 million numbers in place of 15 million. DistilBERT (Apache-2.0) gets as
-# good as in definitions.yaml, whose texts these are: 94 % of the test set are right, with a bag of words about 75 %.
+# LoRA on the last two blocks of DistilBERT (Apache-2.0): 0.8 million trainable parameters instead of 15 million. It
+# uses the dataset of definitions.yaml and reaches the same test accuracy, 94%. A bag-of-words baseline reaches about
+# 75%.
 #
 # Run it: ./thaw run examples/adapters.yaml
 # then:   echo "a large bird that cannot fly" | ./thaw predict out/adapters

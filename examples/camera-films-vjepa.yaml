@@ -1,6 +1,6 @@
-# The films of camera-films.yaml, seen by a network that was made for videos: V-JEPA 2 (Meta, MIT licence), frozen under a new head.
-# Each film goes through it once, and the run takes 13 minutes of a processor; with other labels, rates or heads a run begins with
-# what it saw. The first one fetches 1.3 GB.
+# The task of camera-films.yaml with a video backbone: a frozen V-JEPA 2 (Meta, MIT license) with a new head. The
+# backbone processes each video once, and the run takes 13 minutes on one CPU core. Runs with other labels, learning
+# rates or heads reuse the cached features. The first run downloads 1.3 GB.
 #
 # Run it: ./thaw run examples/camera-films-vjepa.yaml && ./thaw predict out/camera-films-vjepa FILM.mp4 --draw found
 apiVersion: thaw.dev/v1alpha1
@@ -11,7 +11,7 @@ spec:
   task: actionDetection
   model:
     source: hf:facebook/vjepa2-vitl-fpc64-256
-    # Windows of two seconds, as small as a processor wants them.
+    # Two-second windows, at a resolution low enough for a CPU.
     input: {frames: 8, framesPerSecond: 3.75, size: 64, windows: 16}
   data:
     source: example:camera-films

@@ -1,7 +1,8 @@
-# When does the camera pan, tilt, zoom or roll? The network finds each move in films of a minute, with its start and end.
+# Temporal action detection: finds the start and end of each camera pan, tilt, zoom and roll in one-minute videos.
 #
-# `example:camera-films` is joined from the clips of camera-moves.yaml, so that it is known to the frame when the camera moves. A scene
-# is never in two sets. A frozen network sees each film once, in windows of a second; only what looks at their order learns.
+# `example:camera-films` concatenates the clips of camera-moves.yaml, so its labels are frame-accurate. No scene occurs
+# in two splits. A frozen backbone processes each video once, in one-second windows, and only the temporal head is
+# trained.
 #
 # Run it: ./thaw run examples/camera-films.yaml && ./thaw predict out/camera-films FILM.mp4
 apiVersion: thaw.dev/v1alpha1

@@ -1,6 +1,6 @@
-# The clips of camera-moves.yaml, seen by a network that was made for videos: V-JEPA 2 (Meta, MIT licence), frozen under a new head.
-# Each clip goes through it once, which takes two processors ten minutes; with another rate or seed a run begins with what it saw. The
-# first one fetches 1.3 GB.
+# The task of camera-moves.yaml with a video backbone: a frozen V-JEPA 2 (Meta, MIT license) with a new head. The
+# backbone processes each clip once, which takes ten minutes on two CPU cores. Runs with another learning rate or seed
+# reuse the cached features. The first run downloads 1.3 GB.
 #
 # Run it: ./thaw run examples/camera-moves-vjepa.yaml
 apiVersion: thaw.dev/v1alpha1
@@ -11,7 +11,7 @@ spec:
   task: videoClassification
   model:
     source: hf:facebook/vjepa2-vitl-fpc64-256
-    # The clips last a second. By itself the network looks at two: 8 frames, 4 of them from a second.
+    # The clips last one second, but the default input covers two: 8 frames at 4 frames per second.
     input: {framesPerSecond: 7.5}
   data:
     source: example:camera-moves

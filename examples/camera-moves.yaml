@@ -1,8 +1,9 @@
-# What does the camera do: stand still, pan, tilt, zoom or roll? The network sees clips, not pictures, since one frame cannot tell.
+# Video classification of camera motion: still, pan, tilt, zoom or roll. The model needs clips, because a single frame
+# shows no motion.
 #
-# `example:camera-moves` is real footage and photographs from public packages, over which a window moves as a camera would. A scene
-# is never in two sets. The network is timm's ResNet-18 for pictures (Apache-2.0), its kernels repeated along time, all of it
-# frozen under a new head, as in the guides' sports listing (sports-clips.yaml). The first run fetches some 160 MB.
+# `example:camera-moves` simulates a camera by moving a crop window over real footage and photographs from public
+# packages. No scene occurs in two splits. The backbone is timm's ResNet-18 (Apache-2.0), inflated to 3D by repeating
+# its kernels along time. It is frozen under a new head, as in sports-clips.yaml. The first run downloads about 160 MB.
 #
 # Run it: ./thaw run examples/camera-moves.yaml
 apiVersion: thaw.dev/v1alpha1

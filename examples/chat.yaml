@@ -1,6 +1,7 @@
-# A small chat model learns to answer in one form: `Peru | capital: Lima`, or `Peru | capital: not said` where the text before the question
-# does not tell. SmolLM2 (Apache-2.0) from the Hugging Face hub answers already, in sentences of its own. The 492 conversations are those of
-# example:country-questions, made of facts by the npm package countries-list (MIT).
+# Supervised fine-tuning (SFT) of SmolLM2 (Apache-2.0), a small chat model from the Hugging Face Hub. The pretrained
+# model answers in free-form sentences. It learns a fixed format: `Peru | capital: Lima`, or `Peru | capital: not said`
+# if the context lacks the answer. The 492 conversations come from example:country-questions, which is generated from
+# the npm package countries-list (MIT).
 #
 # Run it: ./thaw run examples/chat.yaml
 # then:   ./thaw generate out/chat "Peru lies in South America. It is governed from Lima. What is the capital of Peru?"

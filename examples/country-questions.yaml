@@ -1,6 +1,7 @@
-# A network answers questions about texts, and says where a text has no answer. DistilBERT (Apache-2.0) from the Hugging Face hub has learned
-# from SQuAD before. Here it learns from 492 questions that are made of facts: capitals, languages and money of 246 countries, by the npm
-# package countries-list (MIT). The texts are made of a few sentences too, so that figures of this set say little about other texts.
+# Extractive question answering, including unanswerable questions. DistilBERT (Apache-2.0) from the Hugging Face Hub,
+# already trained on SQuAD, is fine-tuned on 492 synthetic questions about the capitals, languages and currencies of 246
+# countries, from the npm package countries-list (MIT). The contexts are also generated from a few sentences, so the
+# metrics do not carry over to other texts.
 #
 # Run it: ./thaw run examples/country-questions.yaml
 # then:   ./thaw predict out/country-questions --question "What is the capital of Peru?" --context "Peru is governed from Lima."

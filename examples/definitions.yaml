@@ -1,7 +1,8 @@
-# A classifier learns what is meant by a definition: an animal, a plant, a place … DistilBERT (Apache-2.0) from the Hugging Face hub, and
-# 1,600 definitions of WordNet 3.1 (WordNet's own licence, free for any use) in eight classes. It is right about 94 % of the test set; a bag
-# of words, with TF-IDF and logistic regression on the same division, about 75 %. Where words alone tell the class, as with many kinds of
-# spam, a bag of words is as good, and done in a second.
+# Text classification: predicts the category of a definition, such as animal, plant or place. DistilBERT (Apache-2.0)
+# from the Hugging Face Hub is fine-tuned on 1,600 definitions in eight classes from WordNet 3.1 (WordNet license, free
+# for any use). Test accuracy is about 94%, versus about 75% for a bag of words (TF-IDF and logistic regression) on the
+# same split. If keywords alone determine the class, as with many kinds of spam, a bag of words is as accurate and
+# trains in a second.
 #
 # Run it: ./thaw run examples/definitions.yaml
 # then:   echo "a large bird that cannot fly" | ./thaw predict out/definitions

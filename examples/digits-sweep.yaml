@@ -1,5 +1,7 @@
-# Which learning rate, how many blocks and which augmentation suit the digits best? Twelve trials, of which the better ones go
-# on. Run it: ./thaw run examples/digits-sweep.yaml
+# A hyperparameter sweep on handwritten digits over the learning rate, the number of unfrozen blocks and the
+# augmentation. It starts twelve trials, and successive halving continues only the better ones.
+#
+# Run it: ./thaw run examples/digits-sweep.yaml
 apiVersion: thaw.dev/v1alpha1
 kind: FineTuneSweep
 metadata:

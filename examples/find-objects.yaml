@@ -1,9 +1,10 @@
-# Where in a picture are birds, fruits, mammals and vehicles? A ResNet-50 that knows ImageNet learns to draw boxes around them.
+# Object detection: an ImageNet-pretrained ResNet-50 from timm (Apache-2.0) learns bounding boxes of birds, fruits,
+# mammals and vehicles. The first run downloads about 200 MB.
 #
-# The pictures of `example:scenes` are made, not taken: emoji laid over photographs, so that every box is exact. 120 are to learn
-# from, 30 to validate and 60 to test; no emoji and no photograph is in two of these sets. They show that it works, not how well it
-# would on pictures of your own: for those name a list of your annotation tool, as `file:train/_annotations.coco.json`.
-# The network is timm's (Apache-2.0). The first run fetches some 200 MB.
+# The images of `example:scenes` are synthetic: emoji pasted onto photographs, so every box is exact. There are 120
+# training, 30 validation and 60 test images, and no emoji or photograph occurs in two splits. The metrics do not
+# predict the quality on your own images. To train on those, set data.source to your annotation file, such as
+# `file:train/_annotations.coco.json`.
 #
 # Run it: ./thaw run examples/find-objects.yaml
 apiVersion: thaw.dev/v1alpha1

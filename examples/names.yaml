@@ -1,6 +1,6 @@
-# Finds people, places and landforms in texts: 1,500 definitions and examples of use from WordNet 3.1 (its own licence, free for any use), in
-# which a rule has marked the names that WordNet lists. DistilBERT (Apache-2.0) finds them with an F1 of 92 % on the test set; a list of the
-# names in the training set has 81 %.
+# Named entity recognition (NER) of people, locations and landforms. The dataset has 1,500 definitions and usage
+# examples from WordNet 3.1 (WordNet license, free for any use), labeled by a rule that matches the names in WordNet.
+# DistilBERT (Apache-2.0) reaches a test F1 of 92%, versus 81% for a lookup of the training set's entities.
 #
 # Run it: ./thaw run examples/names.yaml
 # then:   echo "Ada Lovelace was born in London" | ./thaw predict out/names

@@ -1,10 +1,10 @@
-# Which pixels belong to each bird, fruit, mammal and vehicle? A ResNet-50 that knows ImageNet learns to cut them out one
-# by one, also where they touch (instance segmentation).
+# Instance segmentation: an ImageNet-pretrained ResNet-50 from timm (Apache-2.0) learns a separate mask for each bird,
+# fruit, mammal and vehicle, even where they touch. The first run downloads about 200 MB.
 #
-# The pictures of `example:scenes` are made, not taken: emoji laid over photographs, so that every mask is exact. 120 are to
-# learn from, 30 to validate and 60 to test; no emoji and no photograph is in two of these sets. They show that it works, not
-# how well it would on pictures of your own: for those name the export of your annotation tool, as `file:export`.
-# The network is timm's (Apache-2.0). The first run fetches some 200 MB.
+# The images of `example:scenes` are synthetic: emoji pasted onto photographs, so every mask is exact. There are 120
+# training, 30 validation and 60 test images, and no emoji or photograph occurs in two splits. The metrics do not
+# predict the quality on your own images. To train on those, set data.source to your annotation tool's export, such as
+# `file:export`.
 #
 # Run it: ./thaw run examples/object-masks.yaml
 apiVersion: thaw.dev/v1alpha1

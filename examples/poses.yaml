@@ -1,10 +1,10 @@
-# Where are the eyes, shoulders, elbows, knees and ankles of each doll? A ResNet-18 that knows ImageNet learns the 17 points
-# that COCO has of a body (keypoint detection, or pose estimation).
+# Keypoint detection (pose estimation): an ImageNet-pretrained ResNet-18 from timm (Apache-2.0) learns the 17 COCO body
+# keypoints, such as eyes, shoulders, elbows, knees and ankles. The first run downloads about 70 MB.
 #
-# The pictures of `example:dolls` are made, not taken: drawn dolls laid over photographs, so that every point is exact. 240 are
-# to learn from, 30 to validate and 60 to test; no doll and no photograph is in two of these sets. They show that it works, not
-# how well it would on people: for pictures of your own name the export of your annotation tool, as `file:export`.
-# The network is timm's (Apache-2.0). The first run fetches some 70 MB.
+# The images of `example:dolls` are synthetic: drawn dolls pasted onto photographs, so every keypoint is exact. There
+# are 240 training, 30 validation and 60 test images, and no doll or photograph occurs in two splits. The metrics do not
+# predict the quality on real people. To train on your own images, set data.source to your annotation tool's export,
+# such as `file:export`.
 #
 # Run it: ./thaw run examples/poses.yaml
 apiVersion: thaw.dev/v1alpha1

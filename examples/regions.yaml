@@ -1,8 +1,9 @@
-# Which places of a picture belong to a bird, a fruit, a mammal or a vehicle? A ResNet-18 that knows ImageNet learns to say it.
+# Semantic segmentation: an ImageNet-pretrained ResNet-18 from timm (Apache-2.0) learns which pixels belong to a bird,
+# fruit, mammal or vehicle. The first run downloads about 150 MB.
 #
-# The pictures of `example:scenes` are made, not taken: emoji laid over photographs, so that every mask is exact to the pixel. 120 are
-# to learn from, 30 to validate and 60 to test; no emoji and no photograph is in two of these sets. They show that it works, not how
-# well it would on pictures of your own. The network is timm's (Apache-2.0). The first run fetches some 150 MB.
+# The images of `example:scenes` are synthetic: emoji pasted onto photographs, so every mask is exact. There are 120
+# training, 30 validation and 60 test images, and no emoji or photograph occurs in two splits. The metrics do not
+# predict the quality on your own images.
 #
 # Run it: ./thaw run examples/regions.yaml
 apiVersion: thaw.dev/v1alpha1

@@ -1,16 +1,17 @@
-# The third listing of the guides: a 3-D network, frozen, that tells sports by clips. For videos of your own.
+# A template for your own videos: classifies sports clips with a frozen 3D backbone. In Keras:
 #
 #   x = GlobalAveragePooling3D()(base.output); x = Dense(256, activation='relu')(x); out = Dense(n, activation='softmax')(x)
 #   model.compile(Adam(1e-3), 'categorical_crossentropy', ['accuracy']); model.fit(train, validation_data=val, epochs=10)
 #
-# Put the videos beside this file, a folder per sport: sports/archery/one.mp4, sports/boxing/two.avi. Lists do as well: a CSV with
-# path, label, start, end, group and split, or the `path label` lines of Kinetics and UCF101. Then:
+# Put the videos next to this file, one folder per sport: sports/archery/one.mp4, sports/boxing/two.avi. You can also
+# use a CSV file with path, label, start, end, group and split, or the `path label` lines of Kinetics and UCF101. Then:
 #
-#   ./thaw data check examples/sports-clips.yaml      names files that are missing, too short or damaged
-#   ./thaw plan examples/sports-clips.yaml --measure  says how long it takes, and what more trainers would bring
+#   ./thaw data check examples/sports-clips.yaml      lists missing, too short and corrupt files
+#   ./thaw plan examples/sports-clips.yaml --measure  estimates the run time and the speedup from more trainers
 #   ./thaw run examples/sports-clips.yaml
 #
-# camera-moves.yaml does the same with a set that Thaw fetches. Who has C3D's weights as a Keras file writes `source: file:c3d.h5`.
+# camera-moves.yaml does the same with a dataset that Thaw downloads. To use C3D weights from a Keras file, set
+# `source: file:c3d.h5`.
 apiVersion: thaw.dev/v1alpha1
 kind: FineTuneJob
 metadata:
@@ -34,5 +35,5 @@ spec:
         - name: head
           trainable: ['head/**']
           epochs: 10
-  # As many as end it soonest: more for the first pass over the videos, fewer from then on.
+  # Autoscaling minimizes the run time: more trainers for the first pass over the videos, fewer afterwards.
   trainers: {replicas: 1, max: 16, autoscale: {}, cache: {shared: 'file:features'}}

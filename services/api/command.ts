@@ -1,4 +1,4 @@
-// The command line as a child process: whatever it can do, a program can ask for, and Ctrl-C, limits and messages are the same.
+// Runs the CLI as a child process, so that the API has the same features, limits, messages and Ctrl-C behavior.
 
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -8,22 +8,22 @@ import { fileURLToPath } from 'node:url';
 import { type ErrorCode, errorCatalogue } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from './thaw-error.ts';
 
-/** What every function takes. */
+/** Options that every API function accepts. */
 export interface CommonOptions {
-  /** Where relative paths begin; default: the process's working folder. */
+  /** Base directory for relative paths. Default: the working directory of this process. */
   readonly cwd?: string;
-  /** Added to the process's environment: THAW_CACHE, HF_TOKEN and so on (docs/environment.md). */
+  /** Additional environment variables, such as THAW_CACHE or HF_TOKEN (docs/environment.md). */
   readonly env?: Readonly<Record<string, string>>;
-  /** Ends the work in order, as Ctrl-C does. */
+  /** Stops the work gracefully, like Ctrl-C. */
   readonly signal?: AbortSignal;
 }
 
 export interface Command {
-  /** Lines of stdout as they come. */
+  /** Streams the lines of stdout. */
   lines(): AsyncIterable<string>;
-  /** Resolves once the process has ended with status 0. Throws what the command said on stderr. */
+  /** Resolves when the process exits with status 0. Otherwise rejects with the error that it printed to stderr. */
   ended: Promise<void>;
-  /** Asks the process to end in order, as Ctrl-C does, and reads no more of what it says. */
+  /** Asks the process to stop gracefully, like Ctrl-C, and discards its remaining output. */
   end(): void;
 }
 
@@ -33,11 +33,11 @@ export function startCommand(args: readonly string[], { cwd, env, signal }: Comm
   const [program, ...before] = thawCommand();
   const child = spawn(program as string, [...before, ...args], {
     cwd,
-    // It ends when this process does, by whatever cause: then nobody holds the other end of its stdin any more.
+    // The child's stdin closes when this process exits for any reason, which makes the child exit too.
     env: { ...process.env, ...env, THAW_ENDS_WITH_STDIN: '1' },
     stdio: ['pipe', 'pipe', 'pipe'],
   }) as ChildProcessByStdio<Writable, Readable, Readable>;
-  child.stdin.on('error', () => undefined); // it has ended first
+  child.stdin.on('error', () => undefined); // the child has already exited
   let stderr = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
     stderr = (stderr + text).slice(-stderrCharactersMax);
@@ -51,31 +51,31 @@ export function startCommand(args: readonly string[], { cwd, env, signal }: Comm
     );
     child.once('close', (status) => {
       signal?.removeEventListener('abort', interrupt);
-      if (signal?.aborted) reject(new ThawError('Cancelled', 'the signal asked to end', { cause: signal.reason }));
+      if (signal?.aborted) reject(new ThawError('Cancelled', 'aborted by the signal', { cause: signal.reason }));
       else if (status === 0) resolve();
       else reject(errorIn(stderr));
     });
   });
-  ended.catch(() => undefined); // thrown to who waits for it
+  ended.catch(() => undefined); // callers that await it still get the rejection
   return {
     lines: () => createInterface({ input: child.stdout, crlfDelay: Number.POSITIVE_INFINITY }),
     ended,
     end() {
       interrupt();
-      child.stdout.resume(); // what is still on its way would keep it from ending
+      child.stdout.resume(); // unread output would block its exit
     },
   };
 }
 
-/** The command line of the package, which lies beside this file; in a checkout the one that sets itself up. */
+/** Returns the packaged CLI next to this file or, in a checkout, the script that also installs dependencies. */
 function thawCommand(): readonly string[] {
   const packed = fileURLToPath(new URL('./thaw.cjs', import.meta.url));
   return existsSync(packed) ? [process.execPath, packed] : [fileURLToPath(new URL('../../thaw', import.meta.url))];
 }
 
-/** The command line says `error [CODE] message` last. */
+/** Parses the `error [CODE] message` that the CLI prints last. */
 function errorIn(stderr: string): ThawError {
   const [, code = '', message = ''] = /(?:^|\n)error \[(\w+)\] ([\s\S]*)$/.exec(stderr) ?? [];
   if (Object.hasOwn(errorCatalogue, code)) return new ThawError(code as ErrorCode, message.trim());
-  return new ThawError('Internal', stderr.trim() || 'the command ended without a word');
+  return new ThawError('Internal', stderr.trim() || 'the command failed without an error message');
 }

@@ -1,4 +1,4 @@
-// `import … from 'thaw'`: what later releases keep, together with the command line.
+// The public API (`import … from 'thaw'`). Like the CLI, it stays compatible across releases.
 
 export type { RunEnded } from '@thaw/common/results/run-ended.ts';
 export type { CommonOptions } from './command.ts';

@@ -1,16 +1,16 @@
-// A job that a program has made, as the file that the command line reads.
+// Writes a job object to a temporary job file for the CLI to read.
 
 import { randomBytes } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from './thaw-error.ts';
 
-/** The path of a job file, or what one holds, in its short or its whole form (docs/job-file.md). */
+/** The path of a job file, or its contents as an object, in short or full form (docs/job-file.md). */
 export type Job = string | Readonly<Record<string, unknown>>;
 
 /**
- * Gives `work` the job's file. One that was made lies in `cwd`, where its relative paths begin. It goes with the first word about the
- * job, which is stored by then.
+ * Calls `work` with the path of the job file. A job object is written to a temporary file in `cwd`, the base of its
+ * relative paths. That file is removed when `work` yields its first item, because the job has been stored by then.
  */
 export async function* withJobFile<T>(
   job: Job,
@@ -22,12 +22,12 @@ export async function* withJobFile<T>(
     return;
   }
   const file = path.join(path.resolve(cwd ?? ''), `.thaw-job-${randomBytes(6).toString('hex')}.json`);
-  // Without a name of its own the job would be called like the file.
+  // An unnamed job would otherwise be named after the temporary file.
   const metadata = { name: 'job', ...(job.metadata as object | undefined) };
   const remove = (): Promise<void> => rm(file, { force: true });
   await writeFile(file, JSON.stringify({ ...job, metadata }), { flag: 'wx' }).catch((cause: Error) => {
-    const expected = 'expected a working folder that can be written, where paths of the job begin';
-    throw new ThawError('SourceNotFound', `cannot write the job: ${cause.message}; ${expected}`, { cause });
+    const expected = "expected a writable working directory, which is the base of the job's relative paths";
+    throw new ThawError('SourceNotFound', `cannot write the job file: ${cause.message}; ${expected}`, { cause });
   });
   try {
     for await (const item of work(file)) {

@@ -1,4 +1,4 @@
-// A finished model that stays open, and answers a program.
+// The inference API: loads a trained model once and returns its predictions.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -7,7 +7,10 @@ import { type ErrorCode, errorCatalogue } from '@thaw/common/errors/catalogue.ts
 import { type Command, type CommonOptions, startCommand } from './command.ts';
 import { ThawError } from './thaw-error.ts';
 
-/** A file by its path, its bytes, a text, two texts, or a question about a text: what the model was trained on. */
+/**
+ * A model input. Depending on the task: a file path, file contents, a text, a text pair, or a question with its
+ * context.
+ */
 export type Sample =
   | string
   | Uint8Array
@@ -16,16 +19,16 @@ export type Sample =
   | { readonly question: string; readonly context: string };
 
 /**
- * What `thaw predict --json` says of a sample: of a classifier `label`, `probability` and `probabilities`, of a
- * detector `objects`, and so on. `error` alone says why a sample could not be read.
+ * The prediction for one sample, as printed by `thaw predict --json`: `label`, `probability` and `probabilities` for a
+ * classifier, `objects` for a detector, and so on. An unreadable sample has only `error`.
  */
 export interface Answer {
   readonly label?: string;
   readonly probability?: number;
   readonly probabilities?: Readonly<Record<string, number>>;
   /**
-   * Set for a text that is longer than the model has places for: how many tokens it has, and how many of them were
-   * read.
+   * Set if the text was truncated to the model's maximum sequence length: its token count, and the number of tokens
+   * used.
    */
   readonly cut?: { readonly tokens: number; readonly read: number };
   readonly error?: string;
@@ -33,27 +36,29 @@ export interface Answer {
 }
 
 export interface Model {
-  /** What it answers about, such as `imageClassification`. */
+  /** The model's task, such as `imageClassification`. */
   readonly task: string;
   predict(sample: Sample): Promise<Answer>;
-  /** Answers in the order of the samples. */
+  /** Returns predictions in the order of the samples. */
   predictAll(samples: readonly Sample[]): Promise<readonly Answer[]>;
-  /** Ends its process. */
+  /** Stops the model's process. */
   close(): Promise<void>;
 }
 
-/** Samples that are sent together: as many as the model computes at once. */
+/** Maximum number of concurrent requests, equal to the server's batch size. */
 const sentMax = 32;
 const busyMilliseconds = 250;
-/** A process that has ended says so by then. */
+/** How long to wait for the process's exit to be reported after a request fails. */
 const endMilliseconds = 1000;
 
 export interface LoadOptions extends CommonOptions {
-  /** The largest sample; default: 64. */
+  /** Maximum size of a sample in megabytes. Default: 64. */
   readonly bodyMegabytes?: number;
 }
 
-/** Opens the result of a finished run. The last digits of its answers may differ from those of `thaw predict`. */
+/**
+ * Loads the trained model in the output folder `out`. Predictions may differ from `thaw predict` in the last digits.
+ */
 export async function load(out: string, options: LoadOptions = {}): Promise<Model> {
   const largest = options.bodyMegabytes === undefined ? [] : ['--body-megabytes', String(options.bodyMegabytes)];
   const command = startCommand(['serve', out, '--listen', '127.0.0.1:0', '--json', ...largest], options);
@@ -61,7 +66,7 @@ export async function load(out: string, options: LoadOptions = {}): Promise<Mode
   const { value: line } = await lines.next();
   if (line === undefined) {
     await command.ended;
-    throw new ThawError('Internal', `${out}: the model's process ended before it answered`);
+    throw new ThawError('Internal', `${out}: the model's process exited before it was ready`);
   }
   const { url, task } = JSON.parse(line as string) as { readonly url: string; readonly task: string };
   const ask = async (sample: Sample): Promise<Answer> => {
@@ -71,8 +76,8 @@ export async function load(out: string, options: LoadOptions = {}): Promise<Mode
       const response = await fetch(`${url}predict`, request).catch((cause: Error) => unanswered(command, cause));
       const answer = (await response.json()) as Answer;
       if (response.status === 200 || response.status === 422) return answer;
-      if (response.status !== 503) throw new ThawError(codeOf(answer), answer.error ?? 'the model did not answer');
-      await delay(busyMilliseconds); // others wait already
+      if (response.status !== 503) throw new ThawError(codeOf(answer), answer.error ?? 'the prediction failed');
+      await delay(busyMilliseconds); // the server's queue is full
     }
   };
   return {
@@ -92,7 +97,7 @@ export async function load(out: string, options: LoadOptions = {}): Promise<Mode
   };
 }
 
-/** Opens a result, asks about some samples, and closes it. */
+/** Loads a trained model, returns its predictions for the samples, and closes it. */
 export async function predict(out: string, samples: readonly Sample[], options: LoadOptions = {}) {
   const model = await load(out, options);
   try {
@@ -102,12 +107,12 @@ export async function predict(out: string, samples: readonly Sample[], options: 
   }
 }
 
-/** Throws why the model's process has ended, or else why it cannot be reached. */
+/** Throws the error that ended the model's process or, if the process is still running, the connection error. */
 async function unanswered({ ended }: Command, cause: Error): Promise<never> {
   const isOver = await Promise.race([ended.then(() => true), delay(endMilliseconds).then(() => false)]);
   if (isOver) throw new ThawError('Cancelled', 'the model was closed', { cause });
   const reason = cause.cause instanceof Error ? cause.cause.message : cause.message;
-  throw new ThawError('Internal', `the model could not be asked: ${reason}`, { cause });
+  throw new ThawError('Internal', `the prediction request failed: ${reason}`, { cause });
 }
 
 function codeOf({ code }: Answer): ErrorCode {

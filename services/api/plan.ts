@@ -1,18 +1,18 @@
-// What a job will do, for a program that decides by it.
+// The planning API: describes a job without training it.
 
 import type { PlanSummary } from '@thaw/coordinator/plan-summary.ts';
 import { type CommonOptions, startCommand } from './command.ts';
 import { type Job, withJobFile } from './job-file.ts';
 
 export interface PlanOptions extends CommonOptions {
-  /** Plans for so many trainers. */
+  /** Number of trainers to plan for. */
   readonly trainers?: number;
 }
 
-/** What `thaw plan --json` says: stages, tensors, bytes, memory. Opens the model and the data, and trains nothing. */
+/** The output of `thaw plan --json`: stages, tensors, sizes and memory estimates. */
 export type Plan = PlanSummary;
 
-/** Throws ThawError for a job that cannot be trained. */
+/** Opens the model and the dataset and returns the plan. Throws ThawError if the job cannot be trained. */
 export async function plan(job: Job, options: PlanOptions = {}): Promise<Plan> {
   const trainers = options.trainers === undefined ? [] : ['--trainers', String(options.trainers)];
   const lines: string[] = [];

@@ -1,4 +1,4 @@
-// Training from a program.
+// The training API: starts and resumes runs.
 
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
@@ -8,34 +8,34 @@ import { type Job, withJobFile } from './job-file.ts';
 import { ThawError } from './thaw-error.ts';
 
 export interface RunOptions extends CommonOptions {
-  /** Trainer processes; the result does not depend on their number. */
+  /** Number of trainer processes. The trained model does not depend on it. */
   readonly trainers?: number;
-  /** Folder of the result; default: `output.uri` of the job, else out/NAME. */
+  /** Output folder. Default: the job's `output.uri`, or out/NAME. */
   readonly out?: string;
-  /** Replaces the result that the folder holds. */
+  /** Replaces an existing run in the output folder. */
   readonly overwrite?: boolean;
-  /** Trains every stage, also those that were trained before. */
+  /** Trains every stage instead of reusing cached stages. */
   readonly fresh?: boolean;
-  /** Fields below `spec` in place of the job's own: `{'train.seed': 2}`. */
+  /** Overrides fields under `spec`, for example `{'train.seed': 2}`. */
   readonly set?: Readonly<Record<string, string | number | boolean>>;
 }
 
 export type RunEvent = JobEvent | RunEnded;
 
 /**
- * Trains a job and tells its events as they come; the last one is `runEnded`. Throws ThawError where the run fails. Leaving the loop
- * or aborting the signal stops the run in order: `resume` goes on with it.
+ * Trains a job and yields its events; the last one is `runEnded`. Throws ThawError if the run fails. Leaving the loop
+ * or aborting the signal stops the run gracefully, and `resume` continues it.
  */
 export function run(job: Job, options: RunOptions = {}): AsyncGenerator<RunEvent, void> {
   return withJobFile(job, options.cwd, (file) => eventsOf([file], options));
 }
 
 export interface ResumeOptions extends Omit<RunOptions, 'out' | 'overwrite' | 'set'> {
-  /** Trains no more, and makes a model of the best epoch so far. */
+  /** Skips the remaining training and exports the best epoch so far. */
   readonly finish?: boolean;
 }
 
-/** Goes on with the run that was stopped in the folder `out`. */
+/** Resumes the stopped run in the output folder `out`. */
 export function resume(out: string, { finish, ...options }: ResumeOptions = {}) {
   return eventsOf(['--resume', out, ...(finish ? ['--finish'] : [])], options);
 }
@@ -65,7 +65,7 @@ async function* eventsOf(what: readonly string[], options: RunOptions): AsyncGen
     }
     if (!hasEnded) await command.ended;
   } finally {
-    // Whoever leaves the loop early stops the run, and waits until what was trained is stored.
+    // If the caller leaves the loop early, stop the run and wait until its checkpoint is saved.
     if (!hasEnded) command.end();
     await command.ended.catch(() => undefined);
   }

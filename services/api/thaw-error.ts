@@ -1,10 +1,10 @@
-// What the functions of the package throw.
+// The error class of the public API.
 
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 
-/** Something that Thaw could not do. The message says what was found, where, and what would be right. */
+/** A failed operation. The message gives the location, the problem and the remedy. */
 export class ThawError extends Error {
-  /** Stays the same from release to release; docs/runbook.md lists them. */
+  /** Stable across releases. docs/runbook.md lists all codes. */
   readonly code: ErrorCode;
 
   constructor(code: ErrorCode, message: string, options?: ErrorOptions) {

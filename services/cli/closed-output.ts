@@ -1,5 +1,5 @@
-// Handles an output that cannot be written. A reader that has seen enough (`thaw … | head`) is no failure: the command
-// does its work, writes nothing more, and ends with its own status. Anything else is an error.
+// Handles write errors on stdout and stderr. A closed pipe (`thaw … | head`) is not a failure: the command finishes
+// without further output and keeps its exit status. Any other write error is fatal.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 

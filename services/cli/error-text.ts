@@ -1,9 +1,9 @@
-// Writes an error for the terminal: its code and message. A defect also shows where in the code it came from;
-// everything else is the user's to act on, and needs no trace.
+// Formats an error for the terminal: its code and message. Only internal errors include a stack trace, because users
+// can fix all others without one.
 
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 
-/** The error's text. `command`: how this program was called. */
+/** Formats an error. `command` is the name under which this program was invoked. */
 export function errorText(thrown: unknown, command = 'thaw'): string {
   const error = toThawError(thrown);
   const { code, message, cause } = error;
@@ -12,7 +12,7 @@ export function errorText(thrown: unknown, command = 'thaw'): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** The message with the commands that it suggests as they can be typed here. */
+/** Replaces `thaw` in suggested commands with the name that the user invoked, such as `./thaw`. */
 export function asTyped(message: string, command: string): string {
   return message.replaceAll('`thaw ', `\`${command} `);
 }

@@ -1,5 +1,5 @@
-// The command line. It reads the environment, registers the commands, prints the errors that they throw, and ends with
-// their status: 0 done, 1 failed, 2 not understood, 130 stopped by the user.
+// The CLI's entry point. It reads the environment, registers the commands and prints their errors. Exit statuses: 0
+// success, 1 failure, 2 usage error, 130 interrupted by the user.
 
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
 import { heedNetwork } from '@thaw/common/network/outside-fetch.ts';
@@ -14,9 +14,9 @@ heedNetwork(networkEnvironment(process.env));
 watchProcess(process, world);
 const program = allCommands(world);
 
-process.exitCode = failed; // until it is known better
+process.exitCode = failed; // until the command has finished
 runCommandLine(world, program, process.argv).finally(() => {
-  // Output to a pipe may still be on its way, but an open handle of a library must not keep the command running.
+  // Give piped output time to flush, but do not let a library's open handle keep the process alive.
   process.exitCode = status();
   setTimeout(() => process.exit(), 1000).unref();
 });

@@ -1,5 +1,5 @@
-// The surroundings of a command. main.ts and program/ find them out once for every command: nothing else in the command
-// line reads the environment or ends the process.
+// A command's execution context: environment, folders and streams. main.ts and program/ create it, and no other CLI
+// code reads the process environment or exits the process.
 
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
@@ -9,22 +9,22 @@ export interface World {
   readonly cwd: string;
   /** How this program was called, for commands that it suggests: `./thaw`. */
   readonly command: string;
-  /** Folder of what can be made or fetched again. */
+  /** The cache folder, whose contents can be recomputed or downloaded again. */
   readonly cacheDirectory: string;
-  /** The user's access to s3: sources. */
+  /** Settings and credentials for s3: sources. */
   readonly s3: S3Environment;
-  /** The user's access to hf: sources. */
+  /** Settings and credentials for hf: sources. */
   readonly hub: HubEnvironment;
-  /** The input of commands that read stdin where no file or text is named. */
+  /** Read by commands that are given no file or text. */
   readonly stdin: NodeJS.ReadableStream & { readonly isTTY?: boolean };
-  /** The stream for a command's result, which a pipe gets. */
+  /** The stream for a command's main output. */
   readonly stdout: NodeJS.WriteStream;
   /** The stream for progress, warnings and errors. */
   readonly stderr: NodeJS.WriteStream;
-  /** The program and its arguments, to start this command once more. */
+  /** The program and its arguments, for restarting this command. */
   readonly argv: readonly string[];
-  /** Tells the process that has started this one, where it waits for that, that a run is under way. */
+  /** Notifies the parent process, if it is waiting (--detach), that the run has started. */
   readonly underWay: () => void;
-  /** Ends the process with this status once the command is through; the first one other than 0 counts. */
+  /** Sets the status to exit with when the command finishes. The first nonzero status wins. */
   exitWith(status: number): void;
 }

@@ -1,4 +1,4 @@
-// Reads option values and the job file for several commands, with messages of the usual form.
+// Options, argument parsers and job file loading shared by several commands.
 
 import { readFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -7,19 +7,19 @@ import { decodeText } from '@thaw/common/text/decode-text.ts';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { meantFile } from './similar-file.ts';
 
-/** Reads a whole number from 1 on. */
+/** Parses a positive integer. */
 export function wholeNumber(text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError(`found "${text}"; expected a whole number from 1`);
+  throw new InvalidArgumentError(`found "${text}"; expected a positive integer`);
 }
 
-/** Reads a score from 0 to 1. */
+/** Parses a score from 0 to 1. */
 export function scoreNumber(text: string): number {
   if (/^(0?\.\d{1,9}|0|1(\.0*)?)$/.test(text)) return Number(text);
   throw new InvalidArgumentError(`found "${text}"; expected a number from 0 to 1`);
 }
 
-/** A source as a job has it; text without a scheme is a path. */
+/** Converts an argument to a source URI. A string without a scheme is a path. */
 export function asSource(text: string): string {
   return /^[a-z][a-z0-9]+:/.test(text) ? text : `file:${text}`;
 }
@@ -30,11 +30,11 @@ export interface FieldOptions {
   readonly gpus?: number;
 }
 
-/** Adds options that replace fields of the job file. */
+/** Adds the options that override fields of the job file. */
 export function addFieldOptions(command: Command): Command {
   return command
     .addOption(setOption())
-    .option('--epochs <n>', 'most epochs, of the only stage or of each stage of a preset', wholeNumber)
+    .option('--epochs <n>', 'maximum epochs per stage (single-stage jobs and presets)', wholeNumber)
     .addOption(gpusOption());
 }
 
@@ -48,7 +48,7 @@ export function gpusOption(): Option {
 }
 
 export function setOption(): Option {
-  return new Option('--set <field=value>', 'a field of the job, below spec, in place of the file: train.seed=2')
+  return new Option('--set <field=value>', 'override a job field under spec, e.g. train.seed=2')
     .argParser(collected)
     .default([]);
 }
@@ -68,8 +68,8 @@ export function fieldsOf({ set, epochs, gpus }: FieldOptions): readonly string[]
 /** Reads the job file. Throws SourceNotFound. */
 export async function readJobText(file: string): Promise<string> {
   const bytes = await readFile(file).catch(async (cause: NodeJS.ErrnoException) => {
-    const found = { ENOENT: 'there is no such file', EISDIR: 'that is a folder' }[cause.code ?? ''] ?? cause.message;
-    const remedy = cause.code === 'EISDIR' ? ': `thaw init FOLDER` writes one' : await meantFile(file);
+    const found = { ENOENT: 'no such file', EISDIR: 'found a folder' }[cause.code ?? ''] ?? cause.message;
+    const remedy = cause.code === 'EISDIR' ? ': `thaw init FOLDER` creates one' : await meantFile(file);
     throw new ThawError('SourceNotFound', `${file}: ${found}; expected a job file (YAML)${remedy}`, { cause });
   });
   const text = decodeText(bytes);
@@ -85,14 +85,14 @@ export async function readJobText(file: string): Promise<string> {
 const addressForm = /^(\[[0-9a-f:.]+\]|[^:[\]/@\s]+)(?::(\d{1,5}))?$/i;
 const portsEnd = 65_536;
 
-/** Reads the address of another process, host:port. */
+/** Parses an address to connect to, host:port. */
 export function dialledAddress(text: string): string {
   const [, host = '', port = '0'] = addressForm.exec(text) ?? [];
   if (host !== '' && Number(port) > 0 && Number(port) < portsEnd) return text;
   throw new InvalidArgumentError(`found "${text}"; expected HOST:PORT or [IPv6]:PORT`);
 }
 
-/** Reads an address to listen on, host[:port]. Returns it with port 0 where none is given. */
+/** Parses an address to listen on, host[:port]. The port defaults to 0. */
 export function listenAddress(text: string): string {
   const [, host = '', port = '0'] = addressForm.exec(text) ?? [];
   if (host !== '' && Number(port) < portsEnd) return `${host}:${port}`;
@@ -101,14 +101,14 @@ export function listenAddress(text: string): string {
   );
 }
 
-/** Adds an origin to those before it, in the form in which a browser names it: without a default port or a path. */
+/** Appends a CORS origin, normalized like a browser's Origin header: no default port and no path. */
 export function origins(text: string, before: readonly string[]): readonly string[] {
   if (text === '*' || text === 'null') return [...before, text];
   const url = URL.canParse(text) ? new URL(text) : null;
   const isWhole = url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`;
   if (isWhole) return [...before, url.origin];
-  // A browser's extension has an address of its own kind.
+  // Browser extensions have their own URL schemes.
   if (/^[a-z-]+-extension:\/\/[\w-]+$/.test(text)) return [...before, text];
   const expected = 'https://example.com or http://localhost:3000, without a path; "null" for a page opened from disk';
-  throw new InvalidArgumentError(`found "${text}"; expected an origin, as ${expected}; or "*" for all`);
+  throw new InvalidArgumentError(`found "${text}"; expected an origin such as ${expected}; or "*" for all`);
 }

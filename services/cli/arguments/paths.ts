@@ -1,4 +1,4 @@
-// Says where a run has its output folder, how a path is shown to the user, and which command takes a run up again.
+// Resolves a run's output folder, formats paths for display, and suggests the command that resumes a run.
 
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -9,39 +9,36 @@ import { leadsOut } from '@thaw/common/system/leads-out.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import type { World } from '../world.ts';
 
-/** Folder of the result. A relative path starts at the current folder, like every output of a command. */
+/** Returns the output folder. Like every output path, it is relative to the working directory. */
 export function outputFolder({ cwd }: Pick<World, 'cwd'>, { job }: ParsedJob, out?: string): string {
   const uri = job.spec.output.uri ?? `file:out/${job.metadata.name}`;
   return path.resolve(cwd, out ?? uri.replace(/^file:/, ''));
 }
 
-/** A path as the user would type it. */
+/** Formats a path for display: relative if it is inside the working directory, otherwise absolute. */
 export function shownPath({ cwd }: Pick<World, 'cwd'>, file: string): string {
   const relative = path.relative(cwd, file);
   return relative === '' ? '.' : leadsOut(relative) ? file : relative;
 }
 
-/** A path as the user would type it in a command, quoted for a shell. */
+/** Formats a path for a suggested command, with shell quoting. */
 export function typedPath(world: Pick<World, 'cwd'>, file: string): string {
   return shellWord(shownPath(world, file));
 }
 
-/**
- * What to type next for a run without a result: a run that has begun can be resumed; before that there is nothing to go
- * on with.
- */
+/** Explains how to continue an unfinished run. Only a run that has logged events can be resumed. */
 export function nextTime(world: Pick<World, 'cwd' | 'command'>, out: string): string {
   const { events } = resultFiles(out);
   const line = `${world.command} run --resume ${typedPath(world, out)}`;
-  if (existsSync(sweepFiles(out).record)) return `\`${line}\` goes on`;
-  if (!existsSync(events)) return 'the same command starts anew';
+  if (existsSync(sweepFiles(out).record)) return `\`${line}\` resumes`;
+  if (!existsSync(events)) return 'run the same command to start again';
   const [step] =
     [...readFileSync(events, 'utf8').matchAll(/"kind":"snapshotStored".*"step":(\d+)/g)].at(-1)?.slice(1) ?? [];
-  const goesOn = step === undefined ? `\`${line}\` goes on` : `\`${line}\` goes on after step ${step}`;
-  return isValidated(events) ? `${goesOn}, and with --finish makes a model of the best epoch so far` : goesOn;
+  const goesOn = step === undefined ? `\`${line}\` resumes` : `\`${line}\` resumes after step ${step}`;
+  return isValidated(events) ? `${goesOn}; add --finish to export the best epoch so far` : goesOn;
 }
 
-/** Whether a run has validated an epoch, by its log of events. */
+/** Whether a run's event log contains a validated epoch. */
 export function isValidated(events: string): boolean {
   return (
     existsSync(events) && /"kind":"(epochEvaluated|stageReused|stageContinued)"/.test(readFileSync(events, 'utf8'))

@@ -1,15 +1,15 @@
-// Suggests a file or folder for a path that does not exist: the one beside it whose name is nearly the same.
+// Suggests a similarly named file or folder in the same directory when a path does not exist.
 
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { editDistance, nearest } from '@thaw/common/text/nearest.ts';
 
-/** How many characters may differ, so that the name is a misspelt one and not another. */
+/** Maximum edit distance that counts as a typo. */
 const changedMax = 2;
 
 /**
- * A question that ends a message: "did you mean …"; empty where there is no such file. `missing`: absolute. `folder`: what
- * stands before the suggested name.
+ * Returns a "did you mean …" suffix for a message, or '' if no name is similar. `missing` is an absolute path, and
+ * `folder` is prepended to the suggested name.
  */
 export async function meantFile(missing: string, folder = ''): Promise<string> {
   const name = path.basename(missing);

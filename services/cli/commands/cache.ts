@@ -1,5 +1,4 @@
-// The commands `thaw cache ls` and `thaw cache gc`, which list what the cache folder holds, and remove what has not
-// been used for long.
+// The commands `thaw cache ls` and `thaw cache gc`, which list cache entries and remove the least recently used ones.
 
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { bytesText, plural } from '@thaw/common/text/number-text.ts';
@@ -11,29 +10,29 @@ import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
 export function cacheCommand(world: World): Command {
-  const command = new Command('cache').description('list or clean what this machine keeps for later runs');
+  const command = new Command('cache').description('list or clean up the local cache');
   command.addCommand(
     new Command('ls')
-      .description('what there is, by kind, the one used last first')
-      .option('--json', 'as JSON', false)
+      .description('list cache entries by kind, most recently used first')
+      .option('--json', 'print JSON', false)
       .action((options: { readonly json: boolean }) => list(world, options)),
   );
   command.addCommand(
     new Command('gc')
-      .description('remove what runs left and was used longest ago; what set-up and examples brought stays')
+      .description('remove the least recently used cache entries, except installed components and example downloads')
       .addOption(
-        new Option('--max-age <age>', 'what is unused for longer goes: 90m, 12h, 30d')
+        new Option('--max-age <age>', 'remove entries unused for longer than this: 90m, 12h, 30d')
           .argParser(ageOf)
           .default(stageMillisecondsMax, '30d'),
       )
       .addOption(
-        new Option('--max-bytes <bytes>', 'then the oldest go until the rest fits: 500Mi, 20Gi')
+        new Option('--max-bytes <bytes>', 'then remove the oldest entries until the rest fit in this size: 500Mi, 20Gi')
           .argParser(byteCount)
           .default(2 * stageBytesDefault, '20Gi'),
       )
-      .option('--all', 'everything goes, also what set-up and examples brought; the next run fetches it again', false)
-      .option('--dry-run', 'only say what would go', false)
-      .option('--json', 'as JSON', false)
+      .option('--all', 'remove everything; components and examples are downloaded again when needed', false)
+      .option('--dry-run', 'list the entries without removing them', false)
+      .option('--json', 'print JSON', false)
       .action((options: GcOptions) => collect(world, options)),
   );
   return command;
@@ -54,7 +53,7 @@ async function list(world: World, { json }: { readonly json: boolean }): Promise
 }
 
 function keptText(kind: string): string {
-  return broughtFolders.has(kind) ? ', which only gc --all removes' : ', not removed by gc';
+  return broughtFolders.has(kind) ? ', removed only by gc --all' : ', not removed by gc';
 }
 
 interface GcOptions {
@@ -86,7 +85,7 @@ function entryLine({ name, bytes, usedAt }: CacheEntry): string {
   return `  ${bytesText(bytes).padStart(9)}  ${age.padStart(7)} ago  ${name}`;
 }
 
-/** An entry for JSON, with `usedAt` in ISO 8601. */
+/** Converts an entry for JSON output, with `usedAt` in ISO 8601. */
 function plain({ kind, name, bytes, usedAt, isRemovable }: CacheEntry) {
   return { kind, name, bytes, usedAt: new Date(usedAt).toISOString(), isRemovable };
 }

@@ -1,5 +1,5 @@
-// The command `thaw certs FOLDER`, which makes certificates for mutual TLS between the processes of a job. It makes
-// what the folder lacks, and says which files each machine needs.
+// The command `thaw certs FOLDER`, which creates certificates for mutual TLS between the processes of a job. It creates
+// only the missing files, and lists the files that each role needs.
 
 import path from 'node:path';
 import { certificateFiles } from '@thaw/common/certificates/read-certificates.ts';
@@ -22,18 +22,18 @@ const daysDefault = 365;
 
 export function certsCommand(world: World): Command {
   return new Command('certs')
-    .description('make certificates for the processes of jobs: an authority, and one for each role')
-    .argument('<folder>', 'where they are put; what is there stays')
-    .option('--job <uid>', 'bound to this job: of no use for another', jobUid)
-    .option('--days <n>', 'how long the certificates of the roles are valid', wholeNumber, daysDefault)
-    .option('--renew', 'new ones for the roles, by the authority that is there', false)
-    .option('--json', 'as JSON', false)
+    .description('create a CA and a mutual TLS certificate for each role')
+    .argument('<folder>', 'destination folder; existing files are kept')
+    .option('--job <uid>', 'make the certificates valid for this job only', jobUid)
+    .option('--days <n>', 'validity period of the role certificates', wholeNumber, daysDefault)
+    .option('--renew', 'reissue the role certificates with the existing CA', false)
+    .option('--json', 'print JSON', false)
     .action((folder: string, options: CertsOptions) => certs(world, folder, options));
 }
 
 async function certs(world: World, folder: string, options: CertsOptions): Promise<void> {
   const { job = null, days, renew, json } = options;
-  // Only this command loads the code that makes certificates, so that others start without it.
+  // Imported lazily, so that other commands start faster.
   const { writeCertificates } = await import('../certificates/write-certificates.ts');
   const place = path.resolve(world.cwd, folder);
   const now = new Date(systemClock.wall());
@@ -48,13 +48,13 @@ async function certs(world: World, folder: string, options: CertsOptions): Promi
   });
   const shown = shownPath(world, place);
   const lines = [
-    ...(made.length > 0 ? [`made in ${shown}: ${made.join(', ')}`] : []),
-    ...(kept.length > 0 ? [`left as they are: ${kept.join(', ')}`] : []),
+    ...(made.length > 0 ? [`created in ${shown}: ${made.join(', ')}`] : []),
+    ...(kept.length > 0 ? [`unchanged: ${kept.join(', ')}`] : []),
     '',
-    'a process needs these files of the folder:',
+    'files that each role needs:',
     ...needed,
     '',
-    `${certificateFiles('', 'ca').key} signs further ones: keep it here, and give it to nobody`,
+    `${certificateFiles('', 'ca').key} signs new certificates: keep it here and do not share it`,
     `next: ${world.command} run JOB --certs ${typedPath(world, place)}`,
   ];
   writeText(world.stdout, `${lines.join('\n')}\n`);
@@ -62,5 +62,5 @@ async function certs(world: World, folder: string, options: CertsOptions): Promi
 
 function jobUid(text: string): string {
   if (/^[A-Za-z0-9_-]+$/.test(text)) return text;
-  throw new InvalidArgumentError(`found "${text}"; expected the uid of a job: letters, digits, _ and -`);
+  throw new InvalidArgumentError(`found "${text}"; expected a job UID: letters, digits, _ and -`);
 }

@@ -1,27 +1,27 @@
-// The command `thaw completion SHELL`, which prints a script that completes commands and options. The script is made of the commands
-// themselves, so that it knows all of them.
+// The command `thaw completion SHELL`, which prints a shell completion script. The script is generated from the
+// registered commands and options, so it is always complete.
 
 import { Argument, Command, Help } from 'commander';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
-/** What may follow a command. */
+/** The subcommands and options that may follow a command. */
 interface Words {
-  /** The command with those above it, without the program: `k8s install`; empty for the program alone. */
+  /** The command path without the program name, such as `k8s install`. Empty for the root command. */
   readonly after: string;
   readonly words: readonly string[];
 }
 
-/** `program`: the command that has all others below it. */
+/** `program` is the root command. */
 export function completionCommand(world: World, program: Command): Command {
   return new Command('completion')
-    .description('print a script with which a shell completes commands and options')
+    .description('print a shell completion script')
     .addArgument(new Argument('<shell>').choices(Object.keys(scripts)))
-    .addHelpText('after', "\nFor every new bash: echo 'source <(thaw completion bash)' >> ~/.bashrc")
+    .addHelpText('after', "\nTo enable it in bash: echo 'source <(thaw completion bash)' >> ~/.bashrc")
     .action((shell: keyof typeof scripts) => writeText(world.stdout, scripts[shell](wordsOf(program))));
 }
 
-/** The words after each command, those of inner commands first. */
+/** Returns the completions of every command, subcommands before their parents. */
 function wordsOf(command: Command, after = ''): Words[] {
   const help = new Help();
   const inner = help.visibleCommands(command).filter((one) => one.name() !== 'help');
@@ -34,7 +34,7 @@ function wordsOf(command: Command, after = ''): Words[] {
 
 const scripts = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
 
-/** Options are offered after a dash alone, so that files are completed everywhere else. */
+/** Options are offered only after a dash, so that file names are completed everywhere else. */
 function bashScript(all: readonly Words[]): string {
   return `_thaw() {
   local line=\${COMP_LINE:0:$COMP_POINT} words=

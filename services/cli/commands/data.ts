@@ -1,5 +1,4 @@
-// The command `thaw data check JOB`, which reads every sample that the job names, and lists those that training would
-// have to do without.
+// The command `thaw data check JOB`, which reads every sample of a job and lists the ones that training would skip.
 
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -27,14 +26,14 @@ interface CheckOptions extends FieldOptions {
 }
 
 export function dataCommand(world: World): Command {
-  const command = new Command('data').description("look at a job's data");
+  const command = new Command('data').description("check and preview a job's dataset");
   const checking = command
     .command('check')
-    .description('read every sample: find what is missing, cannot be read, is too short, or is there twice')
+    .description('read every sample and report missing, unreadable, too short and duplicate samples')
     .argument('<job>', 'job file (YAML)')
-    .option('--list <file>', 'write what is found to this CSV')
-    .option('--preview <file>', 'write a page of samples as the network sees them, with their labels')
-    .option('--json', 'as JSON', false)
+    .option('--list <file>', 'write all findings to this CSV file')
+    .option('--preview <file>', 'write an HTML page of preprocessed samples with their labels')
+    .option('--json', 'print JSON', false)
     .action((job: string, options: CheckOptions) => check(world, job, options));
   addFieldOptions(checking);
   return command;
@@ -48,7 +47,7 @@ async function check(world: World, job: string, options: CheckOptions): Promise<
   const { spec } = parsed.job;
   const { cacheDirectory, s3, hub } = world;
   const places = { baseDirectory: path.dirname(file), cacheDirectory, s3, fetching: sayFetching(world) };
-  // How long a conversation is, and whether its template takes it, only the model can say.
+  // Checking a conversation's length and format requires the model's tokenizer and chat template.
   const isChat = objectiveOf(spec.task).labels === 'replies';
   const model = isChat ? await openPretrained({ parsed, spec }, { ...places, hub }) : undefined;
   const line = progressLine(world.stderr, systemClock);
@@ -67,24 +66,24 @@ async function check(world: World, job: string, options: CheckOptions): Promise<
 
 interface AskedJob {
   readonly job: string;
-  /** Fields that replace those of the file. */
+  /** Field overrides from the command line. */
   readonly set: readonly string[];
 }
 
-/** Writes a page of samples as the network will see them. It opens the model too, which decides that. */
+/** Writes an HTML page of preprocessed samples. Also opens the model, which determines the preprocessing. */
 async function writePreview(world: World, { job, set }: AskedJob, file: string): Promise<void> {
   const { previewPage } = await import('../inference/preview-page.ts');
   const prepared = await prepareFile(world, job, { set });
-  requireLocalData(job, prepared, 'samples are looked at');
+  requireLocalData(job, prepared, 'the preview is rendered');
   await writeFile(file, await previewPage(prepared));
-  writeText(world.stderr, `${file} shows samples as the network sees them\n`);
+  writeText(world.stderr, `wrote a preview of the preprocessed samples to ${file}\n`);
 }
 
 const namedMax = 20;
 
 interface Words {
   readonly maxBadSamples: number;
-  /** One sample's name, such as `picture`. */
+  /** The noun for one sample, such as `image`. */
   readonly noun: string;
 }
 
@@ -94,26 +93,26 @@ export function checkedText(job: string, checked: CheckedData, { maxBadSamples, 
   const unusable = moments?.unusable ?? [];
   const allowed = `data.maxBadSamples: ${maxBadSamples}`;
   const part = Math.max(...over.map(({ bad, samples }) => bad / samples));
-  const remedy = over.length > 0 && part < 1 ? `; \`--set ${allowing(part)}\` goes on without them` : '';
-  const isOver = `too many for a job (${allowed}): ${over.map(overText).join('; ')}${remedy}`;
-  const isEnough = problem === undefined ? `a job goes on without them (${allowed})` : 'a job needs some of them';
+  const remedy = over.length > 0 && part < 1 ? `; \`--set ${allowing(part)}\` skips them` : '';
+  const isOver = `too many to skip (${allowed}): ${over.map(overText).join('; ')}${remedy}`;
+  const isEnough = problem === undefined ? `training skips them (${allowed})` : 'training needs some of them';
   const bad = [
     ...(left > 0 ? [`${left} of ${plural(samples, noun)} ${left === 1 ? 'is' : 'are'} missing or unreadable`] : []),
-    ...(unusable.length > 0 ? [`${unusable.length} of ${plural(moments?.listed ?? 0, 'moment')} cannot be used`] : []),
+    ...(unusable.length > 0
+      ? [`${unusable.length} of ${plural(moments?.listed ?? 0, 'action segment')} cannot be used`]
+      : []),
   ];
   const first =
     bad.length === 0
       ? `all ${plural(samples, noun)} can be read`
       : `${bad.join(', and ')}: ${over.length > 0 ? isOver : isEnough}`;
   const twice =
-    copies.length === 0
-      ? ''
-      : `; ${copies.length} ${copies.length === 1 ? 'is a copy of another' : 'are copies of others'}`;
+    copies.length === 0 ? '' : `; ${copies.length} ${copies.length === 1 ? 'is a duplicate' : 'are duplicates'}`;
   const amiss = new Set(doubtful.map(({ id }) => id)).size;
-  const doubted = amiss === 0 ? '' : `; ${amiss} ${amiss === 1 ? 'needs' : 'need'} a look`;
+  const doubted = amiss === 0 ? '' : `; ${amiss} ${amiss === 1 ? 'needs' : 'need'} review`;
   const found = [...missing, ...unusable, ...unreadable, ...doubtful, ...copies];
-  const more = found.length > namedMax ? [`and ${found.length - namedMax} more: --list FILE has all`] : [];
-  const unread = problem === undefined ? [] : [plainText(`those that are there were not read: ${problem}`)];
+  const more = found.length > namedMax ? [`and ${found.length - namedMax} more: --list FILE writes all findings`] : [];
+  const unread = problem === undefined ? [] : [plainText(`the remaining samples were not read: ${problem}`)];
   const said = warnings.map((warning) => plainText(`warning: ${warning}`));
   const lines = [
     `${job}: ${first}${doubted}${twice}`,
@@ -125,9 +124,9 @@ export function checkedText(job: string, checked: CheckedData, { maxBadSamples, 
   return `${lines.join('\n')}\n`;
 }
 
-/** A set with too many bad samples in words: "2 of 4 validation samples, where 0 may be". */
+/** Describes a split with too many bad samples: "2 of 4 validation samples (0 allowed)". */
 function overText({ of, bad, samples, allowed }: CheckedData['over'][number]): string {
-  return `${bad} of ${samples} ${of === 'moments' ? of : `${of} samples`}, where ${allowed} may be`;
+  return `${bad} of ${samples} ${of === 'moments' ? 'action segments' : `${of} samples`} (${allowed} allowed)`;
 }
 
 function sentence({ id, set, reason }: FoundSample): string {

@@ -1,6 +1,5 @@
-// The command `thaw debug bundle JOB`, which writes one archive with all that a run says about itself, to be sent to
-// people who help: status, job file, events, who trained when, logs, metrics, what the machine has. Secrets are taken
-// out. It works for a run in any state.
+// The command `thaw debug bundle JOB`, which writes a support archive for a run in any state: status, job file, events,
+// trainer membership history, logs, metrics and system information. Secrets are redacted.
 
 import { createWriteStream } from 'node:fs';
 import path from 'node:path';
@@ -15,7 +14,7 @@ import { findRun, jobArgument } from '../job-control/running-job.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
-/** Characters of the archive's name; file systems allow 255 bytes. */
+/** Maximum length of the job name in the archive's file name. File systems allow 255 bytes. */
 const nameCharactersMax = 200;
 
 interface BundleOptions {
@@ -24,11 +23,11 @@ interface BundleOptions {
 
 export function debugCommand(world: World): Command {
   const bundle = new Command('bundle')
-    .description('pack what a run says about itself into a zip archive, without secrets')
+    .description("write a run's status, logs, events and metrics to a zip archive, with secrets redacted")
     .argument(...jobArgument)
-    .option('-o, --output <file>', 'the archive (default: NAME-debug.zip)')
+    .option('-o, --output <file>', 'archive to write (default: NAME-debug.zip)')
     .action((job: string, options: BundleOptions) => writeBundle(world, job, options));
-  return new Command('debug').description('what helps to find out why a run does what it does').addCommand(bundle);
+  return new Command('debug').description('collect diagnostics for a run').addCommand(bundle);
 }
 
 async function writeBundle(world: World, job: string, { output }: BundleOptions): Promise<void> {
@@ -38,12 +37,12 @@ async function writeBundle(world: World, job: string, { output }: BundleOptions)
   const archive = new yazl.ZipFile();
   for (const [name, text] of files) archive.addBuffer(Buffer.from(text), name);
   archive.end();
-  // Only the owner may read the file, and a file that is there already is never overwritten.
+  // Only the owner may read the archive, and an existing file is never overwritten.
   const written = createWriteStream(file, { flags: 'wx', mode: 0o600 });
   await pipeline(archive.outputStream, written).catch((cause: NodeJS.ErrnoException) => {
-    const why = cause.code === 'EEXIST' ? 'it is there already; expected a new file (-o)' : cause.message;
+    const why = cause.code === 'EEXIST' ? 'the file already exists; choose another name with -o' : cause.message;
     throw new ThawError('StorageFailed', `cannot write ${shownPath(world, file)}: ${why}`, { cause });
   });
   writeText(world.stdout, `${shownPath(world, file)}: ${plural(files.size, 'file')}\n`);
-  for (const { file: lacking, why } of missing) writeText(world.stderr, `without ${lacking}: ${why}\n`);
+  for (const { file: lacking, why } of missing) writeText(world.stderr, `skipped ${lacking}: ${why}\n`);
 }

@@ -1,6 +1,6 @@
-// The command `thaw doctor`, which lists every part that Thaw needs, its version and state, and what to do about
-// missing ones. It changes nothing; its exit status is 1 when something that is needed is not there. With --gpu it
-// runs the GPU self-test instead.
+// The command `thaw doctor`, which lists every component that Thaw needs, with its version, its state and a remedy if
+// it is missing. It changes nothing, and exits with status 1 if a required component is missing. With --gpu it runs the
+// GPU self-test instead.
 
 import { installedImage } from '@thaw/common/environment/installed-image.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
@@ -26,9 +26,9 @@ import type { World } from '../world.ts';
 
 export function doctorCommand(world: World): Command {
   return new Command('doctor')
-    .description('what Thaw stands on here, and what is missing')
+    .description('check the installation, or test the GPU')
     .option('--gpu', `test the GPU against the CPU, and write ${reportName}`, false)
-    .option('--json', 'as JSON', false)
+    .option('--json', 'print JSON', false)
     .action(async ({ gpu, json }: { gpu: boolean; json: boolean }) => {
       const image = installedImage();
       if (gpu) {
@@ -40,8 +40,8 @@ export function doctorCommand(world: World): Command {
       const ok = missing === 0;
       const end =
         missing > 0
-          ? `${plural(missing, 'part')} missing.`
-          : `Everything that ${image ? 'this image' : 'Thaw'} needs is there.`;
+          ? `${plural(missing, 'component')} missing.`
+          : `Everything that ${image ? 'this image' : 'Thaw'} needs is available.`;
       writeText(world.stdout, json ? `${JSON.stringify({ ok, parts }, null, 2)}\n` : doctorText(parts, end));
       if (!ok) world.exitWith(1);
     });

@@ -1,7 +1,6 @@
-// Shows a running job, and keeps its processes alive, until it is over: its coordinator has said so, or a process is
-// lost without which the run cannot go on and the coordinator did not say in time what that means, or the user asked to
-// stop. How the job ended is the coordinator's last message, and its events lie in a file: the stream that shows them
-// may break off at any moment.
+// Displays a running job and supervises its processes until the coordinator reports the end, the user stops the run, or
+// an essential process is lost and the coordinator does not react in time. The status stream can break at any time, so
+// the outcome comes from the coordinator's last message, and the final events come from the event log.
 
 import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -24,12 +23,9 @@ import type { RunView } from '../view/run-view.ts';
 import { trackRefusals } from './refusals.ts';
 
 export interface Followed {
-  /** How the job ended; null when the coordinator did not get to say it. */
+  /** How the job ended, or null if the coordinator did not report it. */
   readonly jobEnd: JobEnd | null;
-  /**
-   * The process without which the run could not go on; for a trainer that was refused, with the reason that it was
-   * given.
-   */
+  /** The lost process that ended the run. For a rejected trainer, it includes the reason for the rejection. */
   readonly lost: Lost | null;
 }
 
@@ -38,19 +34,17 @@ export interface FollowOptions {
   readonly eventsFile: string;
   readonly view: RunView;
   readonly stopping: Stopping;
-  /** How many trainers are started, and the fewest with which the job goes on. */
+  /** The number of trainers to start, and the minimum that the job needs. */
   readonly trainers: Pick<TrainersOptions, 'wanted' | 'min'>;
-  /** Whether the number of trainers follows the coordinator's advice while a stage trains; absent: it stays. */
+  /** Whether the trainer count follows the coordinator's autoscaling advice during a stage. Default: a fixed count. */
   readonly isAutoscaled?: (stage: number) => boolean;
 }
 
-/** How long the coordinator gets, after a process is gone, to decide what that means: it has the better reason. */
+/** How long to wait for the coordinator's diagnosis of a lost process, which is more specific than the exit status. */
 const verdictMilliseconds: Partial<Record<ErrorCode, number>> = { TrainerLost: 3000, OutOfMemory: 3000 };
-/** How long the coordinator gets after Ctrl-C to store what was trained, to end the job and to tell the trainers. */
+/** Grace period after Ctrl-C for the coordinator to save a checkpoint, end the job and notify the trainers. */
 const stopMilliseconds = 20_000;
-/**
- * How long the coordinator is told of a process that has ended; if it does not answer by then, it finds out by itself.
- */
+/** Deadline for reporting a process exit. If the report fails, the coordinator detects the loss itself. */
 const reportMilliseconds = 30_000;
 
 export async function followJob(local: LocalRun, options: FollowOptions): Promise<Followed> {
@@ -108,7 +102,7 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
     coordinator.child.stop(stopMilliseconds, signal === 'SIGINT' ? signal : 'SIGTERM'),
   );
   const loss = Promise.race([brokerLost, trainerLost]).then(async (first) => {
-    // A process that ends after Ctrl-C does not end the wait: the coordinator still has something to say.
+    // After Ctrl-C, keep waiting for the coordinator's final message even if another process exits.
     if (stopping.asked) return cancelled;
     if (over) return;
     trainers.close();
@@ -117,7 +111,7 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
     const verdict = delay(verdictMilliseconds[first.code], null, { ref: false });
     const refusal = await Promise.race([refusals.of(first.child.name), verdict]);
     if (refusal) lost = { child: first.child, ...refusal };
-    // When a job is over, its coordinator tells the trainers before it ends.
+    // When a job ends, the coordinator notifies the trainers before it exits.
     if (isDecided) await coordinator.gone;
   });
   try {
@@ -137,15 +131,13 @@ export async function followJob(local: LocalRun, options: FollowOptions): Promis
   }
 }
 
-/** Tells the coordinator that a process has ended; one that is away is told when it is back. */
+/** Reports a process exit to the coordinator, waiting for the connection if the coordinator is restarting. */
 function reportExit(jobs: JobsClient, exit: ReportExitRequest): void {
   const whenBack = new Metadata({ waitForReady: true });
   jobs.reportExit(exit, whenBack, { deadline: Date.now() + reportMilliseconds }, () => undefined);
 }
 
-/**
- * Asks the coordinator for another number of trainers. If the call fails, the coordinator gives the same advice again.
- */
+/** Requests a new trainer count. If the call fails, the coordinator repeats its advice. */
 function scale(jobs: JobsClient, replicas: number): void {
   jobs.scale({ replicas }, { deadline: Date.now() + reportMilliseconds }, () => undefined);
 }
@@ -158,7 +150,7 @@ const realTime: Pick<TrainersOptions, 'monotonic' | 'after'> = {
   },
 };
 
-/** The whole lines of a file; none where there is no such file. */
+/** Returns the complete lines of a file, or none if the file does not exist. */
 async function wholeLines(file: string): Promise<string[]> {
   const text = await readFile(file, 'utf8').catch(() => '');
   return text.split('\n').slice(0, -1);

@@ -1,6 +1,5 @@
-// The command `thaw join HOST:PORT`, by which this machine's device trains in a run that was started elsewhere, on top
-// of the trainers that the run has, until the run is over or Ctrl-C. The trainer is the one that `thaw run` starts; it
-// is kept alive in the same way.
+// The command `thaw join HOST:PORT`, which adds a trainer on this machine to a run that was started elsewhere, until
+// the run ends or the user presses Ctrl-C. The trainer is started and supervised as in `thaw run`.
 
 import { readFile, stat } from 'node:fs/promises';
 import os from 'node:os';
@@ -43,21 +42,21 @@ interface JoinOptions {
   readonly insecurePlaintext: boolean;
 }
 
-/** How long the trainer gets to leave: as long as it waits to be let go, and a little more. */
+/** Grace period for the trainer to leave: slightly longer than it waits for the coordinator to release it. */
 const leaveMilliseconds = 20_000;
-/** How long a coordinator may be away. One that is started again is back before that; otherwise the run is over. */
+/** How long the coordinator may be unreachable before the run counts as ended. A restart takes less time. */
 const awayMilliseconds = 30_000;
-/** How long trainers may take to end after the job's last message. */
+/** How long the trainer may take to exit after the job's last message. */
 const endMilliseconds = 3000;
 
 export function joinCommand(world: World): Command {
   return new Command('join')
-    .description('train on this machine too, in a run that was started elsewhere')
-    .argument('<address>', "host:port that the run's coordinator listens on (thaw run --listen)", dialledAddress)
+    .description("add this machine's CPU or GPU to a run")
+    .argument('<address>', "host:port of the run's coordinator (see thaw run --listen)", dialledAddress)
     .option('--token <file>', "the job's token, copied from .thaw/token in the run's output folder")
-    .option('--certs <folder>', 'certificates for the role trainer (made by thaw certs)')
-    .option('--data <folder>', "a copy of the job's data on this machine, which spares sending it")
-    .option('--insecure-plaintext', 'speak to another machine without certificates', false)
+    .option('--certs <folder>', 'TLS certificates for the trainer role (from thaw certs)')
+    .option('--data <folder>', "local copy of the job's dataset, to avoid downloading it")
+    .option('--insecure-plaintext', 'connect to another machine without TLS', false)
     .action(async (address: string, options: JoinOptions) => world.exitWith(await join(world, address, options)));
 }
 
@@ -72,10 +71,10 @@ async function join(world: World, address: string, options: JoinOptions): Promis
   const stopping = watchSignals(world.env);
   try {
     const { name: job, state } = await statusOf(jobs, address);
-    if (isTerminalPhase(state)) throw new ThawError('NotRunning', `${job} at ${address} is over: ${state}`);
+    if (isTerminalPhase(state)) throw new ThawError('NotRunning', `${job} at ${address} has already ended: ${state}`);
     await needParts([availableGpu(world.env) ? 'tensorflowGpu' : 'tensorflow'], world.env);
     const name = `${os.hostname()}-${process.pid}`;
-    writeText(world.stdout, `${name} joins ${job} at ${address}; Ctrl-C takes it out again\n`);
+    writeText(world.stdout, `${name} is joining ${job} at ${address}; press Ctrl-C to leave\n`);
     const start = (): Child => startTrainer(world, { address, name, token, folder, options });
     return await keepTrainer(world, { jobs, job, name, start, stopping });
   } finally {
@@ -88,25 +87,22 @@ function requireSafeDialling(address: string, isAllowed: boolean): void {
   if (isAllowed || isLoopback(hostOf(address))) return;
   throw new ThawError(
     'AccessDenied',
-    `found ${address}, on another machine, and no certificates; expected --certs FOLDER with those of the run, or ` +
-      '--insecure-plaintext',
+    `${address} is on another machine and no certificates were given; pass --certs FOLDER with the run's ` +
+      'certificates, or --insecure-plaintext',
   );
 }
 
-/**
- * Throws where there is no such folder. The trainer would do without it, and fetch data that the user believes to be
- * here.
- */
+/** Throws if the folder does not exist. The trainer would otherwise silently download the dataset. */
 async function requireFolder({ cwd }: World, folder: string): Promise<void> {
   const place = path.resolve(cwd, folder);
   if ((await stat(place).catch(() => null))?.isDirectory()) return;
-  const expected = "expected a copy of the job's data, or no --data: then the run's machine sends it";
+  const expected = "expected a copy of the job's dataset; omit --data to download it from the run's machine";
   throw new ThawError('SourceNotFound', `--data ${folder}: found no folder ${place}; ${expected}`);
 }
 
 async function readTokenFile({ cwd }: World, file: string): Promise<string> {
   const text = await readFile(path.resolve(cwd, file), 'utf8').catch((cause: Error) => {
-    const expected = "expected a copy of .thaw/token of the run's output folder";
+    const expected = "expected a copy of .thaw/token from the run's output folder";
     throw new ThawError('SourceNotFound', `--token ${file}: ${cause.message}; ${expected}`, { cause });
   });
   return text.trim();
@@ -118,9 +114,13 @@ async function statusOf(jobs: JobsClient, address: string): Promise<JobStatus__O
     return await ask<JobStatus__Output>((options, done) => jobs.get({}, options, done));
   } catch (thrown) {
     if (!(thrown instanceof ThawError) || thrown.code !== 'NotRunning') throw thrown;
-    throw new ThawError('NotRunning', `${address}: no coordinator answers there; \`thaw run --listen\` says where`, {
-      cause: thrown,
-    });
+    throw new ThawError(
+      'NotRunning',
+      `${address}: no coordinator responds; use the address that \`thaw run --listen\` prints`,
+      {
+        cause: thrown,
+      },
+    );
   }
 }
 
@@ -128,7 +128,7 @@ interface TrainerPlace {
   readonly address: string;
   readonly name: string;
   readonly token: string | null;
-  /** Folder of certificates; null: connections are not encrypted. */
+  /** Certificate folder, or null for unencrypted connections. */
   readonly folder: string | null;
   readonly options: JoinOptions;
 }
@@ -146,7 +146,7 @@ function startTrainer(world: World, { address, name, token, folder, options }: T
     THAW_CERTS: folder ?? '',
     THAW_DATA: options.data ? path.resolve(world.cwd, options.data) : (world.env.THAW_DATA ?? ''),
     THAW_INSECURE_PLAINTEXT: options.insecurePlaintext ? '1' : '',
-    // Other trainers fetch weights from this one where they can reach it.
+    // Other trainers download weights from this trainer if they can reach it.
     THAW_TRAINER_LISTEN: isLoopback(hostOf(address)) ? '127.0.0.1:0' : '0.0.0.0:0',
     THAW_LOG_LEVEL: world.env.THAW_LOG_LEVEL ?? 'warn',
     THAW_CACHE: world.cacheDirectory,
@@ -163,14 +163,14 @@ interface Keeping {
   readonly stopping: Stopping;
 }
 
-/** Keeps the trainer alive. Resolves with the exit status of the command. */
+/** Supervises the trainer. Resolves with the exit status of the command. */
 async function keepTrainer(world: World, { jobs, job, name, start, stopping }: Keeping): Promise<number> {
   const heard = hearOut(jobs, name, () => void writeText(world.stdout, `${name} ${apartText}\n`));
   const started = (): Started => ({ child: start(), ready: Promise.resolve() });
   const kept = keepProcess({
     first: started(),
     startAgain: async () => started(),
-    // A trainer that ends with status 0 was let go, because it is not wanted any more.
+    // Exit status 0 means that the coordinator released the trainer because it is no longer needed.
     gaveReason: (child) => child.exit?.code === 0 || ownReason(child) !== null,
     isOver: () => stopping.asked || heard.isOver,
     warn: (message) => void writeText(world.stderr, `warning: ${message}\n`),
@@ -178,7 +178,7 @@ async function keepTrainer(world: World, { jobs, job, name, start, stopping }: K
     wait: (milliseconds) => delay(milliseconds),
   });
   void stopping.requested.then(() => kept.child.stop(leaveMilliseconds));
-  // A trainer that the coordinator has told ends by itself, unless it was just joining.
+  // The trainer exits by itself when the coordinator ends the job, unless it was still joining.
   void heard.over.then(async () => {
     await Promise.race([kept.gone, delay(endMilliseconds)]);
     await kept.child.stop(endMilliseconds);
@@ -187,29 +187,29 @@ async function keepTrainer(world: World, { jobs, job, name, start, stopping }: K
   const wasOver = heard.isOver;
   heard.cancel();
   if (stopping.asked) {
-    writeText(world.stdout, `${child.name} has left; ${job} goes on without it\n`);
+    writeText(world.stdout, `${child.name} has left; ${job} continues without it\n`);
     return 0;
   }
   if (!wasOver && child.exit?.code !== 0) {
     const { code, message } = ownReason(child) ?? lossOf(child.exit, 'TrainerLost', how);
     throw new ThawError(code, message);
   }
-  writeText(world.stdout, `${job} is over for ${child.name}: ${heard.last}\n`);
+  writeText(world.stdout, `${child.name} is no longer training ${job}: ${heard.last}\n`);
   return 0;
 }
 
 interface Hearing {
-  /** Resolves when the job has ended, or nobody has answered for it for a while. */
+  /** Resolves when the job has ended or its coordinator has been unreachable for too long. */
   readonly over: Promise<void>;
   readonly isOver: boolean;
-  /** The run's newest status in words. */
+  /** The run's latest status, as text. */
   readonly last: string;
   cancel(): void;
 }
 
-/** `sayApart`: called once if the trainer of that name gets no features from others. */
+/** Watches the run. Calls `sayApart` once if the named trainer cannot use features computed by other trainers. */
 function hearOut(jobs: JobsClient, name: string, sayApart: () => void): Hearing {
-  let last = 'nothing was heard of it';
+  let last = 'no status was received';
   let isSaid = false;
   let heardUntil = 0;
   let awaySince: number | null = null;

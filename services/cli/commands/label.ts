@@ -1,5 +1,5 @@
-// The command `thaw label OUT FILE… --to FOLDER`, which suggests labels for files that nobody has labelled yet, in the
-// form of an annotation tool: people correct them there, and begin with those that the model is least sure of.
+// The command `thaw label OUT FILE… --to FOLDER`, which pre-labels unlabeled files in an annotation tool's format. The
+// least confident predictions come first, so that annotators correct those first.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -39,13 +39,13 @@ interface LabelOptions {
 
 export function labelCommand(world: World): Command {
   return new Command('label')
-    .description('suggests labels for new files, for people to correct in an annotation tool')
+    .description('pre-label files for review in an annotation tool')
     .argument('<out>', 'output folder of a finished run')
-    .argument('<file...>', 'files, folders of them, lists of texts')
-    .requiredOption('--to <place>', 'new folder for the labels, or new file for a list, the least sure first')
-    .option('--as <format>', 'what your tool reads, such as cvat or csv; by default the form of the data learned')
-    .option('--limit <n>', 'only the first n, without near-copies of each other', wholeNumber)
-    .option('--score <min>', 'of objects: the lowest score, from 0 to 1', scoreNumber)
+    .argument('<file...>', 'files, folders, or CSV/JSONL files of texts')
+    .requiredOption('--to <path>', 'new folder or file for the labels, ordered least confident first')
+    .option('--as <format>', 'annotation format, such as cvat or csv (default: the format of the training data)')
+    .option('--limit <n>', 'keep only the first n samples, skipping near-duplicates', wholeNumber)
+    .option('--score <min>', 'confidence threshold for detected objects, from 0 to 1', scoreNumber)
     .addOption(engineOption())
     .action((out: string, names: string[], options: LabelOptions) => label(world, { out, names, options }));
 }
@@ -60,8 +60,8 @@ async function label(world: World, { out, names, options }: Request): Promise<vo
   const result = await openResult(path.resolve(world.cwd, out), world);
   const { task, columns } = result;
   if (!objectiveOf(task).answers.suggest) {
-    const found = `found a model of ${task}`;
-    const expected = 'expected one that tells classes, boxes, the class of each pixel, or names in texts';
+    const found = `found a model trained for ${task}`;
+    const expected = 'expected a classification, object detection, semantic segmentation or NER model';
     throw new ThawError('ModelInvalid', `${out}: ${found}; ${expected}${otherWay(world, out, task)}`);
   }
   const writer = await chosenWriter(result, options.as);
@@ -80,18 +80,18 @@ async function label(world: World, { out, names, options }: Request): Promise<vo
   }
 }
 
-/** What writes the answers that people get no labels of. */
+/** Suggests `thaw predict` for tasks that do not support pre-labeling. */
 function otherWay(world: World, out: string, task: TaskName): string {
   if (objectiveOf(task).answers.areTexts) return '';
   const result = typedPath(world, path.resolve(world.cwd, out));
-  return `; \`${world.command} predict ${result} FILE… --csv answers.csv\` lists what it answers`;
+  return `; \`${world.command} predict ${result} FILE… --csv predictions.csv\` writes its predictions`;
 }
 
 interface Work extends AskedModel {
   readonly result: Result;
   readonly options: LabelOptions;
   readonly writer: LabelWriter;
-  /** The new folder or file, as the user would write it. */
+  /** The new folder or file, formatted for display. */
   readonly to: string;
 }
 
@@ -116,8 +116,8 @@ async function suggest(world: World, { inference, samples, refuse, result, optio
   const named = suggested.map((sample, i) => ({ ...sample, below: names[i] as string }));
   const { chosen, copies } = await chooseSamples(named, { limit: options.limit, task: result.task });
   await writeLabels(chosen, { result, writer, place: path.resolve(world.cwd, to) });
-  const left = copies > 0 ? `; ${copies} near-${copies === 1 ? 'copy' : 'copies'} left out` : '';
-  const order = chosen.length > 1 ? ', the least sure first' : '';
+  const left = copies > 0 ? `; ${plural(copies, 'near-duplicate')} skipped` : '';
+  const order = chosen.length > 1 ? ', least confident first' : '';
   const labelled = `${plural(chosen.length, modalityOf(result.task).noun)} in ${plainText(to)} as ${writer.name}`;
   writeText(world.stdout, `${labelled}${order}${left}\n`);
 }

@@ -1,4 +1,4 @@
-// The command `thaw logs JOB`, which prints what every process of a run has written to its log, merged by time.
+// The command `thaw logs JOB`, which prints the logs of all processes of a run, merged by timestamp.
 
 import { Command } from 'commander';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
@@ -14,11 +14,11 @@ interface LogsOptions extends ClusterOptions, WantedLogs {
 
 export function logsCommand(world: World): Command {
   const command = new Command('logs')
-    .description('show the logs of a run, those of all processes merged by time (UTC)')
+    .description("show a run's logs, merged by time (UTC)")
     .argument(...jobArgument)
-    .option('--follow', 'go on until the run is over', false)
-    .option('--trainer <name>', 'of this trainer alone, such as trainer-0')
-    .option('--json', 'a line of JSON for each line', false)
+    .option('--follow', 'stream new lines until the run ends', false)
+    .option('--trainer <name>', 'show only this trainer, such as trainer-0')
+    .option('--json', 'print one JSON object per log line', false)
     .action(async (job: string, options: LogsOptions) => {
       const run = await steeredRun(world, job, options);
       await run.logs(options, logPrinter(world, options));

@@ -1,5 +1,5 @@
-// The command `thaw lr-find JOB`, the learning-rate range test of the job's first stage. It trains as the job would,
-// from the job's own weights, while the rate grows from step to step, and keeps nothing but the curve.
+// The command `thaw lr-find JOB`, a learning-rate range test of the job's first stage. It trains from the job's initial
+// weights while increasing the learning rate every step, reports the loss curve, and saves nothing.
 
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
@@ -29,17 +29,13 @@ interface LrFindOptions extends RateRange {
 
 export function lrFindCommand(world: World): Command {
   return new Command('lr-find')
-    .description("try learning rates on a job's first stage, and suggest one; nothing is kept")
+    .summary('suggest a learning rate with a range test')
+    .description("suggest a learning rate for a job's first stage with a range test; nothing is saved")
     .argument('<job>', 'job file (YAML)')
-    .option('--from <rate>', 'rate of the first step', positiveNumber, defaultRateRange.from)
-    .option('--to <rate>', 'rate of the last step', positiveNumber, defaultRateRange.to)
-    .option(
-      '--steps <n>',
-      `steps between them, ${rangeStepsMin} to ${rangeStepsMax}`,
-      stepCount,
-      defaultRateRange.steps,
-    )
-    .option('--json', 'as JSON, with the loss of every step', false)
+    .option('--from <rate>', 'learning rate of the first step', positiveNumber, defaultRateRange.from)
+    .option('--to <rate>', 'learning rate of the last step', positiveNumber, defaultRateRange.to)
+    .option('--steps <n>', `number of steps, ${rangeStepsMin} to ${rangeStepsMax}`, stepCount, defaultRateRange.steps)
+    .option('--json', 'print JSON, including the loss of every step', false)
     .action(async (job: string, options: LrFindOptions, command: Command) => {
       if (options.from >= options.to) {
         command.error(`error: option '--to <rate>': found ${options.to}; expected more than --from, ${options.from}`);
@@ -51,7 +47,7 @@ export function lrFindCommand(world: World): Command {
 
 async function findRate(world: World, job: string, { from, to, steps }: RateRange): Promise<FoundRate> {
   const prepared = await prepareFile(world, job, { keepsDigests: false });
-  requireLocalData(job, prepared, 'the rate is looked for');
+  requireLocalData(job, prepared, 'the range test runs');
   const { points, ended, engineClass } = await trainWithRange(world, prepared, { from, to, steps });
   const stage = prepared.job.stages[0] as ResolvedStage;
   return {
@@ -88,7 +84,7 @@ async function trainWithRange(world: World, prepared: PreparedJob, range: RateRa
     progress.clear();
     if (bad.size > 0) {
       const are = bad.size === 1 ? 'is' : 'are';
-      writeText(world.stderr, `warning: ${plural(bad.size, 'sample')} cannot be decoded, and ${are} left out\n`);
+      writeText(world.stderr, `warning: ${plural(bad.size, 'sample')} cannot be decoded and ${are} skipped\n`);
     }
   }
 }
@@ -96,11 +92,11 @@ async function trainWithRange(world: World, prepared: PreparedJob, range: RateRa
 function positiveNumber(text: string): number {
   const value = Number(text);
   if (text.trim() !== '' && Number.isFinite(value) && value > 0) return value;
-  throw new InvalidArgumentError(`found "${text}"; expected a number above 0, as 1e-7`);
+  throw new InvalidArgumentError(`found "${text}"; expected a positive number, such as 1e-7`);
 }
 
 function stepCount(text: string): number {
   const value = Number(text);
   if (/^\d+$/.test(text) && value >= rangeStepsMin && value <= rangeStepsMax) return value;
-  throw new InvalidArgumentError(`found "${text}"; expected a whole number from ${rangeStepsMin} to ${rangeStepsMax}`);
+  throw new InvalidArgumentError(`found "${text}"; expected an integer from ${rangeStepsMin} to ${rangeStepsMax}`);
 }

@@ -1,5 +1,5 @@
-// The command `thaw model check OUT`, which asks the exports of a language model in their own programs, and the same
-// check as other commands make it after they have written one.
+// The command `thaw model check OUT`, which runs a language model's exports in their target runtimes and compares the
+// outputs with Thaw's. Other commands run the same check after they write an export.
 
 import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -30,13 +30,11 @@ const checkedFormats = exportPrograms.map(({ format }) => format);
 
 export function checkCommand(world: World): Command {
   return new Command('check')
-    .description("ask a language model's exports held-out questions in their own programs, and compare with Thaw")
+    .description("run a language model's exports on held-out prompts in their target runtimes, and compare with Thaw")
     .argument('<out>', 'output folder of a finished run')
-    .addOption(
-      new Option('--format <name>', 'only this one (default: all that the result has)').choices(checkedFormats),
-    )
-    .option('--questions <count>', 'at most so many are asked', wholeNumber, questionsMax)
-    .option('--json', 'one JSON object, with an entry in `checks` for each export', false)
+    .addOption(new Option('--format <name>', 'check only this format instead of all exports').choices(checkedFormats))
+    .option('--questions <count>', 'maximum number of prompts', wholeNumber, questionsMax)
+    .option('--json', 'print one JSON object, with an entry in `checks` for each export', false)
     .addOption(engineOption())
     .action((out: string, options: CheckOptions) => check(world, out, options));
 }
@@ -60,16 +58,19 @@ async function nothingToCheck(world: World, out: string, format: Format | undefi
   const { task } = await openResult(out, world);
   const shown = typedPath(world, out);
   if (!objectiveOf(task).answers.areTexts) {
-    const found = `found a result of ${task}, which writes no texts`;
-    return new ThawError('NotSupported', `${shown}: ${found}; expected one of languageModeling or chat`);
+    const found = `found a model trained for ${task}, which cannot generate text`;
+    return new ThawError('NotSupported', `${shown}: ${found}; expected languageModeling or chat`);
   }
   if (programsOf(out).length === 0)
-    return new ThawError('SourceNotFound', `${shown}: found no questions.json beside a model; run the job again`);
+    return new ThawError(
+      'SourceNotFound',
+      `${shown}: found no exported model with a questions.json; run the job again`,
+    );
   const command = `${world.command} model export ${shown} --format ${format}`;
-  return new ThawError('SourceNotFound', `${shown}: found no ${format}; \`${command}\` writes it`);
+  return new ThawError('SourceNotFound', `${shown}: found no ${format} export; \`${command}\` writes it`);
 }
 
-/** Writes a line for each check that has found no fault: the error tells of the others. */
+/** Prints a line for each check that did not fail. Failures are reported by the thrown error. */
 function sayChecks(world: World, out: string, checks: readonly ExportCheck[], stream: NodeJS.WriteStream): void {
   for (const one of checks) if (!isFault(one)) writeText(stream, `${checkText(one, laterCommand(world, out))}\n`);
 }
@@ -78,7 +79,7 @@ function laterCommand(world: World, out: string): string {
   return `${world.command} model check ${typedPath(world, out)}`;
 }
 
-/** Checks formats that were just written, and tells of it on stderr. Throws ExportDiffers. */
+/** Checks newly exported formats and reports to stderr. Throws ExportDiffers. */
 export async function checkWritten(world: World, out: string, formats: readonly Format[]): Promise<void> {
   const tell = (what: string): void => writeText(world.stderr, `${what}\n`);
   const checks = await checkExports(world, out, { formats, questions: questionsAfterWriting, tell });
@@ -87,7 +88,7 @@ export async function checkWritten(world: World, out: string, formats: readonly 
   if (fault) throw fault;
 }
 
-/** The ending of a run once its exports are checked. A check that cannot be made takes nothing from the run. */
+/** Adds the export checks to a run's outcome. A check that cannot be run does not fail the run. */
 export async function checkedEnding(world: World, out: string, ending: RunEnding, view: RunView): Promise<RunEnding> {
   if (ending.kind !== 'succeeded') return ending;
   const tell = (what: string): void => view.starting(what);
@@ -98,6 +99,6 @@ export async function checkedEnding(world: World, out: string, ending: RunEnding
   const command = laterCommand(world, out);
   const fault = faultOf(checks);
   if (!fault) return checks.length > 0 ? { ...ending, checked: { checks, command } } : ending;
-  const kept = `The training has succeeded, and its result is whole in ${ending.out}; \`${command}\` checks again.`;
+  const kept = `Training succeeded, and the complete output is in ${ending.out}; \`${command}\` repeats the check.`;
   return { kind: 'failed', code: fault.code, message: fault.message, kept, logLines: [] };
 }

@@ -1,5 +1,5 @@
-// The command `thaw model compare JOB [SOURCE...]`, which says which of a few pretrained networks suits the job's data.
-// It trains none of them, and keeps their frozen features for the run that follows.
+// The command `thaw model compare JOB [SOURCE...]`, which ranks pretrained backbones on the job's dataset without
+// fine-tuning them. Their frozen features are cached for the following run.
 
 import { Command, InvalidArgumentError } from 'commander';
 import { setOption, wholeNumber } from '../arguments/options.ts';
@@ -25,20 +25,27 @@ const [foldsMin, usualFolds, foldsMax] = [2, 5, 20];
 export function compareCommand(world: World): Command {
   const { pictures, clips } = usualComparisons;
   return new Command('compare')
-    .description('compare pretrained networks on your data, by their frozen features and a quick head')
-    .argument('<job>', 'job file (YAML), or a folder or table (.csv) of samples, for which one is written')
-    .argument('[sources...]', "networks, as in model.source (default: the job's own, and a few that suit its data)")
+    .description('compare pretrained backbones on your dataset by fitting a head to their frozen features')
+    .argument('<job>', 'job file (YAML), or a dataset (folder or CSV/JSONL file) to create one for')
+    .argument(
+      '[sources...]',
+      "models, as in model.source (default: the job's model and a few others that suit its data)",
+    )
     .option(
       '--samples <n>',
-      `most samples that each network sees (default: ${pictures.samplesMax}, of clips ${clips.samplesMax})`,
+      `maximum samples per model (default: ${pictures.samplesMax}, or ${clips.samplesMax} for clips)`,
       wholeNumber,
     )
-    .option('--folds <n>', `folds of the cross-validation, ${foldsMin} to ${foldsMax}`, foldCount, usualFolds)
-    .option('--processes <n>', 'most processes that compute (default: as many as there is room for)', wholeNumber)
+    .option('--folds <n>', `number of cross-validation folds, ${foldsMin} to ${foldsMax}`, foldCount, usualFolds)
+    .option(
+      '--processes <n>',
+      'maximum number of worker processes (default: as many as fit on this machine)',
+      wholeNumber,
+    )
     .addOption(setOption())
-    .option('--json', 'as JSON, with the figure of every fold', false)
+    .option('--json', 'print JSON, including the metric of every fold', false)
     .action(async (given: string, sources: string[], { set, folds, samples, processes, json }: CompareOptions) => {
-      const job = await jobFileFor(world, given, { use: 'whose data the networks are compared on' });
+      const job = await jobFileFor(world, given, { use: 'comparing models on its dataset' });
       const ending = new AbortController();
       const wishes = { sources, set, folds, samplesMax: samples, processesMax: processes, ending: ending.signal };
       const comparison = await unlessStopped(
@@ -47,7 +54,7 @@ export function compareCommand(world: World): Command {
         () => ending.abort(),
       );
       if (comparison === null) {
-        return writeText(world.stderr, '\nstopped; the same command goes on with the features that are computed\n');
+        return writeText(world.stderr, '\nstopped; run the same command to resume from the features computed so far\n');
       }
       const { isTTY, columns = defaultColumns } = world.stdout;
       const text = json
@@ -60,5 +67,5 @@ export function compareCommand(world: World): Command {
 function foldCount(text: string): number {
   const value = Number(text);
   if (/^\d+$/.test(text) && value >= foldsMin && value <= foldsMax) return value;
-  throw new InvalidArgumentError(`found "${text}"; expected a whole number from ${foldsMin} to ${foldsMax}`);
+  throw new InvalidArgumentError(`found "${text}"; expected an integer from ${foldsMin} to ${foldsMax}`);
 }

@@ -1,5 +1,5 @@
-// The command `thaw model export OUT --format NAME`, which writes the model of a finished run in another format. Nothing is
-// trained for it. The export of a language model is checked in its own program.
+// The command `thaw model export OUT --format NAME`, which exports a trained model to another format without
+// retraining. A language model's export is then checked in its target runtime.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -19,11 +19,11 @@ import { checkWritten } from './model-check.ts';
 
 export function exportCommand(world: World): Command {
   return new Command('export')
-    .description('write the model of a finished run in another format, without training it again')
+    .description('export a trained model to another format')
     .argument('<out>', 'output folder of a finished run')
     .requiredOption(
       '--format <name>',
-      `${formatNames.join(', ')}; several with a comma between them, or the option again`,
+      `${formatNames.join(', ')}; for several, use commas or repeat the option`,
       collectedFormats,
     )
     .action((out: string, { format }: { readonly format: readonly Format[] }) => exportModel(world, out, format));
@@ -51,7 +51,7 @@ async function exportModel(world: World, out: string, formats: readonly Format[]
   await checkWritten(world, folder, formats);
 }
 
-/** What is opened of a format. */
+/** Returns the file or folder that users load for a format. */
 function fileOf(files: ResultFiles, format: Exclude<Format, 'onnx'>): string {
   const opened: Readonly<Record<typeof format, string>> = {
     tfjs: files.modelJson,
@@ -66,7 +66,7 @@ function fileOf(files: ResultFiles, format: Exclude<Format, 'onnx'>): string {
   return opened[format];
 }
 
-/** Rewrites errors that name fields of a job, because there is no job here. */
+/** Replaces job field names in error messages with the corresponding flags. */
 function inCommandWords(work: () => void): void {
   try {
     work();

@@ -1,4 +1,4 @@
-// The command `thaw nearest VECTORS QUERY…`, which shows the samples of an embedded set that are most like each query.
+// The command `thaw nearest EMBEDDINGS QUERY…`, a nearest-neighbor search over the output of `thaw embed`.
 
 import { Command } from 'commander';
 import { wholeNumber } from '../arguments/options.ts';
@@ -8,13 +8,13 @@ import type { World } from '../world.ts';
 
 export function nearestCommand(world: World): Command {
   return new Command('nearest')
-    .description('the samples of an embedded set that are most like a file, a text or one of its own')
-    .argument('<vectors>', '.npy or .parquet file of `thaw embed`')
-    .argument('<query...>', 'files, folders of them, ids of the set, texts or lists of them; -: what stdin holds')
-    .option('--top <k>', 'samples shown for each query', wholeNumber, 5)
-    .option('--page <file>', 'write a page (.html) that shows each query with its nearest samples')
-    .option('--json', 'one JSON object for each query, a line each', false)
-    .option('--model <model>', 'the network that made the vectors, if it has been moved')
+    .description('search embeddings for the nearest neighbors of a query')
+    .argument('<embeddings>', '.npy or .parquet file written by `thaw embed`')
+    .argument('<query...>', 'files, folders, IDs of embedded samples, texts, CSV/JSONL files of texts, or - for stdin')
+    .option('--top <k>', 'number of neighbors per query', wholeNumber, 5)
+    .option('--page <file>', 'write an HTML page that shows each query with its neighbors')
+    .option('--json', 'print one JSON line per query', false)
+    .option('--model <model>', 'model that computed the embeddings, if it has moved')
     .addOption(engineOption())
     .action(async (vectors: string, names: string[], options: NearestOptions) => {
       const { withScratch } = await import('../embeddings/named-samples.ts');

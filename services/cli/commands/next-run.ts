@@ -1,4 +1,5 @@
-// Chooses the output folder of a run on this machine for a job that repeats: a new one beside the link to the served run.
+// Chooses the output folder for the next local run of a recurring job: a new folder next to the symlink that points to
+// the served run.
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
@@ -10,14 +11,14 @@ import { runsOf } from '@thaw/coordinator/repeat/conclude-run.ts';
 import { shownPath, typedPath } from '../arguments/paths.ts';
 import type { World } from '../world.ts';
 
-/** `link`: the output folder that the job names. Throws OutputConflict while another of its runs is under way. */
+/** `link` is the job's configured output folder. Throws OutputConflict while another run of the job is active. */
 export async function nextRunFolder(world: World, link: string, now: number): Promise<string> {
   const runs = (await runsOf(link)).map((run) => path.join(path.dirname(link), run));
   for (const out of [link, ...runs]) {
     const mark = await readMark(resultFiles(out).jobMark);
     if (!mark || !isUnderWay(mark)) continue;
-    const remedy = `wait for it, or end it with \`${world.command} cancel ${typedPath(world, out)}\``;
-    throw new ThawError('OutputConflict', `${shownPath(world, out)} is under way (process ${mark.pid}); ${remedy}`);
+    const remedy = `wait for it, or stop it with \`${world.command} cancel ${typedPath(world, out)}\``;
+    throw new ThawError('OutputConflict', `${shownPath(world, out)} is still running (process ${mark.pid}); ${remedy}`);
   }
   let at = now;
   while (existsSync(runName(link, at))) at += 1000;

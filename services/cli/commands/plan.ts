@@ -1,4 +1,4 @@
-// The command `thaw plan JOB`, which says what a job will do and take, stage by stage, without starting anything.
+// The command `thaw plan JOB`, which shows a job's stages and estimates their cost without training.
 
 import { classWords } from '@thaw/common/data/class-counts.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
@@ -35,19 +35,19 @@ interface PlanOptions extends FieldOptions {
 
 export function planCommand(world: World): Command {
   const command = new Command('plan')
-    .description('show what a job will do: stages, tensors, bytes, memory')
+    .description("estimate a job's time, memory and GPU memory by stage")
     .argument('<job>', 'job file (YAML)')
     .option('--trainers <n>', 'plan for this many trainers', wholeNumber)
-    .option('--folds <n>', 'plan a cross-validation with so many folds', wholeNumber)
-    .option('--measure', 'run a few samples, and say what more trainers would bring', false)
-    .option('--json', 'as JSON', false)
+    .option('--folds <n>', 'plan a cross-validation with this many folds', wholeNumber)
+    .option('--measure', 'time a few samples and estimate the speedup from more trainers', false)
+    .option('--json', 'print JSON', false)
     .action(async (job: string, options: PlanOptions) => {
       if (await isForSweep(world, job, options)) {
         const { text, ...plan } = await planSweep(world, job, {
           ...{ set: fieldsOf(options), folds: options.folds },
           ...(options.measure && {
             paceOf: async (prepared) => {
-              requireLocalData(job, prepared, 'samples are measured');
+              requireLocalData(job, prepared, '--measure runs');
               return paceOf(prepared, await measured(world, prepared));
             },
           }),
@@ -58,7 +58,7 @@ export function planCommand(world: World): Command {
         overrides: { trainers: options.trainers },
         set: fieldsOf(options),
       });
-      if (options.measure) requireLocalData(job, prepared, 'samples are measured');
+      if (options.measure) requireLocalData(job, prepared, '--measure runs');
       const times = options.measure ? await measured(world, prepared) : null;
       const plan = planSummary(prepared, times ? paceOf(prepared, times) : undefined);
       const scale = times && scaleSummary(plan, times, prepared.plan.trainersMax);
@@ -73,7 +73,7 @@ export function planCommand(world: World): Command {
 async function measured(world: World, prepared: PreparedJob): Promise<MeasuredTimes> {
   const { job, graph, weights, manifest, dataRoot } = prepared;
   await needEngine(job.trainers, world.env);
-  const measuring = 'measuring: a few samples go through the network, stage by stage';
+  const measuring = 'measuring: timing a few samples in each stage';
   return saidIfSlow(world, measuring, () =>
     measureJob({ job, graph, weights, manifest: writeManifest(manifest), dataRoot }, world.env),
   );
@@ -81,7 +81,7 @@ async function measured(world: World, prepared: PreparedJob): Promise<MeasuredTi
 
 const listedLayersMax = 6;
 
-/** The plan as text. `noun`: what a sample is called. `gpu`: the GPU of this machine. */
+/** Formats the plan. `noun` names one sample, and `gpu` is this machine's GPU. */
 export function printedPlan(plan: PlanSummary, noun: string, gpu: Gpu | null = null): string {
   const { model, data, trainers, warnings } = plan;
   const { train, validation, test } = data.samples;
@@ -91,7 +91,9 @@ export function printedPlan(plan: PlanSummary, noun: string, gpu: Gpu | null = n
     `${plan.name}  ${plan.jobDigest}`,
     `model   ${model.source}, ${groupedText(model.parameters)} parameters`,
     `data    ${[data.source, ...classWords(data.classSamples), sets].join(', ')}, ${data.shards} shards`,
-    ...(data.differentViews > 1 ? [`views   ${data.differentViews} of each training sample: ${viewsCost}`] : []),
+    ...(data.differentViews > 1
+      ? [`views   ${data.differentViews} augmented views per training sample: ${viewsCost}`]
+      : []),
     ...testViewsRow(plan),
     ...windowsRow(plan),
     ...clipsRow(plan),
@@ -101,7 +103,7 @@ export function printedPlan(plan: PlanSummary, noun: string, gpu: Gpu | null = n
     ...gpuRows(plan, gpu),
     ...(plan.seconds === null
       ? []
-      : [`time    about ${secondsText(plan.seconds)}, less where stages end early or were trained before`]),
+      : [`time    about ${secondsText(plan.seconds)}, less if stages stop early or are cached`]),
     ...(plan.seconds !== null && plan.clips ? [`        ${decodingCost}`] : []),
     ...warnings.map((warning) => `warning: ${warning}`),
     ...plan.stages.flatMap((stage, index) => ['', ...printedStage(stage, { index, trainers, noun })]),
@@ -111,7 +113,7 @@ export function printedPlan(plan: PlanSummary, noun: string, gpu: Gpu | null = n
 }
 
 function needsText({ processors, memoryBytes, scratchBytes }: PlanSummary['trainer']): string {
-  return `${plural(processors, 'processor')}, ${bytesText(memoryBytes)} of memory and ${bytesText(scratchBytes)} of disk`;
+  return `${plural(processors, 'CPU core')}, ${bytesText(memoryBytes)} of memory and ${bytesText(scratchBytes)} of disk`;
 }
 
 /** Allowance for the CUDA context, cuDNN's workspace and fragmentation, which the estimate does not include. */
@@ -125,42 +127,44 @@ function gpuRows({ gpuMemoryBytes: bytes }: PlanSummary, gpu: Gpu | null): strin
   return [row, `warning: the ${gpu.name} of this machine has only ${bytesText(gpu.memoryBytes)}; ${remedy}`];
 }
 
-const decodingCost = 'decoding comes on top, and for large frames may take longest; --measure says how long';
-const viewsCost = 'each takes decoding, a run through the frozen layers and room in the cache; data.views changes it';
+const decodingCost = 'excludes decoding, which may dominate for large frames; --measure includes it';
+const viewsCost = 'each is decoded, run through the frozen layers and cached; see data.views';
 
 function testViewsRow({ testViews: views }: PlanSummary): string[] {
   if (!views) return [];
   const costs = [
-    `${groupedText(views.rows)} runs through the network`,
-    ...(views.seconds === null ? [] : [`${secondsText(views.seconds)} of a trainer`]),
+    `${groupedText(views.rows)} forward passes`,
+    ...(views.seconds === null ? [] : [`${secondsText(views.seconds)} on one trainer`]),
     ...(views.cacheBytes > 0 ? [`${bytesText(views.cacheBytes)} in the cache`] : []),
   ];
   return [`test    ${testViewsText(views)} of each sample: ${costs.join(', ')}`];
 }
 
-/** How much there is of long videos, and what the samples are that the data's row counts. */
+/** Reports the total duration of untrimmed videos, and how many clips form one sample of the `data` row. */
 function windowsRow({ data: { windows } }: PlanSummary): string[] {
   if (!windows) return [];
   const { train, validation, test, seconds, ofSample } = windows;
   const all = train + validation + test;
   const seen = `${groupedText(all)} clips of ${secondsText(seconds)}`;
-  return [`videos  ${durationText(all * seconds)} in all, seen as ${seen}; a sample is ${ofSample} of them in a row`];
+  return [
+    `videos  ${durationText(all * seconds)} in total, split into ${seen}; a sample is ${ofSample} consecutive clips`,
+  ];
 }
 
-/** What a clip costs, and how much more with more of it. */
+/** Reports the compute time per clip, and how it grows with more frames or a higher resolution. */
 function clipsRow({ clips: [own, longer, larger] = [] }: PlanSummary): string[] {
   if (!own || !longer || !larger) return [];
   const sizeOf = ({ width, height }: ClipCost): string => `${width} x ${height}`;
-  const each = `${own.frames} frames of ${sizeOf(own)}, each clip ${secondsText(own.seconds)} of a trainer`;
+  const each = `${own.frames} frames of ${sizeOf(own)}, ${secondsText(own.seconds)} per clip on one trainer`;
   const more = `${secondsText(longer.seconds)} with ${longer.frames} frames, ${secondsText(larger.seconds)} with ${sizeOf(larger)} pixels`;
   return [`clips   ${each}; ${more}`];
 }
 
-/** How to spare a later job the longest part of its work. */
+/** Suggests caching an additional boundary, so that a later job need not decode the videos again. */
 function nextBlocksRow({ nextBlocks: next }: PlanSummary): string[] {
   if (!next) return [];
   const field = `trainers.cache.alsoFor: [["${next.join('", "')}"]]`;
-  return [`later   a job that trains ${next.at(-1)} too reads all videos again, unless this one has ${field}`];
+  return [`later   a job that also trains ${next.at(-1)} must decode all videos again, unless this job sets ${field}`];
 }
 
 function oldTaskRow({ oldTask }: PlanSummary): string[] {
@@ -168,9 +172,9 @@ function oldTaskRow({ oldTask }: PlanSummary): string[] {
   const { source, samples, classes, maxDrop, onExceed } = oldTask;
   const rule =
     maxDrop === null
-      ? ', only watched'
+      ? ', monitored only'
       : `; a stage ${onExceed === 'stop' ? 'ends' : 'is rolled back'} when accuracy falls by more than ${shortText(100 * maxDrop)} points`;
-  return [`old task ${source}, ${samples} samples of ${classes} classes${rule}`];
+  return [`previous task ${source}, ${samples} samples of ${classes} classes${rule}`];
 }
 
 interface Planned {
@@ -183,7 +187,8 @@ function printedStage(stage: StageSummary, { index, trainers, noun }: Planned): 
   const row = (name: string, value: string): string => `   ${name.padEnd(13)}${value}`;
   const { trainableLayers: layers } = stage;
   const shownLayers = layers.length > listedLayersMax ? layers.slice(-listedLayersMax) : layers;
-  const more = layers.length > shownLayers.length ? [`… ${layers.length - shownLayers.length} more before`] : [];
+  const more =
+    layers.length > shownLayers.length ? [`… ${plural(layers.length - shownLayers.length, 'earlier layer')}`] : [];
   return [
     `${index + 1}. ${stage.name}  trains ${stage.select.join(', ')}`,
     ...(stage.ranked ? [row('blocks', rankedText(stage.ranked))] : []),
@@ -198,9 +203,9 @@ function printedStage(stage: StageSummary, { index, trainers, noun }: Planned): 
     ...(stage.cacheBytes > 0 ? [row('features', featuresText(stage))] : []),
     row(
       'gradient',
-      `${stage.ranked ? 'at most ' : ''}${bytesText(stage.gradientBytes)} a step; between machines ${bytesText(stage.brokerBytesPerStep)} at ${plural(trainers, 'trainer')}`,
+      `${stage.ranked ? 'at most ' : ''}${bytesText(stage.gradientBytes)} per step; between machines ${bytesText(stage.brokerBytesPerStep)} at ${plural(trainers, 'trainer')}`,
     ),
-    row('memory', `about ${bytesText(stage.trainerBytesAtMin)} in one trainer at trainers.min`),
+    row('memory', `about ${bytesText(stage.trainerBytesAtMin)} per trainer at trainers.min`),
     ...(stage.gpuMemoryBytes === undefined ? [] : [row('GPU memory', `about ${bytesText(stage.gpuMemoryBytes)}`)]),
     ...[...more, ...shownLayers].map((layer, i) => row(i === 0 ? 'layers' : '', layer)),
   ];
@@ -212,15 +217,15 @@ function statisticsText({ batchNorm, statisticsLayers }: StageSummary): string {
     case 'frozen':
       return batchNorm;
     case 'adapt':
-      return `adapt: statistics of ${layers} are measured over the training set first`;
+      return `adapt: running statistics of ${layers} are first recomputed on the training set`;
     case 'train':
-      return `train: statistics of ${layers} move`;
+      return `train: running statistics of ${layers} are updated`;
   }
 }
 
 function rankedText({ blocks, measuredAfter }: NonNullable<StageSummary['ranked']>): string {
   const which = blocks === 1 ? 'the one' : `the ${blocks}`;
-  return `${which} with the largest gradient against its weights, measured after stage "${measuredAfter}"`;
+  return `${which} with the largest gradient-to-weight ratio, measured after stage "${measuredAfter}"`;
 }
 
 function parametersText({ ranked, trainableParameters, frozenParameters }: StageSummary): string {
@@ -230,13 +235,13 @@ function parametersText({ ranked, trainableParameters, frozenParameters }: Stage
 }
 
 function boundaryText({ ranked, boundary, boundaryBytesPerSample }: StageSummary, noun: string): string {
-  if (ranked) return 'follows from the blocks; what is frozen before them is computed once';
-  return `${boundary.join(', ')}: ${bytesText(boundaryBytesPerSample)} a ${noun}, computed once`;
+  if (ranked) return 'depends on the selected blocks; the frozen prefix is computed once';
+  return `${boundary.join(', ')}: ${bytesText(boundaryBytesPerSample)} per ${noun}, computed once`;
 }
 
 function featuresText({ cacheBytes, storedBefore, epochsMax, viewsMet }: StageSummary): string {
   const kept = `${bytesText(cacheBytes)} in the cache`;
   if (storedBefore) return `${kept}, stored by an earlier stage: no frozen layer runs`;
-  const runs = viewsMet === 1 ? 'once' : `${viewsMet} times, once for each view,`;
-  return `${kept}: frozen layers run ${runs} instead of in up to ${epochsMax} epochs`;
+  const runs = viewsMet === 1 ? 'once' : `${viewsMet} times, once per view,`;
+  return `${kept}: frozen layers run ${runs} for up to ${epochsMax} epochs`;
 }

@@ -1,6 +1,5 @@
-// The command `thaw predict OUT FILE…`, which says what the model of a finished run answers for new samples. They are
-// read as in training. Files that cannot be read are listed and counted, and make the exit status 1; the others are
-// predicted all the same.
+// The command `thaw predict OUT FILE…`, which runs inference with a trained model. Samples are preprocessed as in
+// training. Unreadable files are reported and set the exit status to 1; the other files still get predictions.
 
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -41,27 +40,27 @@ import type { World } from '../world.ts';
 interface PredictOptions extends RegionOptions, Asking {
   readonly top: number;
   readonly json: boolean;
-  /** File to write for a spreadsheet. */
+  /** Path of the CSV file to write. */
   readonly csv?: string;
   readonly engine: EngineChoice;
 }
 
 export function predictCommand(world: World): Command {
   return new Command('predict')
-    .description('what a finished model says about files')
+    .description('run inference with a trained model')
     .argument('<out>', 'output folder of a finished run')
-    .argument('[file...]', 'files, folders of them, lists of texts; - or none: what stdin holds')
-    .option('--top <k>', 'labels shown for a file, where it has probabilities', wholeNumber, 3)
-    .option('--csv <file>', 'write everything that the model answers to a file for a spreadsheet')
-    .option('--question <text>', 'of models that answer questions: asked of each text')
-    .option('--context <text>', 'the text that it is asked of, in place of a file')
+    .argument('[file...]', 'files, folders, CSV/JSONL files of texts, or - for stdin (default: stdin)')
+    .option('--top <k>', 'number of most probable labels to show per sample', wholeNumber, 3)
+    .option('--csv <file>', 'write the full predictions to a CSV file')
+    .option('--question <text>', 'question answering: the question to ask about each text')
+    .option('--context <text>', 'question answering: the context, instead of a file')
     .option(
       '--draw <folder>',
-      'of objects and regions: pictures with what was found marked on them; of moments: a page that plays them',
+      'write images with the predicted objects or masks drawn on them, or an HTML player for action segments',
     )
-    .option('--masks <folder>', 'masks as PNG, with the number of a class or an object for each pixel')
-    .option('--score <min>', 'of objects: the lowest score, from 0 to 1', scoreNumber)
-    .option('--json', 'one JSON object a line, with everything that the model answers', false)
+    .option('--masks <folder>', 'write PNG masks with a class or instance index per pixel')
+    .option('--score <min>', 'confidence threshold for detected objects, from 0 to 1', scoreNumber)
+    .option('--json', 'print the full predictions as JSON lines', false)
     .addOption(engineOption())
     .action((out: string, names: string[], options: PredictOptions) => predict(world, { out, names, options }));
 }
@@ -76,7 +75,7 @@ async function predict(world: World, { out, names: typed, options }: Request): P
   const result = await openResult(path.resolve(world.cwd, out), world);
   if (objectiveOf(result.task).answers.areTexts) {
     const asked = `${world.command} ${askCommand(typedPath(world, path.resolve(world.cwd, out)), result.task)}`;
-    throw new ThawError('ModelInvalid', `${out}: found a language model, which writes texts on; expected \`${asked}\``);
+    throw new ThawError('ModelInvalid', `${out}: found a language model, which generates text; use \`${asked}\``);
   }
   const writeCsv = options.csv === undefined ? undefined : await answersFile(path.resolve(world.cwd, options.csv));
   const modality = modalityOf(result.task);
@@ -108,17 +107,17 @@ async function predict(world: World, { out, names: typed, options }: Request): P
   }
 }
 
-/** Whether the user asks questions. Throws ModelInvalid where the model answers none. */
+/** Whether the task is question answering. Throws ModelInvalid if --question or --context is given for another task. */
 function hasQuestions(task: TaskName, { question, context }: Asking): boolean {
   const isAsked = objectiveOf(task).labels === 'answers';
   if (isAsked || (question === undefined && context === undefined)) return isAsked;
-  throw new ThawError('ModelInvalid', `--question: found a model of ${task}; expected one of questionAnswering`);
+  throw new ThawError('ModelInvalid', `--question: found a model trained for ${task}; expected questionAnswering`);
 }
 
-/** The name of stdin as a file, where nobody types there. */
+/** Returns the file name that denotes stdin. Throws SourceNotFound if stdin is a terminal. */
 function stdinOf({ stdin }: World, { noun }: Modality): string {
   if (!stdin.isTTY) return fromStdin;
-  throw new ThawError('SourceNotFound', `found no file; expected a ${noun}, a folder of them, or one on stdin`);
+  throw new ThawError('SourceNotFound', `found no input; expected ${noun}s as files, in a folder, or on stdin`);
 }
 
 /** Writes stdin to a file, because samples are read from files. */
@@ -131,7 +130,7 @@ async function stdinAsFile({ stdin }: World, folder: string): Promise<NamedFile>
 interface Work extends AskedModel {
   readonly result: Result;
   readonly options: PredictOptions;
-  /** Writes the file of `--csv`. */
+  /** Writes the `--csv` file. */
   readonly writeCsv: ((answers: readonly NamedAnswer[]) => Promise<void>) | undefined;
 }
 
@@ -166,11 +165,11 @@ async function predictAll(world: World, work: Work): Promise<void> {
   writeText(world.stderr, cutWords(cut));
   if (options.draw !== undefined && videos.length > 0) {
     const page = await writeMoments(path.resolve(world.cwd, options.draw), videos, result);
-    writeText(world.stderr, `the moments are in ${plainText(shownPath(world, page))}\n`);
+    writeText(world.stderr, `view the action segments in ${plainText(shownPath(world, page))}\n`);
   }
   if (writeCsv) {
     await writeCsv(answered);
-    writeText(world.stderr, `${plural(answered.length, 'answer')} in ${plainText(options.csv ?? '')}\n`);
+    writeText(world.stderr, `${plural(answered.length, 'prediction')} in ${plainText(options.csv ?? '')}\n`);
     return;
   }
   if (predicted.length === 0) return;
@@ -185,21 +184,20 @@ interface CutSample extends CutText {
   readonly name: string;
 }
 
-/** A sentence for texts that are longer than the network sees; empty where there are none. */
+/** Returns a warning about truncated texts, or '' if there are none. */
 function cutWords([first, ...others]: readonly CutSample[]): string {
   if (!first) return '';
   const { name, tokens, read } = first;
-  const more =
-    others.length > 0 ? `; so ${others.length === 1 ? 'is' : 'are'} ${plural(others.length, 'more text')}` : '';
-  return `${plainText(name)} has ${tokens} tokens, more than the model sees: the first ${read} were read${more}\n`;
+  const more = others.length > 0 ? `; ${plural(others.length, 'more text')} also truncated` : '';
+  return `${plainText(name)} has ${tokens} tokens: truncated to the first ${read}${more}\n`;
 }
 
-/** A text that stood in a list; undefined for a sample that is a file of its own. */
+/** Returns the text of a sample from a CSV/JSONL file, or undefined if the sample is a file of its own. */
 async function listedText({ file, piece }: AskedSample): Promise<string | undefined> {
   return piece && readText(await readSampleFile({ file, ...piece, content: undefined }));
 }
 
-/** Width of the table. A pipe or a file gets every name whole. */
+/** Returns the table width. Names are not shortened in a pipe or file. */
 function columnsOf({ isTTY, columns = defaultColumns }: World['stdout']): number {
   return isTTY ? columns : Number.POSITIVE_INFINITY;
 }

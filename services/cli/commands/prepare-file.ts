@@ -1,4 +1,4 @@
-// Opens the job of a file that a command was given, with its model and its data, checked as `thaw run` does it.
+// Loads a job file with its model and dataset, with the same validation as `thaw run`.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -10,10 +10,7 @@ import { saidIfSlow } from '../view/said-if-slow.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
-/**
- * Prepares the job. `job`: as the user wrote it; places in messages begin with it. Throws a ThawError that says what is
- * wrong, and where.
- */
+/** Prepares the job. `job` is the path as typed, which error locations use. Throws ThawError for an invalid job. */
 export async function prepareFile(
   world: World,
   job: string,
@@ -30,18 +27,15 @@ export async function prepareFile(
       s3: world.s3,
       hub: world.hub,
       fetching: sayFetching(world),
-      cutting: (how) => void writeText(world.stderr, `cutting ${how}\n`),
+      cutting: (how) => void writeText(world.stderr, `tokenizing ${how}\n`),
       ...options,
     }),
   );
 }
 
-/**
- * Throws NotSupported for data of a server or bucket. `purpose` ends the sentence "expected files of this machine,
- * which is where".
- */
+/** Throws NotSupported for a remote dataset. `purpose` completes "expected local files, because … on this machine". */
 export function requireLocalData(job: string, { remote, dataRoot }: PreparedJob, purpose: string): void {
   if (!remote) return;
-  const expected = `expected files of this machine, which is where ${purpose}`;
+  const expected = `expected local files, because ${purpose} on this machine`;
   throw new ThawError('NotSupported', `${job}: spec.data.source: found ${dataRoot}; ${expected}`);
 }

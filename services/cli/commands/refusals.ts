@@ -1,5 +1,5 @@
-// Collects trainers that the coordinator refused, from the job's events. That is the reason why such a trainer ends,
-// and not the way its process ended.
+// Tracks the trainers that the coordinator rejected, from the job's events. The rejection explains why such a trainer
+// exited better than its exit status does.
 
 import { type ErrorCode, errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { newEvents } from '@thaw/common/results/job-event.ts';
@@ -10,9 +10,9 @@ export interface Refused {
 }
 
 export interface Refusals {
-  /** Reads lines of events as they come. */
+  /** Processes new event lines. */
   note(lines: readonly string[]): void;
-  /** Resolves once the trainer of this name is refused, or if it was before. */
+  /** Resolves when the named trainer is rejected, or immediately if it already was. */
   of(trainer: string): Promise<Refused>;
 }
 

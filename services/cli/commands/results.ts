@@ -1,5 +1,5 @@
-// The command `thaw results`, which lists the results on a cluster, deletes one, or copies one into a folder here,
-// where `thaw predict` and other commands work as for a run of this machine. The FineTuneJob may have been deleted.
+// The command `thaw results`, which lists, deletes or downloads job outputs on a cluster. A downloaded output folder
+// works with `thaw predict` and other commands like that of a local run. The FineTuneJob need not exist any more.
 
 import { readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -53,25 +53,22 @@ interface ResultsOptions extends ClusterPlace {
 
 export function resultsCommand(world: World): Command {
   const command = new Command('results')
-    .description('copy the result of a job from the cluster, delete it there, or list what there is')
-    .argument('[job]', 'name of the job, or its file; without one all results are listed')
-    .option(
-      '--out <folder>',
-      'folder of the copy (default: out/NAME, or out/NAME-cluster beside a run of this machine)',
-    )
-    .option('--overwrite', 'replace the result that the folder holds', false)
-    .option('--blobs', 'also the states and snapshots of a run that has not succeeded', false)
+    .description('download, list or delete trained models on the cluster')
+    .argument('[job]', 'job name or job file; omit it to list all job outputs')
+    .option('--out <folder>', 'destination (default: out/NAME, or out/NAME-cluster if a local run uses out/NAME)')
+    .option('--overwrite', 'replace an existing run in the destination', false)
+    .option('--blobs', 'also download the saved states and checkpoints of a run that has not succeeded', false)
     .addOption(
-      new Option('--delete', 'delete it from the workspace, and copy nothing')
+      new Option('--delete', "delete the job's output from the workspace instead of downloading it")
         .default(false)
         .conflicts(['out', 'overwrite', 'blobs']),
     )
-    .option('--pvc <name>', "claim that holds it (default: the job's, else thaw)")
-    .option('--image <image>', "image of the pod that reads it (default: the operator's)")
-    .option('--json', 'as JSON', false);
+    .option('--pvc <name>', "PersistentVolumeClaim of the workspace (default: the job's, or thaw)")
+    .option('--image <image>', "image of the transfer pod (default: the operator's image)")
+    .option('--json', 'print JSON', false);
   return addPlaceOptions(command).action((job: string | undefined, options: ResultsOptions) => {
     if (job !== undefined) return (options.delete ? remove : fetch)(world, job, options);
-    if (options.delete) command.error("error: option '--delete': found no job; expected the name of one result");
+    if (options.delete) command.error("error: option '--delete' requires a job name");
     return list(world, options);
   });
 }
@@ -82,17 +79,17 @@ async function list(world: World, { pvc = defaultClaim, image, json, ...place }:
     workspace.results(resultFolder(workspace.namespace, '')),
   );
   const underWay = await namesUnderWay(kubectl);
-  // When a job ended while it was suspended, or was deleted, no coordinator could note the end.
+  // A job that was deleted, or that ended while suspended, had no coordinator to record its end.
   const results = stored.map((one) =>
     one.state === 'Running' && underWay?.includes(one.name) === false ? { ...one, state: 'Stopped' } : one,
   );
   if (json) return void writeText(world.stdout, `${JSON.stringify(results, null, 2)}\n`);
   const cells = widest(results.map(({ name }) => name));
   const text = results.map((result) => `${resultText(result, cells)}\n`).join('');
-  writeText(world.stdout, text || 'no job has left anything there yet\n');
+  writeText(world.stdout, text || 'the workspace has no job outputs yet\n');
 }
 
-/** Names of the jobs that are not over; null where the cluster knows no jobs any more. */
+/** Returns the names of unfinished jobs, or null if jobs cannot be listed, for example without the CRD. */
 async function namesUnderWay(kubectl: Kubectl): Promise<readonly string[] | null> {
   const text = await kubectl.run(['get', resource, '--output=json']).catch(() => null);
   if (text === null) return null;
@@ -108,7 +105,7 @@ function resultText(result: StoredResult, cells: number): string {
   return `${name.padEnd(cells)}  ${when} UTC  ${state.toLowerCase()}${measured}`;
 }
 
-/** Matches the name of an earlier job's result, which has a number at the end. */
+/** Matches NAME.N, the output of an earlier job with the same name. */
 const earlierForm = /^([^./]+)(\.\d+)$/;
 
 async function remove(world: World, job: string, options: ResultsOptions): Promise<void> {
@@ -121,15 +118,15 @@ async function remove(world: World, job: string, options: ResultsOptions): Promi
     await markThere(workspace, name);
     await workspace.deleteResult(resultFolder(workspace.namespace, name));
   });
-  writeText(world.stdout, json ? `${JSON.stringify({ deleted: name })}\n` : `deleted the result of ${name}\n`);
+  writeText(world.stdout, json ? `${JSON.stringify({ deleted: name })}\n` : `deleted the output of ${name}\n`);
 }
 
-/** Throws OutputConflict while the job or a server of its model is there, which may write or read the result. */
+/** Throws OutputConflict while the job or its model server exists, because either may access the output. */
 async function requireUnused({ name, kubectl }: Named): Promise<void> {
   for (const user of [`${resource}/${name}`, `deployments/${servedName(name)}`]) {
     if ((await kubectl.run(['get', user, '--ignore-not-found', '--output=name'])).trim() === '') continue;
-    const remedy = `\`kubectl delete ${user}${kubectl.flags}\` comes first`;
-    throw new ThawError('OutputConflict', `the result of ${name} is in use; ${remedy}`);
+    const remedy = `run \`kubectl delete ${user}${kubectl.flags}\` first`;
+    throw new ThawError('OutputConflict', `the output of ${name} is in use; ${remedy}`);
   }
 }
 
@@ -141,8 +138,8 @@ async function fetch(world: World, job: string, options: ResultsOptions): Promis
   const best = found || number !== '' ? null : await bestTrial(world, named);
   if (best !== null) return fetch(world, best, options);
   if (found?.status && endOfJob(found) === null && found.status.repeat?.served === undefined) {
-    const how = `\`thaw status ${named.name} --kube${named.kubectl.flags}\` says how far it is`;
-    throw new ThawError('SourceNotFound', `${named.name} has no result yet; ${how}`);
+    const how = `\`thaw status ${named.name} --kube${named.kubectl.flags}\` shows its progress`;
+    throw new ThawError('SourceNotFound', `${named.name} has no trained model yet; ${how}`);
   }
   const claim = options.pvc ?? (found ? claimOf(found) : defaultClaim);
   const name = `${named.name}${number}`;
@@ -160,30 +157,28 @@ async function fetch(world: World, job: string, options: ResultsOptions): Promis
   const next =
     stopped.state === 'Succeeded'
       ? `${world.command} ${askCommand(typedPath(world, out), (await reportIn(out)).task)}`
-      : `\`${world.command} run JOB --kube --overwrite\` begins anew, after the stages that are kept`;
+      : `\`${world.command} run JOB --kube --overwrite\` restarts the job, reusing cached stages`;
   const words = { output: shownPath(world, out), next: [next] };
   writeLines(world.stdout, statusLines({ out, running: false, ...stopped }, words));
 }
 
-/**
- * The folder, or one beside it where a run of this machine has it: a job often runs here before it does on a cluster.
- */
+/** Returns `out`, or `out-cluster` if a local run uses `out`. Jobs are often tried locally first. */
 export async function besideOwnRun(out: string): Promise<string> {
   const held = await readMark(resultFiles(out).jobMark);
-  // A cluster gives each job a UUID, and a run of this machine has a ULID, which has no dashes.
+  // Cluster jobs have a UUID. Local runs have a ULID, which contains no dashes.
   return held === null || held.uid.includes('-') ? out : `${out}-cluster`;
 }
 
-/** Name of the best trial of a sweep that is over; null where there is no sweep of that name. Throws SourceNotFound. */
+/** Returns the best trial of a finished sweep, or null if no sweep has that name. Throws SourceNotFound. */
 async function bestTrial({ command }: World, named: Named): Promise<string | null> {
   const { name, kubectl } = named;
-  // A cluster may know no sweeps, and its user may have no right to read them.
+  // The sweep CRD may be missing, or the user may lack permission to read sweeps.
   const sweep = await readObject<FineTuneSweep>({ ...named, resource: sweepResource }).catch(() => null);
   if (!sweep) return null;
   const best = endOfJob(sweep) === null ? undefined : sweep.status?.best?.job;
   if (best !== undefined) return best;
-  const how = `\`${command} status ${name} --kube${kubectl.flags}\` says what became of its trials`;
-  throw new ThawError('SourceNotFound', `the sweep ${name} has no result; ${how}`);
+  const how = `\`${command} status ${name} --kube${kubectl.flags}\` shows the status of its trials`;
+  throw new ThawError('SourceNotFound', `the sweep ${name} has no trained model; ${how}`);
 }
 
 async function reportIn(out: string): Promise<Report> {
@@ -201,7 +196,7 @@ async function copy(world: World, workspace: Workspace, { name, out, options }: 
   const mark = await markThere(workspace, name);
   const here = await readMark(resultFiles(out).jobMark);
   const { uid, jobDigest } = mark;
-  // A copy that broke off is continued.
+  // An interrupted download of the same job is resumed.
   if (here?.uid !== uid) await claimOutput(out, { uid, name: mark.name, jobDigest, overwrite: options.overwrite });
   const line = progressLine(world.stderr, systemClock, bytesText);
   const { cacheDirectory } = world;
@@ -219,7 +214,7 @@ async function copy(world: World, workspace: Workspace, { name, out, options }: 
   }
 }
 
-/** The mark of a result. Throws SourceNotFound, with the names of those that there are. */
+/** Reads the job marker of an output in the workspace. Throws SourceNotFound, listing the available names. */
 async function markThere(workspace: Workspace, name: string): Promise<JobMark> {
   const folder = resultFolder(workspace.namespace, '');
   const results = await workspace.results(folder);
@@ -227,5 +222,5 @@ async function markThere(workspace: Workspace, name: string): Promise<JobMark> {
     return JSON.parse(await workspace.read(resultFiles(path.posix.join(folder, name)).jobMark)) as JobMark;
   }
   const names = results.map((result) => result.name);
-  throw new ThawError('SourceNotFound', `found no result of ${name} there; ${thereIs(name, names)}`);
+  throw new ThawError('SourceNotFound', `found no output of ${name} in the workspace; ${thereIs(name, names)}`);
 }

@@ -1,5 +1,4 @@
-// Says how a run ended: from the coordinator's last message, the processes that were lost and the files in the output
-// folder.
+// Determines a run's outcome from the coordinator's last message, the lost processes and the output folder.
 
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -22,8 +21,8 @@ import type { Followed } from './follow-job.ts';
 import type { Run } from './run-options.ts';
 
 const nothingWritten = 'Nothing was written.';
-/** Advice for bad samples. With other files, or another limit, it is another job. */
-const afterMending = 'repair or remove them, or raise data.maxBadSamples, and begin anew with --overwrite';
+/** Remedy for too many bad samples. Changing the files or the limit changes the job, so the run cannot be resumed. */
+const afterMending = 'fix or remove the bad samples, or raise data.maxBadSamples, and restart with --overwrite';
 
 export async function endingOf(run: Run, { jobEnd, lost }: Followed): Promise<RunEnding> {
   const { world, out, stopping, children } = run;
@@ -36,7 +35,7 @@ export async function endingOf(run: Run, { jobEnd, lost }: Followed): Promise<Ru
   if (jobEnd?.failure) {
     const { code, trainer } = jobEnd.failure;
     const message = asTyped(jobEnd.failure.message, world.command);
-    // A lost process is named as the cause; one that gave its own reason only ended because of the failure.
+    // A lost process is the cause only if its error code matches. Otherwise it exited because of the failure.
     const cause = lost && lost.code === code ? `\n(${lost.message})` : '';
     const atFault = lost?.child ?? children.findLast(({ name }) => name === trainer);
     const logLines = atFault?.lastLines() ?? [];
@@ -44,10 +43,10 @@ export async function endingOf(run: Run, { jobEnd, lost }: Followed): Promise<Ru
     return { kind: 'failed', code, message: `${message}${cause}`, kept: left, logLines };
   }
   if (lost) return { kind: 'failed', ...saidBy(lost), kept, logLines: lost.child.lastLines() };
-  return { kind: 'failed', code: 'CoordinatorLost', message: 'the coordinator does not answer', kept, logLines: [] };
+  return { kind: 'failed', code: 'CoordinatorLost', message: 'the coordinator does not respond', kept, logLines: [] };
 }
 
-/** The ending of a run that has its result, which the output folder tells. */
+/** Reads the outcome of a successful run from its output folder. */
 export async function successOf(
   world: World,
   out: string,
@@ -59,8 +58,8 @@ export async function successOf(
 }
 
 /**
- * The report's advice as a command; none where the job file is not at hand, repeats, or has a preset in place of the
- * stages that the advice is about.
+ * Turns the report's advice into a command. Returns none if the job file is unavailable, the job is recurring, or it
+ * uses a preset instead of the stages that the advice refers to.
  */
 async function betterRun(
   { world, jobFile, out, options }: Run,
@@ -87,20 +86,20 @@ async function betterRun(
   return { betterCommand: words.join(' ') };
 }
 
-/** Name for an output folder beside this one: out/pets-2. */
+/** Returns the next unused sibling of an output folder: out/pets-2. */
 function nextFolder(out: string): string {
   const [, stem = out, number = '1'] = /^(.*?)(?:-(\d{1,4}))?$/s.exec(out) ?? [];
   for (let next = Number(number) + 1; ; next++) if (!existsSync(`${stem}-${next}`)) return `${stem}-${next}`;
 }
 
-/** The ending of a run in which no job began. */
+/** The outcome of a run whose job never started. */
 export function endingOfError(run: Run, { code, message }: ThawError): RunEnding {
   const kept = keptIn(run);
   if (run.stopping.asked || code === 'Cancelled') return { kind: 'cancelled', kept };
   return { kind: 'failed', code, message: asTyped(message, run.world.command), kept, logLines: [] };
 }
 
-/** The ending for a job that was refused before it began. `kept`: a sentence that says what there is all the same. */
+/** The outcome of a job that was rejected before it started. `kept` is a sentence about the files that were written. */
 export function refused(
   { code, message }: { readonly code: string; readonly message: string },
   kept = nothingWritten,
@@ -109,14 +108,17 @@ export function refused(
 }
 
 /**
- * The reason for a lost process. A trainer that cannot start, or was refused, is no member of the job: the coordinator
- * has no verdict on it, but the trainer's last line says why it ended.
+ * Explains why a process was lost. A trainer that failed to start or was rejected never joined the job, so the reason
+ * comes from its last log line instead of the coordinator.
  */
 function saidBy({ child, code, message }: Lost): { code: string; message: string } {
   return ownReason(child) ?? { code, message };
 }
 
-/** What is left of a run without a result. Until the folder belonged to this job, everything in it is another job's. */
+/**
+ * Describes the files that an unfinished run leaves behind. Until this job claims the folder, its contents belong to
+ * another job.
+ */
 function keptIn({ world, out, children }: Run, next = nextTime(world, out)): string {
   const { events, logs } = resultFiles(out);
   const claimed = children.some(({ name }) => name === 'nats-server');
@@ -125,5 +127,5 @@ function keptIn({ world, out, children }: Run, next = nextTime(world, out)): str
     ...(existsSync(events) ? [`events in ${shownPath(world, events)}`] : []),
     ...(existsSync(logs) ? [`logs in ${shownPath(world, logs)}`] : []),
   ];
-  return `Kept: ${kept.join(', ')}. No model was written; ${next}.`;
+  return `Saved: ${kept.join(', ')}. No model was written; ${next}.`;
 }

@@ -1,4 +1,4 @@
-// The options of `thaw run`, its exit status, and what a run on this machine consists of.
+// The options and exit statuses of `thaw run`, and the context of a local run.
 
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
@@ -11,20 +11,20 @@ import type { World } from '../world.ts';
 
 export interface Run {
   readonly world: World;
-  /** The job file; null: the one that the run was begun with. */
+  /** The job file, or null to use the job stored with the run. */
   readonly jobFile: string | null;
   readonly out: string;
   readonly options: RunOptions;
-  /** How many trainers are started at first. */
+  /** Initial number of trainers. */
   readonly trainers: number;
-  /** Whether their number follows the coordinator's advice while a stage trains, which is asked again and again. */
+  /** Whether the trainer count follows the coordinator's autoscaling advice during a stage. Called repeatedly. */
   readonly isAutoscaled: (stage: number) => boolean;
-  /** The job's own settings for trainers. */
+  /** The job's `spec.trainers`. */
   readonly ofJob: ParsedJob['job']['spec']['trainers'];
   readonly view: RunView;
-  /** Where the run stops by itself; absent for one that goes on to its end. */
+  /** The point at which the run pauses. Default: it runs to completion. */
   readonly pause?: PausePoint;
-  /** Stages that were trained before this time are trained again, in milliseconds since 1970; absent where --fresh decides. */
+  /** Stages cached before this Unix time in milliseconds are retrained. If absent, --fresh decides. */
   readonly stagesSince?: number;
   readonly stopping: Stopping;
   /** Every process that was started so far. */
@@ -34,9 +34,9 @@ export interface Run {
 export interface RunOptions extends ClusterOptions, FieldOptions {
   readonly trainers?: number;
   readonly out?: string;
-  /** Output folder of the run that is taken up again. */
+  /** Output folder of the run to resume. */
   readonly resume?: string;
-  /** Whether the run that is taken up trains no more, and is tested and exported as it stands. */
+  /** Whether the resumed run skips the remaining training and proceeds to testing and export. */
   readonly finish?: boolean;
   /** Number of folds of a cross-validation. */
   readonly folds?: number;

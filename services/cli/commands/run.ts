@@ -1,6 +1,6 @@
-// The command `thaw run JOB`, which trains on this machine, or with --resume goes on with a run that was stopped. It
-// starts the processes, shows what the coordinator says, ends everything in order whatever happens, and reports the
-// result. It decides nothing about the training.
+// The command `thaw run JOB`, which trains locally or, with --resume, resumes a stopped run. It starts the processes,
+// displays the coordinator's progress, always shuts down gracefully, and reports the outcome. All training decisions
+// are the coordinator's.
 
 import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -29,36 +29,35 @@ import { train } from './train-run.ts';
 
 export function runCommand(world: World): Command {
   const command = new Command('run')
-    .description('fine-tune on this machine, or with --kube on a cluster')
+    .description('fine-tune a model on CPUs or GPUs, locally or on Kubernetes, or resume from a checkpoint')
     .argument(
       '[job]',
-      'job file (YAML), or a folder or table (.csv) of samples, for which one is written; not needed with --resume',
+      'job file (YAML), or a dataset (folder or CSV/JSONL file) to create one for; not needed with --resume',
     )
-    .option('--trainers <n>', 'trainer processes; the result does not depend on their number', wholeNumber)
     .option(
-      '--folds <n>',
-      'cross-validation: train n times, and test each time on another n-th of the samples',
+      '--trainers <n>',
+      'number of data-parallel trainer processes; does not affect the trained model',
       wholeNumber,
     )
-    .option('--out <folder>', 'folder of the result (default: output.uri of the job, else out/NAME)')
-    .option('--resume <folder>', 'go on with the run that was stopped in this output folder')
-    .option('--finish', 'with --resume: train no more, and make a model of the best epoch so far', false)
+    .option(
+      '--folds <n>',
+      'run n-fold cross-validation: train n times, testing on a different fold each time',
+      wholeNumber,
+    )
+    .option('--out <folder>', "output folder (default: the job's output.uri, or out/NAME)")
+    .option('--resume <folder>', 'resume the stopped run in this output folder from its latest checkpoint')
+    .option('--finish', 'with --resume: skip the remaining training and export the best epoch so far', false)
     .option(
       '--overwrite',
-      'replace the result that the folder holds; with --kube: begin a job that is over anew',
+      'replace an existing run in the output folder; with --kube, restart a job that has ended',
       false,
     )
-    .option('--fresh', 'train every stage, also those that were trained before', false)
-    .option(
-      '--listen <address>',
-      'host or host:port that the processes of the run listen on',
-      listenAddress,
-      '127.0.0.1:0',
-    )
-    .option('--certs <folder>', 'mutual TLS with the certificates of this folder (made by thaw certs)')
-    .option('--insecure-plaintext', 'listen to other machines without certificates', false)
-    .option('--detach', 'train on without this terminal, and write into OUT.log instead', false)
-    .option('--json', 'events as JSON lines on stdout', false)
+    .option('--fresh', 'train every stage instead of reusing cached stages', false)
+    .option('--listen <address>', "host or host:port that the run's processes listen on", listenAddress, '127.0.0.1:0')
+    .option('--certs <folder>', 'use mutual TLS with the certificates in this folder (from thaw certs)')
+    .option('--insecure-plaintext', 'accept connections from other machines without TLS', false)
+    .option('--detach', 'run in the background and log to OUT.log', false)
+    .option('--json', 'print events as JSON lines to stdout', false)
     .action(async (given: string | undefined, options: RunOptions, command: Command) => {
       const wrong = misunderstood(given, options);
       if (wrong !== null) command.error(`error: ${wrong}`);
@@ -79,22 +78,20 @@ export function runCommand(world: World): Command {
 }
 
 /**
- * Options that a cluster has no use for: it has the result in its workspace, keeps what was trained, and makes its own
+ * Options that do not apply to a cluster, which stores outputs and checkpoints in its workspace and issues its own
  * certificates.
  */
 const onlyHere = ['out', 'resume', 'finish', 'fresh', 'detach', 'listen', 'certs', 'insecure-plaintext'];
 
 function misunderstood(job: string | undefined, options: RunOptions): string | null {
   const { resume, out, overwrite, finish, folds } = options;
-  if (finish && resume === undefined) return '--finish ends a run that was stopped: found no --resume FOLDER';
+  if (finish && resume === undefined) return '--finish requires --resume FOLDER';
   if (resume === undefined) return job === undefined ? "missing required argument 'job'" : null;
   if (job === undefined && fieldsOf(options).length > 0)
-    return '--resume goes on with the job that was begun: found --set, --epochs or --gpus too, expected none of them';
-  if (folds !== undefined)
-    return '--resume goes on with the folds that were begun: found --folds too, expected --resume alone';
-  if (overwrite)
-    return '--resume keeps what the folder holds, --overwrite replaces it: found both, expected one of them';
-  return out === undefined ? null : '--resume names the output folder already: found --out too, expected one of them';
+    return '--resume uses the stored job, so it cannot be combined with --set, --epochs or --gpus';
+  if (folds !== undefined) return '--resume uses the stored folds, so it cannot be combined with --folds';
+  if (overwrite) return '--resume continues the existing run, so it cannot be combined with --overwrite';
+  return out === undefined ? null : '--resume already sets the output folder, so it cannot be combined with --out';
 }
 
 /** Shows a run until its end, and returns the exit status. */
@@ -105,7 +102,7 @@ async function showRun(
 ): Promise<number> {
   const mode = viewMode({ json, isTerminal: stderr.isTTY === true, env });
   let opened: RunView | null = null;
-  // The view is opened only when there is something to show: a login to a cluster may have to ask for something first.
+  // Open the view lazily, because a cluster login may need to prompt on the terminal first.
   const view = (): RunView => {
     opened ??= createRunView({ mode, stdout, stderr, clock: systemClock });
     return opened;
@@ -150,8 +147,7 @@ async function trainHere(world: World, jobFile: string | null, given: RunOptions
 }
 
 /**
- * Starts the same command without this terminal, and returns once its run is under way, or with its status where it
- * fails.
+ * Restarts this command in the background. Returns 0 once the run has started, or the exit status if it fails to start.
  */
 async function runDetached(world: World, file: string | undefined, options: RunOptions): Promise<number> {
   const parsed = (await isForSweep(world, file, options)) ? null : await parsedJob(world, file ?? null, options);
@@ -168,7 +164,7 @@ async function runDetached(world: World, file: string | undefined, options: RunO
   const shown = typedPath(world, run);
   const { command } = world;
   const lines = [
-    `${shownPath(world, run)} is under way, without this terminal`,
+    `${shownPath(world, run)} is running in the background`,
     `status  ${command} status ${shown} --watch`,
     `stop    ${command} cancel ${shown}`,
     `log     ${shownPath(world, log)}`,

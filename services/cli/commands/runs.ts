@@ -1,5 +1,5 @@
-// The commands `thaw runs`, which lists the runs of a folder, and `thaw runs compare`, which writes a page about some of them or
-// about the trials of a sweep.
+// The commands `thaw runs`, which lists the runs in a folder, and `thaw runs compare`, which writes an HTML comparison
+// of runs or of a sweep's trials.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -21,9 +21,9 @@ import type { World } from '../world.ts';
 
 export function runsCommand(world: World): Command {
   return new Command('runs')
-    .description('list the runs of a folder: how they ended, and in what they differ')
-    .argument('[folder]', 'folder with output folders', 'out')
-    .option('--json', 'as JSON', false)
+    .description('list and compare runs: outcomes, metrics and settings')
+    .argument('[folder]', 'parent folder of the output folders', 'out')
+    .option('--json', 'print JSON', false)
     .action(async (folder: string, { json }: { readonly json: boolean }) => {
       const { runs, unread } = await listRuns(path.resolve(world.cwd, folder));
       for (const reason of unread) writeText(world.stderr, `warning: ${plainText(reason)}\n`);
@@ -34,13 +34,13 @@ export function runsCommand(world: World): Command {
 
 function compareCommand(world: World): Command {
   return new Command('compare')
-    .description('write a page that compares runs, or the trials of a sweep')
-    .argument('<folders...>', 'output folders of runs, or that of a sweep')
-    .option('-o, --output <file>', 'the page', 'runs.html')
+    .description('write an HTML page that compares runs or the trials of a sweep')
+    .argument('<folders...>', 'output folders of the runs, or of one sweep')
+    .option('-o, --output <file>', 'HTML file to write', 'runs.html')
     .action(async (folders: readonly string[], { output }: { readonly output: string }) => {
       const file = path.resolve(world.cwd, output);
       const page = comparePage(await comparison(world, folders, path.dirname(file)));
-      await writeFileWhole(file, page, 'writing the page that compares runs');
+      await writeFileWhole(file, page, 'writing the comparison page');
       writeText(world.stdout, `${plainText(shownPath(world, file))}\n`);
     });
 }
@@ -54,20 +54,20 @@ async function comparison(world: World, folders: readonly string[], page: string
   const [{ metric }] = runs as [StoredRun];
   const other = runs.find((run) => run.metric !== metric);
   if (other) {
-    const found = `${other.name} is judged by ${metricTitle(other.metric)}, and ${runs[0]?.name} by ${metricTitle(metric)}`;
-    throw new ThawError('DataInvalid', `found ${found}; expected runs with the same output.metric`);
+    const found = `${other.name} uses ${metricTitle(other.metric)}, but ${runs[0]?.name} uses ${metricTitle(metric)}`;
+    throw new ThawError('DataInvalid', `${found}; expected runs with the same output.metric`);
   }
   const names = runs.map(({ name }) => name).join(', ');
-  const lead = `Judged by ${metricTitle(metric)} on their validation sets.`;
+  const lead = `Compared by ${metricTitle(metric)} on their validation sets.`;
   return { title: elideEnd(names, 80), lead, metric, runs: await comparedRuns(runs, page), bestJob: null };
 }
 
 function listed(world: World, runs: readonly ListedRun[]): string {
-  if (runs.length === 0) return 'no run is there\n';
+  if (runs.length === 0) return 'no runs found\n';
   const { isTTY, columns = defaultColumns } = world.stdout;
   const shown = (folder: string): string => shownPath(world, folder);
   const lines = runsLines(runs, { columns: isTTY ? columns : defaultColumns, shown });
-  return `${lines.join('\n')}\n${plural(runs.length, 'run')}; \`${world.command} runs compare A B\` draws them\n`;
+  return `${lines.join('\n')}\n${plural(runs.length, 'run')}; \`${world.command} runs compare A B\` plots them\n`;
 }
 
 function asJson({ begunAt, ...run }: ListedRun): object {

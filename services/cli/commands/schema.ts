@@ -1,5 +1,4 @@
-// The command `thaw schema`, which prints the JSON Schema of the job file, for editors that complete and check YAML
-// with it.
+// The command `thaw schema`, which prints the JSON Schema of the job file for completion and validation in editors.
 
 import { editorSchema } from '@thaw/common/job/schema/json-schema.ts';
 import { Command } from 'commander';

@@ -1,4 +1,5 @@
-// `thaw serve OUT`: a finished model over HTTP, until it is asked to end; with --kube the objects by which a cluster does so.
+// The command `thaw serve OUT`, which serves a trained model over HTTP until it is stopped. With --kube it prints the
+// Kubernetes manifests for serving instead.
 
 import path from 'node:path';
 import { type ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -36,32 +37,37 @@ interface ServeOptions extends ClusterOptions {
 
 export function serveCommand(world: World): Command {
   const command = new Command('serve')
-    .description('answer over HTTP with a finished model')
-    .argument('<out>', 'output folder of a finished run; with --kube the name of its job')
-    .option('--listen <address>', 'host:port; others reach it only where this says so', listenAddress, '127.0.0.1:8080')
-    .option('--body-megabytes <n>', 'the largest request', wholeNumber, 64)
+    .description('serve a trained model over HTTP')
+    .argument('<out>', 'output folder of a finished run or, with --kube, the job name')
+    .option(
+      '--listen <address>',
+      'host:port to listen on; the default accepts only local connections',
+      listenAddress,
+      '127.0.0.1:8080',
+    )
+    .option('--body-megabytes <n>', 'maximum request size', wholeNumber, 64)
     .option(
       '--allow-origin <origin>',
-      'whose web pages may ask too (CORS), as https://example.com; "*": all',
+      'allow CORS requests from this origin, such as https://example.com, or "*" for all',
       origins,
       [],
     )
-    .option('--processes <n>', 'how many hold the model and answer (default: by processors and memory)', wholeNumber)
-    .option('--json', 'say the address as JSON on stdout', false)
+    .option('--processes <n>', 'number of model worker processes (default: based on CPU cores and memory)', wholeNumber)
+    .option('--json', 'print the URL as JSON to stdout', false)
     .addOption(engineOption())
-    .option('--image <image>', "image of the pods (default: the operator's for trainers)")
-    .option('--pvc <name>', "claim that holds the result (default: the job's, else thaw)")
+    .option('--image <image>', "image of the serving pods (default: the operator's trainer image)")
+    .option('--pvc <name>', "PersistentVolumeClaim that contains the model (default: the job's, or thaw)")
     .action((out: string, options: ServeOptions, self: Command) =>
       options.kube ? serveOnCluster(world, out, { ...options, arguments: givenOf(self) }) : serve(world, out, options),
     );
   return addClusterOptions(command, {
-    kube: 'print the objects by which a cluster serves the model, for `kubectl apply -f -`',
+    kube: 'print Kubernetes manifests that serve the model, for `kubectl apply -f -`',
     onlyHere: ['listen', 'json'],
     onlyThere: ['image', 'pvc'],
   });
 }
 
-/** The options for the pod, as the user gave them. */
+/** Returns the explicitly given options, to be passed on to the pod. */
 function givenOf(command: Command): readonly string[] {
   const { allowOrigin, bodyMegabytes, engine, processes } = command.opts<ServeOptions>();
   const isGiven = (name: string): boolean => command.getOptionValueSource(name) === 'cli';
@@ -81,13 +87,13 @@ async function serve(world: World, out: string, options: ServeOptions): Promise<
   const engine = chosenEngine(options.engine, world);
   await needParts(engineParts(engine), env);
   const onLost = ({ message }: ThawError) =>
-    void writeText(stderr, `the model's process ended, and another one starts: ${message}\n`);
+    void writeText(stderr, `the model's process exited and is being restarted: ${message}\n`);
   const { processes, bodyMegabytes, listen, allowOrigin } = options;
   const stopping = watchSignals(env, () => process.exit(130));
   try {
     const open = (one: Result) => openRoute({ result: one, engine, env, processes, onLost }, bodyMegabytes);
     const route = await Promise.race([open(result), stopping.requested]);
-    if (typeof route === 'string') return process.exit(130); // nobody is answered yet
+    if (typeof route === 'string') return process.exit(130); // no requests to drain yet
     const server = await startModelServer({ result, route, listen, origins: allowOrigin }).catch(
       async (error: unknown) => {
         await route.close();
@@ -96,7 +102,7 @@ async function serve(world: World, out: string, options: ServeOptions): Promise<
     );
     const url = `http://${server.address}/`;
     if (options.json) writeText(stdout, `${JSON.stringify({ kind: 'serving', url, task: result.task })}\n`);
-    else writeText(stderr, `${result.name} answers at ${url} ${howToAsk(result, url)}\n`);
+    else writeText(stderr, `serving ${result.name} at ${url} ${howToAsk(result, url)}\n`);
     const ending = new AbortController();
     void followLink(link, { from, signal: ending.signal, ...replacing(world, { server, open }) });
     await stopping.requested;
@@ -112,18 +118,21 @@ interface Replacing {
   readonly open: (result: Result) => Promise<Route>;
 }
 
-/** How the server goes over to the result in another folder. The former model answers until the new one is ready. */
+/**
+ * Hot-swaps the served model for the one in another folder. The previous model handles requests until the new one is
+ * ready.
+ */
 function replacing(world: World, { server, open }: Replacing): Pick<Following, 'serve' | 'failed'> {
   const { stderr } = world;
   return {
     async serve(folder) {
       const result = await openResult(folder, world);
       const replaced = server.replace({ result, route: await open(result) });
-      writeText(stderr, `${path.basename(folder)} answers from now on\n`);
+      writeText(stderr, `now serving ${path.basename(folder)}\n`);
       await replaced;
     },
     failed(folder, thrown) {
-      writeText(stderr, `warning: ${path.basename(folder)} is not served: ${toThawError(thrown).message}\n`);
+      writeText(stderr, `warning: cannot serve ${path.basename(folder)}: ${toThawError(thrown).message}\n`);
     },
   };
 }
@@ -143,25 +152,23 @@ async function openRoute(model: ModelQueueOptions, bodyMegabytes: number): Promi
   });
 }
 
-/** What the model answers about, and a command that asks it. */
+/** Describes the model's input and gives an example curl command. */
 export function howToAsk(result: Result, url: string): string {
   const { task } = result;
   if (objectiveOf(task).labels === 'replies') {
     const asked = `'{"messages": [{"role": "user", "content": "Who…?"}]}'`;
-    return `to questions; clients of OpenAI take ${url}v1\n  curl -d ${asked} ${url}v1/chat/completions`;
+    return `for chat; OpenAI-compatible base URL: ${url}v1\n  curl -d ${asked} ${url}v1/chat/completions`;
   }
   if (objectiveOf(task).answers.areTexts) {
     const asked = `'{"text": "The", "tokens": 50}' -H 'accept: text/event-stream'`;
-    return `and writes texts on\n  curl --no-buffer -d ${asked} ${url}generate`;
+    return `for text generation\n  curl --no-buffer -d ${asked} ${url}generate`;
   }
   const { noun, standsInLists } = modalityOf(task);
   if (standsInLists) {
     const isAsked = objectiveOf(task).labels === 'answers';
-    const ofText = readsPairs(result)
-      ? '{"text": "It rains.", "text_pair": "It is wet."}'
-      : '{"text": "what to ask about"}';
+    const ofText = readsPairs(result) ? '{"text": "It rains.", "text_pair": "It is wet."}' : '{"text": "your text"}';
     const sent = isAsked ? '{"question": "Who?", "context": "It was me."}' : ofText;
-    return `about each ${noun}\n  curl -d '${sent}' ${url}predict`;
+    return `for predictions on ${noun}s\n  curl -d '${sent}' ${url}predict`;
   }
-  return `about each ${noun}\n  curl --data-binary @FILE -H 'content-type: application/octet-stream' ${url}predict`;
+  return `for predictions on ${noun}s\n  curl --data-binary @FILE -H 'content-type: application/octet-stream' ${url}predict`;
 }

@@ -1,5 +1,4 @@
-// The command `thaw status JOB`, which says how far a run is, or how it ended. With --watch it goes on until the run is
-// over.
+// The command `thaw status JOB`, which shows a run's progress or outcome. With --watch it updates until the run ends.
 
 import { Command } from 'commander';
 import { addClusterOptions, type ClusterOptions } from '../cluster/cluster-options.ts';
@@ -17,10 +16,10 @@ interface StatusOptions extends ClusterOptions {
 
 export function statusCommand(world: World): Command {
   const command = new Command('status')
-    .description('say how far a run is, or how it ended')
+    .description("show a run's progress or outcome")
     .argument(...jobArgument)
-    .option('--watch', 'until the run is over; status 0 only if it succeeds', false)
-    .option('--json', 'as JSON; with --watch a line for each change', false)
+    .option('--watch', 'update until the run ends; exit with 0 only if it succeeds', false)
+    .option('--json', 'print JSON; with --watch, one line per change', false)
     .action((job: string, options: StatusOptions) => status(world, job, options));
   return addClusterOptions(command);
 }

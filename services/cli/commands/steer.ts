@@ -1,5 +1,5 @@
-// The commands `thaw scale`, `suspend`, `resume` and `cancel`, which wait until what they ask for is so. (A run that
-// was stopped has no coordinator any more: `thaw run --resume` takes it up.)
+// The commands `thaw scale`, `suspend`, `resume` and `cancel`, which wait until the request has taken effect. A stopped
+// run has no coordinator, so it is resumed with `thaw run --resume` instead.
 
 import { plural } from '@thaw/common/text/number-text.ts';
 import { Command } from 'commander';
@@ -18,12 +18,12 @@ interface SteerOptions extends ClusterOptions {
 
 function steering(name: string, description: string, own?: OwnOptions): Command {
   const command = new Command(name).description(description).argument(...jobArgument);
-  return addClusterOptions(command.option('--json', 'as JSON', false), own);
+  return addClusterOptions(command.option('--json', 'print JSON', false), own);
 }
 
 export function scaleCommand(world: World): Command {
-  return steering('scale', 'give a run under way another number of trainers; its result does not depend on it')
-    .argument('<n>', 'trainers', wholeNumber)
+  return steering('scale', 'change the number of trainers during a run')
+    .argument('<n>', 'number of trainers; does not affect the trained model', wholeNumber)
     .action(async (job: string, to: number, options: SteerOptions) => {
       const run = await steeredRun(world, job, options);
       const scaled = await run.scale(to);
@@ -32,31 +32,31 @@ export function scaleCommand(world: World): Command {
 }
 
 function scaledText({ from, isSuspended, most = Number.POSITIVE_INFINITY }: Scaled, to: number): string {
-  if (isSuspended) return `goes on with ${plural(to, 'trainer')} when it is resumed`;
-  // The number is accepted all the same: an operator passes on what its object asks for, whatever there is to do.
-  if (to > most) return `has ${plural(from, 'trainer')}; there is work for ${most} now`;
-  return from === to ? `it has ${plural(from, 'trainer')} already` : `from ${plural(from, 'trainer')} to ${to}`;
+  if (isSuspended) return `will resume with ${plural(to, 'trainer')}`;
+  // The count is still accepted, because the operator forwards the requested replicas regardless of the available work.
+  if (to > most) return `has ${plural(from, 'trainer')}; at most ${most} can be used now`;
+  return from === to ? `already has ${plural(from, 'trainer')}` : `scaling from ${plural(from, 'trainer')} to ${to}`;
 }
 
 export function suspendCommand(world: World): Command {
-  const about = 'let the trainers of a run go until thaw resume; what was trained is stored first';
+  const about = 'save a checkpoint and release the trainers until resumed';
   return steering('suspend', about, { onlyHere: ['reason'] })
-    .option('--reason <text>', 'for the log and the events', 'its user asked for it')
+    .option('--reason <text>', 'reason to record in the log and events', 'requested by the user')
     .action(async (job: string, options: SteerOptions) => {
       const run = await steeredRun(world, job, options);
       const facts = await run.suspend(options.reason);
-      const next = `\`${world.command} resume ${run.typed}\` goes on`;
+      const next = `continue with \`${world.command} resume ${run.typed}\``;
       if (facts) say(world, run, options, { facts, text: `suspended${afterStep(facts)}; ${next}` });
     });
 }
 
 export function resumeCommand(world: World): Command {
-  const about = 'go on with a run that was suspended; one that was stopped: thaw run --resume';
+  const about = 'resume a suspended run (if stopped: thaw run --resume)';
   return steering('resume', about).action(async (job: string, options: SteerOptions) => {
     const run = await steeredRun(world, job, options);
     const facts = await run.resume();
     const trainers = facts?.trainersWanted === undefined ? '' : ` with ${plural(facts.trainersWanted, 'trainer')}`;
-    if (facts) say(world, run, options, { facts, text: `goes on${afterStep(facts)}${trainers}` });
+    if (facts) say(world, run, options, { facts, text: `resumed${afterStep(facts)}${trainers}` });
   });
 }
 
@@ -64,10 +64,10 @@ function afterStep({ step }: Stored): string {
   return step === undefined ? '' : ` after step ${step}`;
 }
 
-/** Called a second time while the run is ending, the command ends it without storing anything more. */
+/** A second cancel while the run is stopping ends it immediately, without saving a checkpoint. */
 export function cancelCommand(world: World): Command {
-  return steering('cancel', 'end a run under way; what was trained is stored first')
-    .option('--reason <text>', 'for the log and the events', usualReason)
+  return steering('cancel', 'save a checkpoint and stop a run')
+    .option('--reason <text>', 'reason to record in the log and events', usualReason)
     .action(async (job: string, options: SteerOptions) => {
       const run = await steeredRun(world, job, options);
       const ended = await run.cancel(options.reason);
@@ -76,7 +76,7 @@ export function cancelCommand(world: World): Command {
       const isCancelled = facts.state === 'Cancelled';
       if (!isCancelled) world.exitWith(1);
       if (isCancelled || options.json) return say(world, run, options, { facts, text: `cancelled; ${next}` });
-      // Training may just have been over: then its result was being written, or it had failed by itself.
+      // The run may have just finished training and written its model, or failed on its own.
       const how = facts.state.toLowerCase();
       writeText(world.stderr, `${run.name}: not cancelled, because it ended first: ${how}\n`);
     });

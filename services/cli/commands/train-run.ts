@@ -1,4 +1,4 @@
-// Starts the processes of a run on this machine, follows them to the end, and ends them in order whatever happens.
+// Starts the processes of a local run, follows them until the run ends, and always shuts them down in order.
 
 import path from 'node:path';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -11,9 +11,9 @@ import { type Followed, followJob } from './follow-job.ts';
 import { endingOf, endingOfError } from './run-ending.ts';
 import type { Run, RunOptions } from './run-options.ts';
 
-/** How long each kind of process gets to end by itself when the job is over. */
+/** Grace period for each kind of process to exit after the job ends. */
 const endMilliseconds = 3000;
-/** How long each kind of process gets to end after Ctrl-C, once what was trained is stored. */
+/** Grace period for each kind of process to exit after Ctrl-C, once the checkpoint is saved. */
 const interruptedMilliseconds = 1000;
 
 export async function train(run: Run): Promise<RunEnding> {
@@ -32,10 +32,10 @@ export async function train(run: Run): Promise<RunEnding> {
   return ending;
 }
 
-/** The answer to the first signal. Nothing was trained before the coordinator listened. */
+/** The message shown after the first signal. Training cannot start before the coordinator is listening. */
 function stoppingWords(signal: NodeJS.Signals, isBegun: boolean): string {
   const asked = signal === 'SIGINT' ? 'stopping' : `stopping after ${signal}`;
-  return `${asked}: ${isBegun ? 'storing what was trained' : 'no training has begun'}; Ctrl-C again ends it at once`;
+  return `${asked}: ${isBegun ? 'saving a checkpoint' : 'training has not started'}; Ctrl-C again quits immediately`;
 }
 
 function start(run: Run): Promise<LocalRun> {
@@ -72,7 +72,7 @@ function start(run: Run): Promise<LocalRun> {
       children,
     ),
     stopping.requested.then((signal) => {
-      throw new ThawError('Cancelled', `${signal} before training began`);
+      throw new ThawError('Cancelled', `${signal} before training started`);
     }),
   ]);
 }
@@ -84,7 +84,7 @@ function follow(
   view.page({ url: `http://${local.pageAddress}/` });
   world.underWay();
   view.starting(trainers === 1 ? 'starting 1 trainer' : `starting ${trainers} trainers`);
-  // The run may go on with fewer trainers than the job says where it is begun with fewer.
+  // A run that starts with fewer trainers than trainers.min may also continue with that number.
   const wanted = { wanted: trainers, min: Math.min(ofJob.min, trainers) };
   return followJob(local, { eventsFile: resultFiles(out).events, view, stopping, trainers: wanted, isAutoscaled });
 }

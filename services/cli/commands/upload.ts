@@ -1,6 +1,6 @@
-// The command `thaw upload JOB`, which copies what a job file names by `file:` into the workspace of the cluster, under
-// the path that it has here, so that the same file works on both. Models of the hub and examples are copied too. It sends only what
-// is not there yet, and goes on where it broke off.
+// The command `thaw upload JOB`, which copies a job's `file:` sources to the cluster's workspace under the same paths,
+// so that one job file works locally and on the cluster. It also copies Hub models and examples. Only missing files are
+// sent, and an interrupted upload resumes.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import os from 'node:os';
@@ -44,11 +44,11 @@ interface Uploaded extends Received {
 
 export function uploadCommand(world: World): Command {
   const command = new Command('upload')
-    .description('put the files that a job names on the cluster, where the same job file finds them')
+    .description("upload a job's dataset and model to the cluster")
     .argument('<job>', 'job file (YAML)')
-    .option('--delete', 'remove samples from the folders there that are not here', false)
-    .option('--image <image>', "image of the pod that takes them (default: the operator's)")
-    .option('--json', 'as JSON', false);
+    .option('--delete', 'delete samples from the uploaded folders that do not exist locally', false)
+    .option('--image <image>', "image of the transfer pod (default: the operator's image)")
+    .option('--json', 'print JSON', false);
   return addPlaceOptions(command).action((job: string, options: UploadOptions) => upload(world, job, options));
 }
 
@@ -77,7 +77,7 @@ async function upload(world: World, job: string, options: UploadOptions): Promis
   if (mixed.length > 0) world.exitWith(1);
 }
 
-/** The job whose files are wanted, and the folder where they begin. That of a sweep stands for all its trials. */
+/** Returns the job to upload and the base directory of its paths. A sweep's job template covers all its trials. */
 async function readUploaded(world: World, job: string): Promise<{ parsed: ParsedJob; baseDirectory: string }> {
   const file = path.resolve(world.cwd, job);
   const text = await readJobText(file);
@@ -89,9 +89,9 @@ async function readUploaded(world: World, job: string): Promise<{ parsed: Parsed
 }
 
 interface Prepared extends SourceFiles {
-  /** The source as messages name it. */
+  /** The name of the source in messages. */
   readonly source: string;
-  /** The folder or list that the files belong to, from the root of the workspace. */
+  /** The folder or table that the files belong to, relative to the workspace root. */
   readonly place: string;
 }
 
@@ -102,7 +102,7 @@ async function filesOf(world: World, parsed: ParsedJob, baseDirectory: string): 
   const prepared: Prepared[] = [];
   for (const source of fileSources(parsed)) {
     if (isOfCluster(source)) continue;
-    // The previous task, which retention watches, has classes whatever the job learns.
+    // The previous task, which `retention` monitors, is always a classification task.
     const labels = source.field[1] === 'retention' ? 'classes' : objectiveOf(task).labels;
     const found = await sourceFiles(source, { ...places, labels });
     prepared.push({ source: source.location, place: source.location, ...found });
@@ -110,24 +110,26 @@ async function filesOf(world: World, parsed: ParsedJob, baseDirectory: string): 
   return prepared;
 }
 
-/** The files of a hub model. Errors are only reported: a cluster may well reach the hub where this machine does not. */
+/**
+ * Returns the files of a Hub model. Errors are only warnings, because the cluster may be able to reach the Hub itself.
+ */
 async function modelOf(world: World, parsed: ParsedJob, scratch: string): Promise<Prepared[]> {
   try {
     const model = await hubModelOf(world, parsed, scratch);
     return model ? [{ source: model.source, place: model.folder, isFolder: false, files: model.files }] : [];
   } catch (thrown) {
     const { message } = toThawError(thrown);
-    writeText(world.stderr, `warning: the cluster has to fetch its model by itself: ${message}\n`);
+    writeText(world.stderr, `warning: the cluster must download the model itself: ${message}\n`);
     return [];
   }
 }
 
-/** The examples that the job names. One that cannot be made here is only reported: the cluster may have it. */
+/** Returns the files of the job's examples. Errors are only warnings, because the cluster may already have them. */
 async function madeHere(world: World, parsed: ParsedJob): Promise<Prepared[]> {
   try {
     return (await examplesOf(world, parsed)).map((one) => ({ ...one, place: one.folder, isFolder: false }));
   } catch (thrown) {
-    writeText(world.stderr, `warning: the cluster has to make its example by itself: ${toThawError(thrown).message}\n`);
+    writeText(world.stderr, `warning: the cluster must build the example itself: ${toThawError(thrown).message}\n`);
     return [];
   }
 }
@@ -161,26 +163,26 @@ function sendAll(
 interface UploadEnd {
   readonly name: string;
   readonly claim: string;
-  /** Whether the job had waited for the files, and begins. */
+  /** Whether the job was waiting for these files and now starts. */
   readonly isBegun: boolean;
 }
 
 function uploadedText({ name, claim, isBegun }: UploadEnd, uploaded: readonly Uploaded[]): string {
-  if (uploaded.length === 0) return `${name}: names no file of this machine; there is nothing to upload\n`;
+  if (uploaded.length === 0) return `${name}: the job uses no local files; nothing to upload\n`;
   const lines = uploaded.map(({ source, files, of, bytes }) =>
     files === 0
-      ? `${source}: ${plural(of, 'file')}, all there already`
+      ? `${source}: ${plural(of, 'file')}, already up to date`
       : `${source}: ${files} of ${plural(of, 'file')} sent, ${bytesText(bytes)}`,
   );
-  const next = isBegun ? '; the job begins now' : '';
-  return `${[...lines, `${name}: everything that it names is in pvc/${claim}${next}`].join('\n')}\n`;
+  const next = isBegun ? '; the job starts now' : '';
+  return `${[...lines, `${name}: all files are in pvc/${claim}${next}`].join('\n')}\n`;
 }
 
 /**
- * Warns of samples that are there and not here: they would be trained on, and the result would differ from one made
- * here.
+ * Reports samples that exist only on the cluster. Training would use them, so the model would differ from a local
+ * run's.
  */
 function othersText({ source, others, otherExample }: Uploaded): string {
-  const found = `${source} holds ${plural(others, 'sample')} there that ${others === 1 ? 'is' : 'are'} not here, such as ${otherExample}`;
+  const found = `${source} has ${plural(others, 'sample')} only on the cluster, such as ${otherExample}`;
   return `error [DataInvalid] ${found}; a job would train on them too. --delete removes them\n`;
 }

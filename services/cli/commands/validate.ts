@@ -1,6 +1,5 @@
-// The command `thaw validate JOB`, which finds everything that can be found wrong with a job before it starts, and
-// prints its digest when nothing is. It starts nothing and writes no result; what is wrong is thrown, with file, line
-// and column.
+// The command `thaw validate JOB`, which runs all pre-training checks and prints the digest of a valid job. It starts
+// no run and writes no output folder. Errors include the file, line and column.
 
 import path from 'node:path';
 import { type ClassCounts, classCounts, classWords } from '@thaw/common/data/class-counts.ts';
@@ -24,7 +23,7 @@ interface ValidateOptions extends FieldOptions {
   readonly json: boolean;
 }
 
-/** Facts about a valid job; the file alone tells name and task only. */
+/** Summary of a valid job. With --syntax, only the name and task are known. */
 interface Summary {
   readonly name: string;
   readonly task: TaskName;
@@ -38,10 +37,10 @@ interface Summary {
 
 export function validateCommand(world: World): Command {
   const command = new Command('validate')
-    .description('check a job file with its model and its data, without starting anything')
+    .description('check a job file, its model and its dataset')
     .argument('<job>', 'job file (YAML)')
-    .option('--syntax', 'check the file alone: open neither model nor data', false)
-    .option('--json', 'as JSON', false)
+    .option('--syntax', 'check only the file, without opening the model or the dataset', false)
+    .option('--json', 'print JSON', false)
     .action(async (job: string, options: ValidateOptions) => {
       if (await isForSweep(world, job)) {
         const { facts, words } = await sweepSummary(world, job, options);

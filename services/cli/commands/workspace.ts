@@ -1,5 +1,5 @@
-// The command `thaw workspace`, which a pod with a cluster's workspace runs for `thaw upload` and `thaw results`.
-// People have no use for it, and --help does not list it.
+// The internal command `thaw workspace`, which runs in the transfer pod for `thaw upload` and `thaw results`. It is
+// hidden from --help.
 
 import { stat, utimes, writeFile } from 'node:fs/promises';
 import os from 'node:os';
@@ -11,18 +11,20 @@ import { openChannel } from '../cluster/workspace/channel.ts';
 import { serveWorkspace } from '../cluster/workspace/serve-workspace.ts';
 import type { World } from '../world.ts';
 
-/** File whose time of change shows that a session is open. */
+/** An open session regularly updates this file's modification time. */
 const signFile = path.join(os.tmpdir(), 'thaw-workspace');
 const signMilliseconds = 5000;
-/** How long the pod lives without a session: the command that made it may be gone without a word. */
+/** How long the pod stays alive without a session, in case the command that created it has died. */
 const idleMilliseconds = 120_000;
 
 export function workspaceCommand(world: World): Command {
-  const command = new Command('workspace').description('in a pod: the workspace for thaw upload and thaw results');
-  command.command('wait').description('until nobody has asked for anything for two minutes').action(waitForNobody);
+  const command = new Command('workspace').description(
+    'internal: give thaw upload and thaw results access to the workspace from a pod',
+  );
+  command.command('wait').description('exit after two minutes without a session').action(waitForNobody);
   command
     .command('serve')
-    .description('answers on stdin and stdout')
+    .description('serve requests over stdin and stdout')
     .argument('[root]', 'folder of the workspace', workspaceFolder)
     .action(async (root: string) => {
       const sign = setInterval(
@@ -41,7 +43,7 @@ export function workspaceCommand(world: World): Command {
 }
 
 async function waitForNobody(): Promise<void> {
-  // The first process of a container gets only signals that it has asked for.
+  // PID 1 of a container receives only the signals that it handles.
   const ended = new Promise((resolve) => process.once('SIGTERM', resolve));
   await writeFile(signFile, '');
   while (Date.now() - (await stat(signFile)).mtimeMs < idleMilliseconds) {

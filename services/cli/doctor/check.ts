@@ -1,23 +1,20 @@
-// The result of the doctor's check of one part.
+// The result of one `thaw doctor` check, and advice shared by several checks.
 
 export interface Check {
   readonly part: string;
-  /**
-   * Whether the part is fine. `missing`: it is needed, and not there. `note`: Thaw runs without it, but it is worth
-   * knowing.
-   */
+  /** `missing`: a required component is unavailable. `note`: Thaw can run, but the finding is worth knowing. */
   readonly state: 'ok' | 'note' | 'missing';
-  /** What is there: version, place, figures. */
+  /** The finding: a version, path or measurement. */
   readonly found: string;
-  /** What to do about a problem. */
+  /** How to fix the problem. */
   readonly advice?: string;
 }
 
 /** Advice for missing packages of a checkout. */
-export const setUpAdvice = 'run any other command of ./thaw, which sets up what is missing';
+export const setUpAdvice = 'run any other ./thaw command to install the missing packages';
 /** Advice for missing TensorFlow or nats-server. */
-export const fetchAdvice = 'the first run fetches it';
-export const imageAdvice = 'build the images again: thaw k8s images build';
+export const fetchAdvice = 'the first run downloads it';
+export const imageAdvice = 'rebuild the images: thaw k8s images build';
 
 export function reasonOf(thrown: unknown): string {
   const message = thrown instanceof Error ? thrown.message : String(thrown);

@@ -1,4 +1,4 @@
-// Checks the engines and the GPU. Each is loaded in a process of its own: one that dies with it is a finding.
+// Checks the engines and the GPU. Each engine is loaded in a separate process, so that a crash can be reported.
 
 import { describeEngine } from '@thaw/trainer/inference/inference-process.ts';
 import { engineIsThere, withoutEngine } from '../../setup/engine.mjs';
@@ -10,10 +10,7 @@ import { checkCudaLibraries, checkGpu } from './gpu-check.ts';
 const enginePart = 'TensorFlow engine';
 const wasmPart = 'wasm engine';
 
-/**
- * Checks the engines of an image, where nothing is built: TensorFlow where the image has it, its stand-in, then the
- * GPU.
- */
+/** Checks the preinstalled engines of a container image: TensorFlow if included, the wasm fallback, then the GPU. */
 export async function checkImageEngines(env: NodeJS.ProcessEnv, hasTensorflow: boolean): Promise<Check[]> {
   const wasm = await checkWasm(env, imageAdvice);
   if (!hasTensorflow) return [wasm];
@@ -21,7 +18,7 @@ export async function checkImageEngines(env: NodeJS.ProcessEnv, hasTensorflow: b
   return [tensorflow, wasm, ...gpu];
 }
 
-/** Checks TensorFlow, its stand-in, then the GPU. */
+/** Checks TensorFlow, the wasm fallback, then the GPU. */
 export async function checkEngines(env: NodeJS.ProcessEnv): Promise<Check[]> {
   const [tensorflow, ...gpu] = await checkTensorflow(env);
   return [tensorflow, await checkWasm(env, setUpAdvice), ...gpu];
@@ -42,7 +39,7 @@ async function checkTensorflow(env: NodeJS.ProcessEnv): Promise<[Check, ...Check
   const gpus = listGpus(env);
   const reason = withoutEngine(env);
   if (reason !== null && !engineIsThere(env)) {
-    const advice = 'jobs run on engine wasm, slower, unless they say trainers.engine: tensorflow';
+    const advice = 'jobs use the slower wasm engine, unless they require trainers.engine: tensorflow';
     return [
       { part: enginePart, state: 'note', found: `none: ${reason}`, advice },
       checkGpu({ device: null, withoutGpu: null, gpus }),
@@ -50,20 +47,20 @@ async function checkTensorflow(env: NodeJS.ProcessEnv): Promise<[Check, ...Check
   }
   if (!engineIsThere(env)) {
     return [
-      { part: enginePart, state: 'note', found: `not fetched yet (it would be in ${directory})`, advice: fetchAdvice },
+      { part: enginePart, state: 'note', found: `not downloaded yet (to ${directory})`, advice: fetchAdvice },
       checkGpu({ device: null, withoutGpu: null, gpus }),
     ];
   }
   return loadTensorflow(env, `remove ${directory}: ${fetchAdvice} again`);
 }
 
-/** Loads TensorFlow. `advice`: what to do where that fails. */
+/** Loads TensorFlow. `advice` is shown if loading fails. */
 async function loadTensorflow(env: NodeJS.ProcessEnv, advice: string): Promise<[Check, ...Check[]]> {
   const gpus = listGpus(env);
   try {
     const { engineClass, oneDnn, findsCudaLibraries, ...gpuFindings } = await describeEngine('tensorflow', env);
     const { version, cpuFeatures, device } = engineClass;
-    const found = `${version}, oneDNN ${oneDnn ? 'on' : 'off'}, processor: ${cpuFeatures || 'no features known'}`;
+    const found = `${version}, oneDNN ${oneDnn ? 'on' : 'off'}, CPU features: ${cpuFeatures || 'unknown'}`;
     return [
       { part: enginePart, state: 'ok', found },
       ...checkCudaLibraries(findsCudaLibraries, advice),

@@ -1,4 +1,4 @@
-// Checks what programs need in an image. Set-up was done where the image was built.
+// Checks the components that a container image's programs need. They were installed when the image was built.
 
 import type { InstalledImage } from '@thaw/common/environment/installed-image.ts';
 import type { World } from '../world.ts';

@@ -1,5 +1,5 @@
-// Checks what this machine gives: memory and processors within the control group's limits, and room in the folders that
-// Thaw writes into.
+// Checks this machine's resources: memory and CPU cores within the cgroup limits, and free disk space in the folders
+// that Thaw writes to.
 
 import { constants } from 'node:fs';
 import { access, statfs } from 'node:fs/promises';
@@ -9,9 +9,9 @@ import { bytesText } from '@thaw/common/text/number-text.ts';
 import { processorLimit } from '../processes/processors.ts';
 import type { Check } from './check.ts';
 
-/** Bytes of memory below which a trainer of a middling model may not fit. */
+/** Below this much memory, a trainer with a medium-sized model may not fit. */
 const memoryBytesLow = 2e9;
-/** Free bytes for the cache below which a warning is given. It holds the engine, packages and examples. */
+/** Warn below this much free space for the cache, which holds the engine, packages and examples. */
 const cacheBytesLow = 2e9;
 const outputBytesLow = 1e9;
 
@@ -19,7 +19,7 @@ export function checkMemory(): Check {
   const limit = process.constrainedMemory();
   const isLimited = limit > 0 && limit < os.totalmem();
   const usable = isLimited ? limit : os.totalmem();
-  const of = isLimited ? `limit of the control group (the machine has ${bytesText(os.totalmem())})` : 'no limit';
+  const of = isLimited ? `cgroup limit (the machine has ${bytesText(os.totalmem())})` : 'no limit';
   const found = `${bytesText(usable)}, ${bytesText(Math.min(usable, os.freemem()))} free, ${of}`;
   if (usable >= memoryBytesLow) return { part: 'memory', state: 'ok', found };
   return { part: 'memory', state: 'note', found, advice: 'use small models and one trainer, or raise the limit' };
@@ -28,21 +28,21 @@ export function checkMemory(): Check {
 export function checkProcessors(): Check {
   const [cores, limit] = [os.availableParallelism(), processorLimit()];
   const model = os.cpus()[0]?.model.trim() ?? 'unknown';
-  const found = `${cores} usable, ${limit === null ? 'no limit' : `limited to ${limit} by the control group`} (${model})`;
+  const found = `CPU cores: ${cores}, ${limit === null ? 'no limit' : `cgroup limit ${limit}`} (${model})`;
   return { part: 'processors', state: 'ok', found };
 }
 
 export async function checkCacheFolder(directory: string): Promise<Check> {
   const part = 'cache folder';
   const existing = await nearestExisting(directory);
-  const found = `${directory}${existing === directory ? '' : ' (not there yet)'}`;
+  const found = `${directory}${existing === directory ? '' : ' (not created yet)'}`;
   const isWritable = await access(existing, constants.W_OK).then(
     () => true,
     () => false,
   );
   if (!isWritable) {
-    const advice = 'set THAW_CACHE to a folder that may be written';
-    return { part, state: 'missing', found: `${found}: may not be written`, advice };
+    const advice = 'set THAW_CACHE to a writable folder';
+    return { part, state: 'missing', found: `${found}: not writable`, advice };
   }
   return room({ part, found, low: cacheBytesLow, directory: existing });
 }
@@ -63,7 +63,7 @@ async function room({ part, found, low, directory }: Room): Promise<Check> {
   const free = bavail * bsize;
   const described = `${found}, ${bytesText(free)} free`;
   if (free >= low) return { part, state: 'ok', found: described };
-  return { part, state: 'note', found: described, advice: `free some space: ${bytesText(low)} are enough` };
+  return { part, state: 'note', found: described, advice: `free some space: ${bytesText(low)} is enough` };
 }
 
 async function nearestExisting(directory: string): Promise<string> {

@@ -1,5 +1,5 @@
-// Waits until what a user has cancelled on a cluster is over. The operator notes the end of a sweep before it asks the
-// first trial to end, and an earlier operator only suspends a sweep.
+// Waits until a cancelled job or sweep has ended on a cluster. The operator marks a sweep as ended before it stops the
+// trials, and older operators only suspend the sweep.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
@@ -10,12 +10,12 @@ import { type ClusterObject, endOfJob, isSweep, type Named, readObject, resource
 import { untilObject } from '../cluster/watch-object.ts';
 
 const pollMilliseconds = 1000;
-/** How long a sweep may stay suspended until its operator ends it. */
+/** How long to wait for the operator to end a suspended sweep. */
 const suspendedMilliseconds = 5000;
 
 /**
- * `cancelled`: as it was changed. Throws NotSupported where the operator only suspends the sweep, NotRunning where it
- * is deleted.
+ * `cancelled` is the patched object. Throws NotSupported if the operator only suspends the sweep, or NotRunning if the
+ * object is deleted.
  */
 export function untilEnded(named: Named, cancelled: ClusterObject): Promise<ClusterObject> {
   return isSweep(cancelled) ? untilSweepEnded(named) : untilObject(named, cancelled, (job) => endOfJob(job) !== null);
@@ -43,6 +43,6 @@ async function areTrialsOver({ name, kubectl }: Named): Promise<boolean> {
 }
 
 function onlySuspended({ name }: Named): ThawError {
-  const found = `${name} is suspended, but not cancelled, as by an operator that is older than this command`;
-  return new ThawError('NotSupported', `${found}; install the operator of this version, which then ends the sweep`);
+  const found = `${name} was suspended but not cancelled, probably because the operator is older than this CLI`;
+  return new ThawError('NotSupported', `${found}; upgrade the operator, which will then end the sweep`);
 }

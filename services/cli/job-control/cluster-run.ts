@@ -1,5 +1,5 @@
-// A run on a cluster: a job, or a sweep, whose trials are jobs. What is wanted is written into its object, which the
-// operator carries out. The object knows less than a coordinator, and is there when every pod is gone.
+// Controls a job or sweep on a cluster by patching its custom resource, which the operator reconciles. The resource's
+// status is less detailed than the coordinator's, but outlives the pods.
 
 import { conditionOf, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/common/cluster/names.ts';
@@ -15,19 +15,19 @@ import { untilEnded } from './cancel-on-cluster.ts';
 import { type RunStatus, type SteeredRun, type Stored, sweepHasNoTrainers } from './steered-run.ts';
 import { unlessStopped } from './unless-stopped.ts';
 
-/** `found`: the object as it was read; null for a job that was deleted, or never was. */
+/** `found` is the resource, or null if the job does not exist. */
 export function clusterRun(world: World, named: Named, found: ClusterObject | null): SteeredRun {
   const { name, kubectl, resource } = named;
   const known = async (): Promise<ClusterObject> => found ?? refuseMissing(named);
-  /** Throws NotRunning for a run that is over. */
+  /** Throws NotRunning if the run has ended. */
   const unfinished = async (): Promise<ClusterObject> => {
     const object = await known();
     const end = endOfJob(object);
     if (end === null) return object;
     const how = end.type === 'Complete' ? 'has succeeded' : `ended as ${end.reason}`;
-    throw new ThawError('NotRunning', `${name} is not under way: it ${how}; ${nextOf(object, 'what it has left')}`);
+    throw new ThawError('NotRunning', `${name} is not running: it ${how}; ${nextOf(object, 'its output')}`);
   };
-  /** Changes the object, and waits for what comes of it. Returns null where the user has stopped waiting. */
+  /** Patches the resource and waits for the effect. Returns null if the user interrupts the wait. */
   const changed = async (
     change: object,
     wait: (patched: ClusterObject) => Promise<ClusterObject>,
@@ -37,18 +37,21 @@ export function clusterRun(world: World, named: Named, found: ClusterObject | nu
     return unlessStopped(world, () => wait(patched), kubectl.close);
   };
   const until = (is: (now: ClusterObject) => boolean) => (patched: ClusterObject) => untilObject(named, patched, is);
-  /** The command that fetches the result, for a sweep that of the best trial; null where no trial was compared. */
+  /**
+   * Returns the command that downloads the output of the job, or of a sweep's best trial. Null if there is no best
+   * trial.
+   */
   const resultsOf = (object: ClusterObject): string | null => {
     const job = isSweep(object) ? object.status?.best?.job : name;
     return job === undefined ? null : `${world.command} results ${job}${kubectl.flags}`;
   };
   const nextOf = (object: ClusterObject, what: string): string => {
     const results = resultsOf(object);
-    return results === null ? 'no trial was compared' : `\`${results}\` fetches ${what}`;
+    return results === null ? 'the sweep has no best trial' : `\`${results}\` downloads ${what}`;
   };
   const statusOf = (object: ClusterObject, page: readonly string[] = []): RunStatus => {
     const facts = isSweep(object) ? sweepFacts(object) : jobFacts(object);
-    // What was refused before it began has left no result.
+    // A job that was rejected before it started has no output.
     const next = facts.running || object.status?.startTime === undefined ? null : resultsOf(object);
     return { facts, lines: statusLines(facts, { page, next: next === null ? [] : [next] }), line: factText(facts) };
   };
@@ -58,12 +61,12 @@ export function clusterRun(world: World, named: Named, found: ClusterObject | nu
     typed: `${name} --kube${kubectl.flags}`,
     async status() {
       const object = await known();
-      // The coordinator of a suspended job is gone, and its page with it.
+      // A suspended job has no coordinator, and therefore no live page.
       if (isSweep(object) || object.spec.suspend || endOfJob(object) !== null) return statusOf(object);
       const training = isRepeating(object) ? (await lastRunOf(named, object))?.found : object;
       if (!training || endOfJob(training) !== null) return statusOf(object);
       const { url, command } = pageOfJob(kubectl, training);
-      return statusOf(object, [`${url} while this runs:`, command]);
+      return statusOf(object, [`${url} while this command runs:`, command]);
     },
     async watch(show) {
       const object = await known();

@@ -1,4 +1,4 @@
-// Finds the run that a command speaks to: of a job or a sweep, on this machine, or with --kube on a cluster.
+// Resolves a command's argument to the run of a job or sweep, locally or, with --kube, on a cluster.
 
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { nameOnCluster, readJob, readObject, sweepResource } from '../cluster/cluster-job.ts';
@@ -12,21 +12,21 @@ import { localSweep } from './local-sweep.ts';
 import { findRun } from './running-job.ts';
 import type { SteeredRun } from './steered-run.ts';
 
-/** `given`: as the user wrote it. Throws SourceNotFound, JobInvalid, or NotRunning where there never was a run. */
+/** `given` is the argument as typed. Throws SourceNotFound, JobInvalid, or NotRunning if no run exists. */
 export async function steeredRun(world: World, given: string, options: ClusterOptions): Promise<SteeredRun> {
   if (options.kube) return objectOfName(world, given, options);
   const run = await findRun(world, given);
   return (await readSweepRecord(run.out)) ? localSweep(world, run) : localRun(world, run);
 }
 
-/** A job, or else the sweep of that name. */
+/** Finds the job with this name, falling back to a sweep. */
 async function objectOfName(world: World, given: string, place: ClusterPlace): Promise<SteeredRun> {
   const named = await nameOnCluster(world, given, place);
   if (named.resource === sweepResource) return clusterRun(world, named, await readObject<FineTuneSweep>(named));
   const job = await readJob(named);
   if (job) return clusterRun(world, named, job);
   const ofSweep = { ...named, resource: sweepResource };
-  // A cluster may know no sweeps, and its user may have no right to read them.
+  // The sweep CRD may be missing, or the user may lack permission to read sweeps.
   const sweep = await readObject<FineTuneSweep>(ofSweep).catch(() => null);
   return clusterRun(world, sweep ? ofSweep : named, sweep);
 }

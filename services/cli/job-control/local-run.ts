@@ -1,5 +1,5 @@
-// A run on this machine. Its coordinator answers before it has decided, so it is asked again until what was wanted is
-// so. Where there is no coordinator any more, the run's folder says how it ended.
+// Controls a local run. The coordinator acknowledges a request before it takes effect, so the status is polled until it
+// does. Once the coordinator has exited, the outcome is read from the output folder.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -25,7 +25,7 @@ import { hearJob, reopenMilliseconds } from './watch-job.ts';
 
 const pollMilliseconds = 100;
 const logsMilliseconds = 200;
-/** How long suspending may take: an evaluation under way is ended first, and then the state is stored. */
+/** Timeout for suspending, which first finishes a running evaluation and then saves a checkpoint. */
 const decisionMilliseconds = 600_000;
 
 export function localRun(world: World, run: FoundRun): SteeredRun {
@@ -80,7 +80,7 @@ export function localRun(world: World, run: FoundRun): SteeredRun {
   };
 }
 
-/** `page`: address of the live page; null where it is not shown. */
+/** `page` is the URL of the live page, or null to omit it. */
 function runningStatus({ out, shown }: FoundRun, status: JobStatus__Output, page: string | null): RunStatus {
   const facts = { out, running: true, ...status, ...(page !== null && { page }) };
   const words = { doing: phaseWords(status), advice: adviceText(status), output: shown };
@@ -91,16 +91,13 @@ function runningStatus({ out, shown }: FoundRun, status: JobStatus__Output, page
   };
 }
 
-/** The status of a run whose coordinator does not listen yet, or not any more. */
+/** The status of a run whose coordinator is not listening yet, or has stopped listening. */
 function unreached({ out, mark: { name, pid } }: FoundRun): RunStatus {
-  const text = `${name} is just starting or ending (process ${pid})`;
+  const text = `${name} is starting or shutting down (process ${pid})`;
   return { facts: { out, running: true, name, state: 'StartingOrEnding' }, lines: [line(text)], line: text };
 }
 
-/**
- * Shows the status until the run has ended. A coordinator that does not listen yet, or whose stream breaks off, is
- * asked again as long as it lives.
- */
+/** Shows the status until the run ends, reconnecting for as long as the coordinator's process is alive. */
 async function showUntilEnded(
   run: FoundRun,
   show: (now: JobStatus__Output) => void,
@@ -117,10 +114,10 @@ async function showUntilEnded(
   }
 }
 
-/** Prints what every process of the run has written. It only reads files, so that it works for a killed run too. */
+/** Prints the logs of all processes. It only reads files, so it also works for a killed run. */
 async function printLogs(world: World, run: FoundRun, { follow, trainer }: WantedLogs, print: Printer): Promise<void> {
   const folder = resultFiles(run.out).logs;
-  // The log of a trainer may still come while the run is under way.
+  // A trainer's log may still appear while the run is active.
   const mayCome = follow && (await standingOf(run)).isUnderWay;
   if (trainer !== undefined && !mayCome)
     requireLog(await processesIn(folder), trainer, ` in ${shownPath(world, folder)}`);
@@ -128,10 +125,10 @@ async function printLogs(world: World, run: FoundRun, { follow, trainer }: Wante
   await printUntilOver(run, follow, async () => print(await files.read()));
 }
 
-/** Prints new lines until the run is over; once where it is not followed. */
+/** Prints new lines until the run ends, or only once without `follow`. */
 export async function printUntilOver(run: FoundRun, follow: boolean, printNew: () => Promise<void>): Promise<void> {
   for (;;) {
-    // The state is asked before reading, so that everything is printed that a run writes while it ends.
+    // Check the state before reading, so that lines written during shutdown are not missed.
     const isOver = !(await standingOf(run)).isUnderWay;
     await printNew();
     if (!follow || isOver) return;
@@ -143,13 +140,13 @@ function stepOf({ progress }: JobStatus__Output): number {
   return Number(progress?.step ?? 0);
 }
 
-/** Throws JobInvalid where the job ended first. */
+/** Throws JobInvalid if the job ended first. */
 function isSuspended({ state }: JobStatus__Output): boolean {
   if (!['Exporting', 'Succeeded', 'Failed', 'Cancelled'].includes(state)) return state === 'Suspended';
   throw new ThawError('JobInvalid', `not suspended, because the job ended first: ${state}`);
 }
 
-/** Asks for the job's status until `is` returns true. `done`: what has been done then, for the case that it never is. */
+/** Polls the job's status until `is` returns true. `done` names the action in the timeout error. */
 async function until(
   jobs: JobsClient,
   is: (status: JobStatus__Output) => boolean,

@@ -1,5 +1,4 @@
-// A sweep on this machine, known by the files in its folder: its record, and the logs of its trials. The process that
-// runs it heeds nothing but signals.
+// Controls a local sweep. Its status and logs are read from its folder, and its process responds only to signals.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -28,7 +27,7 @@ export function localSweep(world: World, run: FoundRun): SteeredRun {
   const { name } = mark;
   const typed = typedPath(world, out);
   const next = nextTime(world, out);
-  // What the file means does not change, and takes long to find out in comparison with the rest.
+  // Cached, because the plan never changes and is comparatively slow to compute.
   let plan: SweepPlan | null = null;
   const factsAt = async (standing: Standing): Promise<StatusFacts> => {
     const record = (await readSweepRecord(out)) as SweepRecord;
@@ -41,7 +40,7 @@ export function localSweep(world: World, run: FoundRun): SteeredRun {
     return { facts, lines: statusLines(facts, { output: shown, next: isOpen ? [next] : [] }), line: factText(facts) };
   };
   const notSuspended = (instead: string): Promise<never> => {
-    const found = 'a sweep on this machine can be stopped, but not suspended';
+    const found = 'a local sweep can be stopped, but not suspended';
     return Promise.reject(new ThawError('NotSupported', `${found}: ${instead}`));
   };
   return {
@@ -61,18 +60,18 @@ export function localSweep(world: World, run: FoundRun): SteeredRun {
       }),
     logs: (wanted, print) => printTrials(run, wanted, print),
     scale: () => Promise.reject(sweepHasNoTrainers(name)),
-    suspend: () => notSuspended(`\`${world.command} cancel ${typed}\` stores what was trained, and then ${next}`),
+    suspend: () => notSuspended(`\`${world.command} cancel ${typed}\` saves checkpoints, and then ${next}`),
     resume: () => notSuspended(next),
     async cancel(reason) {
       if (reason !== usualReason) {
-        const found = 'a sweep on this machine has no log that a reason could stand in';
-        throw new ThawError('NotSupported', `${found}; leave --reason out`);
+        const found = 'a local sweep has no log to record a reason in';
+        throw new ThawError('NotSupported', `${found}; omit --reason`);
       }
       const standing = await standingOf(run);
       if (!standing.isUnderWay || standing.mark.pid === null) throw notUnderWay(world, run, standing);
       process.kill(standing.mark.pid, 'SIGINT');
       const facts = await factsAt({ mark: await untilOver(run), isUnderWay: false });
-      // A second Ctrl-C ends the process before it can say how the sweep ended.
+      // A second Ctrl-C kills the process before it records the sweep's outcome.
       return { facts: { ...facts, state: facts.state === 'Killed' ? 'Cancelled' : facts.state }, next };
     },
   };
@@ -100,10 +99,10 @@ async function sweepFacts(
   };
 }
 
-/** Prints the logs of all trials, each process with the number of its trial: `3/trainer-0`. */
+/** Prints the logs of all trials, prefixing each process with its trial number: `3/trainer-0`. */
 async function printTrials(run: FoundRun, { follow, trainer }: WantedLogs, print: Printer): Promise<void> {
   const opened = new Map<number, LogFiles>();
-  // The log of a trial may still come while the sweep is under way.
+  // A trial's log may still appear while the sweep is active.
   const mayCome = follow && (await standingOf(run)).isUnderWay;
   if (trainer !== undefined && !mayCome) requireLog(await processesOf(run), trainer, ` in ${run.shown}`);
   await printUntilOver(run, follow, async () => {
@@ -118,7 +117,7 @@ async function printTrials(run: FoundRun, { follow, trainer }: WantedLogs, print
   });
 }
 
-/** Names of the processes of all trials that have a log, as they are printed. */
+/** Returns the prefixed names of all trial processes that have a log. */
 async function processesOf({ out }: FoundRun): Promise<readonly string[]> {
   const { trials } = (await readSweepRecord(out)) as SweepRecord;
   const found = trials.map(async ({ number }) => {

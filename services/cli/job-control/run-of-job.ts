@@ -1,5 +1,4 @@
-// Finds the run that a job file stands for. A job may have run more than once, into folders beside each other, such as
-// out/films and out/films-2.
+// Finds the run of a job file. A job may have several runs in sibling folders, such as out/films and out/films-2.
 
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -9,13 +8,13 @@ import { isUnderWay, readMark } from '@thaw/coordinator/output/output-folder.ts'
 interface RunOfJob {
   readonly out: string;
   readonly isUnderWay: boolean;
-  /** When the run began, in milliseconds since 1970. */
+  /** Start of the run, as Unix time in milliseconds. */
   readonly begunAt: number;
 }
 
 /**
- * The output folder of the job's run that is under way, else of its newest one. `own`: the folder that the job file
- * names, which comes first among runs under way, and is the answer where there is no run.
+ * Returns the output folder of the job's active run, or else of its newest run. `own` is the job's configured folder:
+ * it is preferred among active runs, and returned if there is no run.
  */
 export async function runOfJob(own: string, name: string): Promise<string> {
   const beside = path.dirname(own);
@@ -29,12 +28,12 @@ export async function runOfJob(own: string, name: string): Promise<string> {
   return chosen?.out ?? own;
 }
 
-/** The run in a folder; null where there is none, or one that cannot be read. `name`: null for a run of any job. */
+/** Returns the run in a folder, or null if it is missing or unreadable. A null `name` matches any job. */
 async function readRunOf(out: string, name: string | null): Promise<RunOfJob | null> {
   const { jobMark, givenJob } = resultFiles(out);
   const mark = await readMark(jobMark).catch(() => null);
   if (!mark || (name !== null && mark.name !== name)) return null;
-  // A sweep has no job of its own. Its mark is written when it begins, and again when it ends.
+  // A sweep has no stored job, so use its marker, which is written when it starts and again when it ends.
   const { birthtimeMs: begunAt } = await stat(givenJob).catch(() => stat(jobMark));
   return { out, isUnderWay: isUnderWay(mark), begunAt };
 }

@@ -1,5 +1,4 @@
-// Finds a run and its coordinator, for commands that speak to one: from a job file or an output folder to the run in
-// it, from there to its coordinator. It has the messages for everything that may be in the way.
+// Resolves a job file or output folder to its run, connects to the run's coordinator, and explains why if that fails.
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -20,14 +19,11 @@ import { operatorAccess } from '../processes/operator-access.ts';
 import type { World } from '../world.ts';
 import { runOfJob } from './run-of-job.ts';
 
-export const jobArgument = [
-  '<job>',
-  'job file, or the output folder of its run; with --kube the name of the job',
-] as const;
+export const jobArgument = ['<job>', 'job file or output folder; with --kube, the job name'] as const;
 
 export interface FoundRun {
   readonly out: string;
-  /** The output folder as the user would type it. */
+  /** The output folder, formatted for display. */
   readonly shown: string;
   readonly mark: JobMark;
 }
@@ -35,35 +31,30 @@ export interface FoundRun {
 export interface RunningJob {
   readonly jobs: JobsClient;
   readonly status: JobStatus__Output;
-  /** Address of the live page; null where there is none. */
+  /** URL of the live page, or null if there is none. */
   readonly page: string | null;
 }
 
-/**
- * How long a coordinator may take to answer. It answers within milliseconds, unless its machine is short of everything.
- */
+/** RPC deadline. The coordinator responds within milliseconds unless its machine is overloaded. */
 const answerMilliseconds = 5000;
 const pollMilliseconds = 100;
 
-/**
- * Finds a run. `job`: as the user wrote it. Throws SourceNotFound, JobInvalid, or NotRunning where there never was a
- * run.
- */
+/** Finds a run. `job` is the argument as typed. Throws SourceNotFound, JobInvalid, or NotRunning if no run exists. */
 export async function findRun(world: World, job: string): Promise<FoundRun> {
   const given = path.resolve(world.cwd, job);
   const found = await stat(given).catch((cause: unknown) => {
-    const message = `${job}: there is no such file or folder; expected a job file or the output folder of a run`;
+    const message = `${job}: no such file or folder; expected a job file or the output folder of a run`;
     throw new ThawError('SourceNotFound', message, { cause });
   });
   const out = found.isDirectory() ? given : await folderOfJob(world, given, job);
   const shown = shownPath(world, out);
   const mark = await readMark(resultFiles(out).jobMark);
   if (mark) return { out, shown, mark };
-  const other = found.isDirectory() ? '' : '; for one that was begun with --out, give that folder';
+  const other = found.isDirectory() ? '' : '; if the run was started with --out, pass that folder';
   throw new ThawError('NotRunning', `found no run in ${shown}; expected the output folder of \`thaw run\`${other}`);
 }
 
-/** `file`: where the job file is; `job`: as the user wrote it. */
+/** `file` is the resolved path of the job file, and `job` is the path as typed. */
 async function folderOfJob(world: World, file: string, job: string): Promise<string> {
   const text = await readJobText(file);
   if (isSweep(text)) {
@@ -75,8 +66,8 @@ async function folderOfJob(world: World, file: string, job: string): Promise<str
 }
 
 /**
- * Connects to the run's coordinator; null where there is none. Throws AccessDenied, and CoordinatorLost where it is
- * there and does not answer.
+ * Connects to the run's coordinator, or returns null if there is none. Throws AccessDenied, or CoordinatorLost if the
+ * coordinator does not respond.
  */
 export async function reachRun({ out, mark }: FoundRun): Promise<RunningJob | null> {
   const where = await readRunAddress(out);
@@ -84,7 +75,7 @@ export async function reachRun({ out, mark }: FoundRun): Promise<RunningJob | nu
   const jobs = connectJobs(where.address, await operatorAccess(out, where.certificates ?? null));
   try {
     const status = await ask<JobStatus__Output>((options, done) => jobs.get({}, options, done));
-    // The process that listens there may belong to another run.
+    // The process at that address may belong to another run.
     if (status.uid === mark.uid)
       return { jobs, status, page: where.page === undefined ? null : `http://${where.page}/` };
   } catch (thrown) {
@@ -97,8 +88,8 @@ export async function reachRun({ out, mark }: FoundRun): Promise<RunningJob | nu
 }
 
 /**
- * Runs `work` with a connection, and closes it afterwards. Throws NotRunning, with what became of the run, and what
- * `work` throws.
+ * Calls `work` with a connection and closes it afterwards. Throws NotRunning, with the run's outcome, if the run is not
+ * active.
  */
 export async function withRun<T>(world: World, run: FoundRun, work: (job: RunningJob) => Promise<T>): Promise<T> {
   const job = await reachRun(run);
@@ -111,8 +102,8 @@ export async function withRun<T>(world: World, run: FoundRun, work: (job: Runnin
 }
 
 /**
- * Asks one question with a deadline. Throws NotRunning when nobody listens, and JobInvalid when the coordinator refuses
- * with a reason.
+ * Makes one RPC with a deadline. Throws NotRunning if no server is listening, or JobInvalid if the coordinator rejects
+ * the request.
  */
 export function ask<Reply>(
   call: (options: CallOptions, done: requestCallback<Reply>) => unknown,
@@ -138,11 +129,11 @@ function askError(error: ServiceError, milliseconds: number): ThawError {
     case grpcStatus.PERMISSION_DENIED:
       return new ThawError('AccessDenied', details, { cause: error });
     case grpcStatus.UNAVAILABLE:
-      return new ThawError('NotRunning', `nobody listens there any more: ${details}`, { cause: error });
+      return new ThawError('NotRunning', `the coordinator is no longer listening: ${details}`, { cause: error });
     default:
       return new ThawError(
         'CoordinatorLost',
-        `the coordinator gave no answer within ${seconds} s (${details}); see its log`,
+        `the coordinator did not respond within ${seconds} s (${details}); see its log`,
         {
           cause: error,
         },
@@ -152,13 +143,13 @@ function askError(error: ServiceError, milliseconds: number): ThawError {
 
 export interface Standing {
   readonly mark: JobMark;
-  /** Whether the coordinator's process runs; it may not listen yet, or any more. */
+  /** Whether the coordinator's process is alive. It may not be listening. */
   readonly isUnderWay: boolean;
 }
 
 /**
- * How a run stands. The coordinator writes how it ended before its process ends: where that is gone, the mark is read
- * again after that was seen.
+ * Returns whether a run is alive, and its marker. The coordinator records the outcome before it exits, so the marker is
+ * read again after the liveness check.
  */
 export async function standingOf({ out, mark }: FoundRun): Promise<Standing> {
   const read = async (): Promise<JobMark> => (await readMark(resultFiles(out).jobMark)) ?? mark;
@@ -166,7 +157,7 @@ export async function standingOf({ out, mark }: FoundRun): Promise<Standing> {
   return { mark: await read(), isUnderWay: isThere };
 }
 
-/** Waits until the run has ended. Returns the mark that says how. */
+/** Waits until the run has ended, and returns the marker with its outcome. */
 export async function untilOver(run: FoundRun): Promise<JobMark> {
   for (;;) {
     const standing = await standingOf(run);
@@ -176,12 +167,12 @@ export async function untilOver(run: FoundRun): Promise<JobMark> {
 }
 
 export function notUnderWay(world: World, run: FoundRun, standing: Standing): ThawError {
-  return new ThawError('NotRunning', `no run is under way in ${run.shown}: ${becameOf(world, run, standing)}`);
+  return new ThawError('NotRunning', `no active run in ${run.shown}: ${becameOf(world, run, standing)}`);
 }
 
-/** What became of a run whose coordinator does not answer, in words. */
+/** Explains why a run's coordinator does not respond. */
 function becameOf(world: World, { out }: FoundRun, { mark, isUnderWay: isThere }: Standing): string {
-  if (isThere) return `its coordinator (process ${mark.pid}) is just starting or ending; try again`;
+  if (isThere) return `its coordinator (process ${mark.pid}) is starting or shutting down; try again`;
   if (mark.state === 'Succeeded') return `it has succeeded, see ${shownPath(world, resultFiles(out).page)}`;
   const how = mark.pid === null ? `ended as ${mark.state}` : 'was killed';
   return `it ${how}; ${nextTime(world, out)}`;

@@ -1,5 +1,5 @@
-// A run of a job or a sweep that commands speak to, wherever it trains. local-run.ts asks a job's coordinator,
-// local-sweep.ts the process of a sweep, cluster-run.ts the object on a cluster. What is asked for is waited for.
+// The interface through which commands inspect and control a run. local-run.ts implements it for a local job,
+// local-sweep.ts for a local sweep, and cluster-run.ts for a cluster. Requests resolve once they have taken effect.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Printer } from '../logs/print-logs.ts';
@@ -8,12 +8,12 @@ import type { Line } from '../view/styled-line.ts';
 
 export interface SteeredRun {
   readonly name: string;
-  /** Where its result lies; null where that is no one place. */
+  /** The output folder, or null if the run has no single one. */
   readonly out: string | null;
-  /** The run as a command names it: `out/digits`, or `digits --kube`. */
+  /** The arguments that identify the run in a command: `out/digits`, or `digits --kube`. */
   readonly typed: string;
   status(): Promise<RunStatus>;
-  /** Shows every change until the run is over. Returns how it ended. */
+  /** Shows every status change until the run ends, and returns the final status. */
   watch(show: (now: RunStatus) => void): Promise<RunStatus | null>;
   logs(wanted: WantedLogs, print: Printer): Promise<void>;
   scale(to: number): Promise<Scaled>;
@@ -23,43 +23,43 @@ export interface SteeredRun {
 }
 
 export interface RunStatus {
-  /** What `--json` prints. */
+  /** The `--json` output. */
   readonly facts: StatusFacts;
   readonly lines: readonly Line[];
-  /** The status in one line, for a log; null where the lines of the end say it. */
+  /** A one-line status for logs, or null once the run has ended. */
   readonly line: string | null;
 }
 
 export interface WantedLogs {
-  /** Whether to go on until the run is over. */
+  /** Whether to stream new lines until the run ends. */
   readonly follow: boolean;
-  /** Name of the trainer whose log alone is wanted. */
+  /** Shows only this trainer's log. */
   readonly trainer?: string | undefined;
 }
 
 export interface Scaled {
   readonly from: number;
   readonly isSuspended: boolean;
-  /** How many trainers there is work for now; absent where that is not known. */
+  /** The maximum number of trainers that the run can currently use, if known. */
   readonly most?: number;
 }
 
 export interface Stored {
-  /** The step after which training goes on; absent for a sweep. */
+  /** The step after which training resumes. Absent for a sweep. */
   readonly step?: number;
 }
 
 export interface Ended {
-  /** What `--json` prints. */
+  /** The `--json` output. */
   readonly facts: { readonly state: string };
-  /** What can be done now, in words. */
+  /** A suggested next step for the user. */
   readonly next: string;
 }
 
-/** Why a run is cancelled whose user gives no reason. */
-export const usualReason = 'cancelled by its user';
+/** The cancellation reason if the user gives none. */
+export const usualReason = 'cancelled by the user';
 
 export function sweepHasNoTrainers(name: string): ThawError {
-  const message = `${name} is a sweep; expected a job, such as one of its trials, which have trainers of their own`;
+  const message = `${name} is a sweep, which has no trainers of its own; expected a job, such as one of its trials`;
   return new ThawError('JobInvalid', message);
 }

@@ -1,4 +1,4 @@
-// Does work that the user may stop at any moment.
+// Runs work that the user can interrupt at any time.
 
 import { type Stopping, watchSignals } from '../processes/signals.ts';
 import type { World } from '../world.ts';
@@ -6,8 +6,7 @@ import type { World } from '../world.ts';
 const stoppedByUser = 130;
 
 /**
- * Returns the result of `work`; null after Ctrl-C, and the command then ends with its status. `giveUp`: ends what was
- * started for the work.
+ * Returns the result of `work`. After Ctrl-C, it sets exit status 130, calls `giveUp` to clean up, and returns null.
  */
 export async function unlessStopped<T>(
   world: World,

@@ -1,19 +1,19 @@
-// Shows what a coordinator says, by streams that may break off at any moment.
+// Subscribes to a coordinator's job updates, over streams that can break at any time.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { JobsClient } from '@thaw/proto/gen/thaw/v1/Jobs.ts';
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 
-/** Pause before a stream that broke off is opened again. */
+/** Delay before a broken stream is reopened. */
 export const reopenMilliseconds = 100;
 
 export interface Hearing {
-  /** Resolves once the coordinator has ended the stream, or that broke off. */
+  /** Resolves with 'whole' when the coordinator ends the stream, or 'broken' when the stream fails. */
   readonly ended: Promise<'whole' | 'broken'>;
   cancel(): void;
 }
 
-/** Shows the updates of one stream. */
+/** Passes the updates of one stream to `show`. */
 export function hearJob(jobs: JobsClient, show: (update: JobUpdate__Output) => void): Hearing {
   const stream = jobs.watch({});
   stream.on('data', show);
@@ -30,7 +30,7 @@ interface WatchOptions {
   readonly isOver: () => boolean;
 }
 
-/** Opens the stream again when it breaks off: the coordinator may only have been too busy to answer in time. */
+/** Reopens the stream whenever it breaks, because the coordinator may only have been too busy to respond. */
 export function watchJob(jobs: JobsClient, { show, isOver }: WatchOptions): Hearing {
   let hearing = hearJob(jobs, show);
   const untilOver = async (): Promise<'whole' | 'broken'> => {

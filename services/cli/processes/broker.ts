@@ -1,6 +1,6 @@
-// Starts the nats-server of one run: on a free port, its files in the job's own folder, synced on every write.
-// nats-server does not watch its stdin, so a few lines of shell do that for it and end it when the launcher is gone.
-// They also keep two servers from the same files, which nats-server does not do by itself.
+// Starts a run's nats-server on a free port, with its store in the job's folder, synced on every write. nats-server
+// neither watches its stdin nor locks its store, so a shell wrapper stops it when the launcher exits and prevents two
+// servers from sharing the store.
 
 import { randomBytes } from 'node:crypto';
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -15,43 +15,43 @@ import { natsServerPath } from '../../setup/locations.mjs';
 import { type Child, type ChildOptions, describeExit, lossOf } from './child.ts';
 
 export interface BrokerOptions {
-  /** Starts a child process that is ended with the run. */
+  /** Starts a child process that is stopped with the run. */
   readonly start: (options: ChildOptions) => Child;
-  /** Folder of the broker's own files; made when it is not there. */
+  /** The broker's store directory, created if missing. */
   readonly directory: string;
   readonly logFile: string;
-  /** Uid of the job. */
+  /** UID of the job. */
   readonly uid: string;
   /** Host that the broker listens on, without brackets. */
   readonly host: string;
-  /** Folder of certificates; null: connections are not encrypted. */
+  /** Certificate folder, or null for unencrypted connections. */
   readonly certificates: string | null;
   readonly env: NodeJS.ProcessEnv;
-  /** Port of a broker that is started again, whose address clients know; a free one otherwise. */
+  /** The port to reuse after a restart, which clients already know. Default: a free port. */
   readonly port?: number;
 }
 
 export interface Broker {
   readonly child: Child;
   readonly port: number;
-  /** Addresses for each user, with a password: nats://USER:PASSWORD@HOST:PORT, or tls://… */
+  /** The URL of each user, with its password: nats://USER:PASSWORD@HOST:PORT, or tls://… */
   readonly urls: Readonly<Record<BrokerUser, string>>;
 }
 
-/** How long a start may take, including the wait for the end of a broker before. */
+/** Startup timeout, including the wait for a previous broker to exit. */
 const startMilliseconds = 15_000;
 const pollMilliseconds = 20;
 
 /**
- * The shell's program. It runs all arguments but the first until they end, or until stdin is closed: then the launcher
- * is gone, and the broker stays a while longer, so that the others can end in order. A command that takes the run up
- * meanwhile waits for that end: the first argument is a file that the broker keeps locked as long as it runs.
+ * The shell wrapper. Its first argument is a lock file, and the rest is the command to run. When stdin closes, the
+ * launcher has exited, and the broker stays up three more seconds so that the other processes can shut down gracefully.
+ * A run that resumes meanwhile waits for the lock.
  */
 const guard = `
 trap '' HUP
 exec 9>"$1"
 shift
-flock -n 9 || { echo 'the nats-server of an earlier run still has the files' >&2; flock 9 || exit; }
+flock -n 9 || { echo 'the nats-server of an earlier run still holds the lock' >&2; flock 9 || exit; }
 exec 3<&0
 "$@" </dev/null &
 child=$!
@@ -66,7 +66,7 @@ kill "$watch" 2>/dev/null
 exit "$status"
 `;
 
-/** Starts the broker. Throws SetupMissing, BrokerLost, or what `start` throws. */
+/** Starts the broker. Throws SetupMissing, BrokerLost, or any error from `start`. */
 export async function startBroker(options: BrokerOptions): Promise<Broker> {
   const { start, directory, logFile, env, uid, host, certificates } = options;
   const file = natsServerPath(env);
@@ -94,9 +94,8 @@ export async function startBroker(options: BrokerOptions): Promise<Broker> {
 }
 
 /**
- * The environment of a broker with few threads. Between processes of one machine it passes on little more than where
- * their vectors lie. On every core, its threads spend more time on waking each other than that takes, and trainers want
- * the cores.
+ * Limits the broker's threads. Within one machine, its messages carry little more than the locations of vectors. With a
+ * thread per core, wake-ups would cost more than forwarding, and would take CPU time from the trainers.
  */
 export function withFewThreads(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return { GOMAXPROCS: `${Math.ceil(os.availableParallelism() / 4)}`, ...env };
@@ -106,8 +105,8 @@ const passwordBytes = 24;
 const secretMode = 0o600;
 
 /**
- * The passwords of the job's users. They are the same for every nats-server of the folder, so that one that is started
- * again knows its clients.
+ * Reads or creates the passwords of the job's users. They are stored so that a restarted broker accepts the same
+ * clients.
  */
 async function openPasswords(file: string): Promise<JobAccount['passwords']> {
   const held = await readFile(file, 'utf8').catch(() => null);
@@ -140,13 +139,13 @@ async function urlOf(child: Child, directory: string): Promise<string> {
     if (url) return url;
     await delay(pollMilliseconds);
   }
-  const how = child.exit ? describeExit(child.exit) : `did not say its port within ${startMilliseconds / 1000} s`;
+  const how = child.exit ? describeExit(child.exit) : `did not report its port within ${startMilliseconds / 1000} s`;
   await child.stop(0);
   const { code, message } = lossOf(child.exit, 'BrokerLost', `nats-server ${how}: ${child.lastLines().join(' / ')}`);
   throw new ThawError(code, message);
 }
 
-/** The address in a file that may not be whole yet; null as long as it is not. */
+/** Returns the URL in a ports file, or null if the file is still incomplete. */
 function firstUrl(text: string): string | null {
   try {
     return (JSON.parse(text) as { nats?: string[] }).nats?.[0] ?? null;

@@ -1,5 +1,5 @@
-// Runs one child process of a run. It starts in a group of its own, so that Ctrl-C in the terminal reaches only the
-// launcher, which then ends its children in order. A child lives at most as long as its stdin is open.
+// Runs one child process of a run. The child has its own process group, so that Ctrl-C reaches only the launcher, which
+// then stops its children in order. A child exits when its stdin closes.
 
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { createWriteStream } from 'node:fs';
@@ -21,7 +21,7 @@ export interface ChildOptions {
 export interface Exit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
-  /** Says that memory was short, where the kernel has ended the process for that. */
+  /** Describes the memory shortage if the kernel's OOM killer ended the process. */
   readonly shortMemory?: string | null;
 }
 
@@ -34,16 +34,13 @@ export interface Child {
   tell(line: string): void;
   readonly exited: Promise<Exit>;
   readonly exit: Exit | null;
-  /** Appends the process' stderr to a file from now on, after its newest lines. */
+  /** Appends the buffered stderr lines, and all later ones, to a file. */
   copyStderr(file: string): void;
   /** The newest lines of the process' stderr. */
   lastLines(): readonly string[];
   /** The line of stderr that names an uncaught error; without one, the newest three lines. */
   lastWords(): string;
-  /**
-   * Asks the process to end, by SIGTERM unless another signal is given. Resolves when it has ended; after
-   * `milliseconds` it is ended by SIGKILL.
-   */
+  /** Sends `signal` (default: SIGTERM), then SIGKILL after `milliseconds`. Resolves when the process has exited. */
   stop(milliseconds: number, signal?: NodeJS.Signals): Promise<void>;
 }
 
@@ -68,7 +65,7 @@ export function startChild(options: ChildOptions): Child {
     process.once('error', () => ended(null, null));
     process.once('close', ended);
   });
-  // A child that is gone closes the pipe, and its exit tells why.
+  // The pipe breaks when the child exits, and the exit status reports the cause.
   process.stdin.on('error', () => undefined);
   const { lines, copyStderr } = keepLines(process);
   const output = createInterface({ input: process.stdout });
@@ -115,7 +112,7 @@ function keepLines(process: ChildProcessByStdio<Writable, Readable, Readable>) {
   };
 }
 
-/** Ends the child and whatever it started. */
+/** Kills the child's process group. */
 function killGroup(pid: number | undefined): void {
   if (pid === undefined) return;
   try {
@@ -125,7 +122,7 @@ function killGroup(pid: number | undefined): void {
   }
 }
 
-/** Exit status of a shell whose child was ended by a signal: this number plus the signal's. */
+/** If a signal kills a shell's child, the shell exits with this number plus the signal number. */
 const shellSignalBase = 128;
 
 function signalOf({ code, signal }: Exit): string | null {
@@ -133,14 +130,14 @@ function signalOf({ code, signal }: Exit): string | null {
   return signal ?? Object.entries(os.constants.signals).find(([, value]) => value === number)?.[0] ?? null;
 }
 
-/** An end in words: `ended with exit code 1`, `was ended by SIGKILL`, and that memory was short where it was. */
+/** Describes an exit: `exited with code 1` or `was killed by SIGKILL`, with the details of an OOM kill. */
 export function describeExit(exit: Exit): string {
   const signal = signalOf(exit);
-  if (signal !== null) return `was ended by ${signal}${exit.shortMemory ? `: ${exit.shortMemory}` : ''}`;
-  return exit.code === null ? 'could not be started' : `ended with exit code ${exit.code}`;
+  if (signal !== null) return `was killed by ${signal}${exit.shortMemory ? `: ${exit.shortMemory}` : ''}`;
+  return exit.code === null ? 'could not be started' : `exited with code ${exit.code}`;
 }
 
-/** The error that ends a run which cannot go on without the process. `usual`: its code where memory was not short. */
+/** Returns the error for losing an essential process: OutOfMemory after an OOM kill, otherwise the code `usual`. */
 export function lossOf(exit: Exit | null, usual: ErrorCode, how: string): { code: ErrorCode; message: string } {
   if (!exit?.shortMemory) return { code: usual, message: how };
   return { code: 'OutOfMemory', message: `${how}; ${memoryRemedy}` };

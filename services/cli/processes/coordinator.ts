@@ -1,6 +1,5 @@
-// Runs the coordinator as a child of the launcher: how it is started, what it says on stdout, and how the job ended by
-// its own account. A coordinator that was killed is started again on the same address: it takes the run over with the
-// trainers that are alive.
+// Starts the coordinator as a child of the launcher and parses its stdout messages, including the job's outcome. A
+// killed coordinator is restarted on the same address and takes over the run with the surviving trainers.
 
 import { fileURLToPath } from 'node:url';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
@@ -12,12 +11,12 @@ import { type Child, type ChildOptions, describeExit, lossOf } from './child.ts'
 export interface CoordinatorChild {
   readonly child: Child;
   /**
-   * Resolves when the output folder belongs to the coordinator. Rejects, as `ready` does, with its error when it cannot
-   * begin, or when it is gone.
+   * Resolves when the coordinator has claimed the output folder. Like `ready`, it rejects if the coordinator fails to
+   * start or exits.
    */
   readonly claimed: Promise<void>;
   readonly ready: Promise<ReadyCoordinator>;
-  /** How the job ended, by the coordinator's last message; null as long as there is none. */
+  /** The job's outcome from the coordinator's last message, or null if it has not reported one. */
   jobEnd(): JobEnd | null;
 }
 
@@ -41,12 +40,11 @@ interface Said {
 }
 
 export interface CoordinatorListener {
-  /** Told what takes the coordinator long, such as `fetching` something. */
+  /** Called with a description of a slow startup step, such as a download. */
   busy(doing: string): void;
   warn(message: string): void;
 }
 
-/** Starts a coordinator. */
 export function startCoordinator(
   start: (options: ChildOptions) => Child,
   env: NodeJS.ProcessEnv,
@@ -58,8 +56,8 @@ export function startCoordinator(
   let end: JobEnd | null = null;
   const onSaid = (handler: (said: Said) => void): void => child.onLine((line) => handler(JSON.parse(line) as Said));
   onSaid((said) => {
-    if (said.fetching !== undefined) busy(`fetching ${said.fetching}`);
-    if (said.cutting !== undefined) busy(`cutting ${said.cutting}`);
+    if (said.fetching !== undefined) busy(`downloading ${said.fetching}`);
+    if (said.cutting !== undefined) busy(`tokenizing ${said.cutting}`);
     if (said.warning !== undefined) warn(said.warning);
     end = said.ended ?? (said.ready === false ? { phase: 'Failed', failure: refusalOf(said) } : end);
   });

@@ -1,4 +1,4 @@
-// Starts a command once more in a session of its own: it goes on when this terminal is closed, and writes into a file what it has to say.
+// Restarts a command in its own session, so that it survives the terminal and writes its output to a log file.
 
 import { spawn } from 'node:child_process';
 import { open, rm } from 'node:fs/promises';
@@ -15,13 +15,13 @@ export type Detached =
   | { readonly isUnderWay: false; readonly status: number; readonly said: string };
 
 /**
- * Resolves as soon as its run is under way, or with what it has said where it ends before. Ctrl-C meanwhile goes to the command. `log`:
- * file for what it says, after what an earlier one has said.
+ * Resolves when the run has started, or with the command's output if it exits first. Until then, Ctrl-C is forwarded to
+ * the command. Output is appended to the file `log`.
  */
 export async function startDetached({ argv, cwd, env }: World, log: string): Promise<Detached> {
   await makeFolder(path.dirname(log));
   const file = await open(log, 'a+').catch((thrown: unknown) => {
-    throw storageFailed(thrown, log, 'writing what the run says');
+    throw storageFailed(thrown, log, "writing the run's log");
   });
   const { size } = await file.stat();
   const child = spawn(
@@ -38,10 +38,10 @@ export async function startDetached({ argv, cwd, env }: World, log: string): Pro
       child.once('message', () => resolve(null));
     });
     if (status === null) return { isUnderWay: true };
-    const said = Buffer.alloc((await file.stat()).size - size);
-    await file.read(said, 0, said.length, size);
+    const output = Buffer.alloc((await file.stat()).size - size);
+    await file.read(output, 0, output.length, size);
     if (size === 0) await rm(log);
-    return { isUnderWay: false, status, said: said.toString() };
+    return { isUnderWay: false, status, said: output.toString() };
   } finally {
     stopping.release();
     child.unref();

@@ -1,12 +1,12 @@
-// Carries out trainers.autoscale in the launcher: it asks for as many trainers as the coordinator advises.
+// Implements trainers.autoscale in the launcher by requesting the trainer count that the coordinator advises.
 
 import type { JobProgress__Output } from '@thaw/proto/gen/thaw/v1/JobProgress.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 
 export interface Advised {
-  /** Whether the advice is followed while a stage trains. */
+  /** Whether autoscaling is enabled during a stage. */
   readonly isAutoscaled: (stage: number) => boolean;
-  /** Number of trainers that the run goes back to once the advice is no longer followed. */
+  /** The trainer count to restore when autoscaling is disabled. */
   readonly usual: number;
 }
 
@@ -15,8 +15,8 @@ interface AdvisedStatus extends Pick<JobStatus__Output, 'advice' | 'trainersAske
 }
 
 /**
- * Follows the advice. `scale`: asks the coordinator, which may be busy; called once for each number until it has been
- * accepted.
+ * Returns a status handler that follows the advice. The coordinator may be busy, so `scale` is not called again for a
+ * count that is still pending.
  */
 export function followAdvice(
   scale: (replicas: number) => void,
@@ -28,7 +28,7 @@ export function followAdvice(
     if (trainersAsked === asked) asked = 0;
     const isFollowed = isAutoscaled(progress?.stage ?? 0);
     const wanted = isFollowed ? advice?.trainers : wasFollowed ? usual : undefined;
-    // Once that is so, and no earlier request is under way, only `thaw scale` changes the number.
+    // Once the count is restored and no request is pending, only `thaw scale` changes it.
     wasFollowed = isFollowed || (wasFollowed && (trainersAsked !== usual || asked !== 0));
     if (wanted === undefined || wanted === trainersAsked || wanted === asked) return;
     asked = wanted;

@@ -1,5 +1,5 @@
-// Keeps one process alive without which a run cannot go on: the coordinator or the broker. It is started again by the
-// same policy as a trainer; when that gives up, or the process has said why it ended, the run is over.
+// Supervises an essential process, the coordinator or the broker, with the same restart policy as trainers. The run
+// ends when the policy gives up or the process reports its own reason for exiting.
 
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { secondsText } from '@thaw/common/text/number-text.ts';
@@ -8,9 +8,9 @@ import { afterEnd, type Ending, triedText } from './restart-policy.ts';
 
 export interface KeepOptions {
   readonly first: Started;
-  /** Starts the process again. Throws when it does not come up, which counts as a death. */
+  /** Restarts the process. Throws if it fails to start, which counts as a crash. */
   readonly startAgain: () => Promise<Started>;
-  /** Whether the process itself said why it ended. */
+  /** Whether the process reported its own reason for exiting. */
   readonly gaveReason: (child: Child) => boolean;
   /** Whether the job is over, or has been asked to end. */
   readonly isOver: () => boolean;
@@ -22,25 +22,25 @@ export interface KeepOptions {
 
 export interface Started {
   readonly child: Child;
-  /** Resolves when the process is ready. Rejects where it ends before; the child tells that it has ended. */
+  /** Resolves when the process is ready. Rejects if it exits first, which `child.exited` also reports. */
   readonly ready: Promise<unknown>;
 }
 
 export interface Kept {
   /** The newest process. */
   readonly child: Child;
-  /** Resolves once the process has ended and is not started again. */
+  /** Resolves once the process has exited and will not be restarted. */
   readonly gone: Promise<Gone>;
   readonly isGone: boolean;
 }
 
 export interface Gone {
   readonly child: Child;
-  /** How it ended: `nats-server (pid 7) was ended by SIGKILL, after it had been started again 5 times in a row`. */
+  /** Describes the exit: `nats-server (pid 7) was killed by SIGKILL, after 5 consecutive restarts`. */
   readonly how: string;
 }
 
-/** Circumstances of a process whose work no other one does. */
+/** Restart policy input for a process that has no replicas. */
 const alone = { isTraining: true, others: 0, wanted: 1, min: 1 } as const;
 
 export function keepProcess(options: KeepOptions): Kept {
@@ -74,7 +74,7 @@ async function keep(options: KeepOptions, started: (child: Child) => void): Prom
       return { child, how: how + triedText(verdict.kind === 'end' ? verdict.restarts : 0) };
     const { afterMilliseconds } = verdict;
     deaths = verdict.deaths;
-    warn(`${how}; starting it again${afterMilliseconds > 0 ? ` in ${secondsText(afterMilliseconds / 1000)}` : ''}`);
+    warn(`${how}; restarting it${afterMilliseconds > 0 ? ` in ${secondsText(afterMilliseconds / 1000)}` : ''}`);
     if (afterMilliseconds > 0) await wait(afterMilliseconds);
     if (isOver()) return { child, how };
     try {
@@ -89,7 +89,7 @@ async function keep(options: KeepOptions, started: (child: Child) => void): Prom
 }
 
 interface End extends Pick<Ending, 'exit' | 'readyMilliseconds'> {
-  /** How the process ended, in words. */
+  /** Describes the exit. */
   readonly how: string;
 }
 
@@ -106,8 +106,8 @@ async function endOf({ child, ready }: Started, { monotonic }: KeepOptions): Pro
   return { exit, how, readyMilliseconds: readyAt === null ? null : monotonic() - readyAt };
 }
 
-/** The end of a process that did not come up, which counts as a death. */
+/** Treats a failed start as a crash. */
 function notStarted({ name }: Child, thrown: unknown): End {
-  const how = `${name} could not be started again: ${toThawError(thrown).message}`;
+  const how = `${name} could not be restarted: ${toThawError(thrown).message}`;
   return { exit: { code: 1, signal: null }, how, readyMilliseconds: null };
 }

@@ -1,4 +1,4 @@
-// The environment of a trainer that this machine starts.
+// Memory allocator settings for locally started trainers.
 
 import { trainerMemory } from '@thaw/common/system/glibc-memory.ts';
 

@@ -1,6 +1,6 @@
-// Starts the processes of one local run (coordinator and trainers, then the broker), ends them in order (trainers,
-// coordinator, broker), and knows how each of them is started again. Other files keep them alive. It decides nothing
-// about the job.
+// Starts the processes of a local run (coordinator and trainers, then the broker), provides functions to restart them,
+// and stops them in order (trainers, coordinator, broker). Supervision and all decisions about the job happen
+// elsewhere.
 
 import path from 'node:path';
 import { addressOf, dialled, hostOf, portOf } from '@thaw/common/environment/address.ts';
@@ -27,22 +27,22 @@ import { startTrainers } from './start-trainers.ts';
 import { assignGpus } from './trainer-gpus.ts';
 
 export interface LocalRunOptions {
-  /** The job file; null: the one that the run was begun with, for a run that is taken up again. */
+  /** The job file, or null to resume the job stored with the run. */
   readonly jobFile: string | null;
   readonly out: string;
   readonly overwrite: boolean;
-  /** Stages that were trained before this time are trained again, in milliseconds since 1970. */
+  /** Stages cached before this Unix time in milliseconds are retrained. */
   readonly stagesSince: number;
   readonly resume: boolean;
-  /** Where the run stops by itself; undefined for one that goes on to its end. */
+  /** The point at which the run pauses. Default: it runs to completion. */
   readonly pause?: PausePoint | undefined;
-  /** Whether the run trains no more, but makes a model of the best epoch so far. */
+  /** Whether to skip the remaining training and export the best epoch so far. */
   readonly finish?: boolean | undefined;
-  /** Number of trainers from --trainers; undefined where it was not given. */
+  /** The value of --trainers, if given. */
   readonly trainersOverride: number | undefined;
-  /** Fields that the command line gives in place of the file's. */
+  /** Field overrides from the command line. */
   readonly set: readonly string[];
-  /** How many trainers are started at first. */
+  /** Initial number of trainers. */
   readonly trainers: number;
   /** Threads of the engine in each trainer. */
   readonly threads: number;
@@ -55,34 +55,34 @@ export interface LocalRunOptions {
   readonly cacheDirectory: string;
   readonly starting: (what: string) => void;
   readonly warn: (message: string) => void;
-  /** Once a stop is asked for, no process starts any more. */
+  /** No process is started after a stop request. */
   readonly stopping: Pick<Stopping, 'asked'>;
 }
 
 export interface WireOptions {
   /** Address that the coordinator listens on, host:port; port 0 takes a free one. */
   readonly listen: string;
-  /** Folder of certificates; null: connections are not encrypted. */
+  /** Certificate folder, or null for unencrypted connections. */
   readonly certificates: string | null;
   /** Whether the user has allowed connections without encryption. */
   readonly isPlaintextAllowed: boolean;
 }
 
 export interface LocalRun {
-  /** Address of the coordinator, host:port, and of any that follows it. */
+  /** The coordinator's host:port, which stays the same across restarts. */
   readonly address: string;
-  /** Address of the live page, host:port, which later coordinators keep. */
+  /** The live page's host:port, which stays the same across restarts. */
   readonly pageAddress: string;
-  /** Credentials that this process shows to the coordinator. */
+  /** This process's credentials for the coordinator. */
   readonly access: ClientAccess;
   readonly coordinator: Started;
   /** Starts another coordinator, which takes over from one that has ended. */
   startCoordinator(): Promise<Started>;
-  /** How the job ended, by the newest coordinator's last message before it exits by itself; null without one. */
+  /** The job's outcome from the current coordinator's last message, or null if it has not reported one. */
   jobEnd(): JobEnd | null;
   startTrainer(name: string): Child;
   readonly broker: Started;
-  /** Starts another broker on the files and the address of the one before. Throws BrokerLost. */
+  /** Restarts the broker with the same store and address. Throws BrokerLost. */
   startBroker(): Promise<Started>;
 }
 
@@ -93,9 +93,9 @@ export interface Lost {
 }
 
 /**
- * Starts the run's processes. Every child is in `children` from the moment it runs. Throws EngineUnavailable where
- * there are too few GPUs, what the coordinator says when it cannot begin (JobInvalid, DataInvalid, OutputConflict, …),
- * and Cancelled instead of starting a process that nobody would stop.
+ * Starts the run's processes, adding each to `children` as soon as it is spawned. Throws EngineUnavailable if there are
+ * too few GPUs, the coordinator's startup error (JobInvalid, DataInvalid, OutputConflict, …), or Cancelled after a stop
+ * request, to avoid leaving an orphan process.
  */
 export async function startLocalRun(options: LocalRunOptions, children: Child[]): Promise<LocalRun> {
   const { out, starting, warn, stopping, wire } = options;
@@ -155,7 +155,7 @@ export async function startLocalRun(options: LocalRunOptions, children: Child[])
   };
 }
 
-/** Ends trainers, then the coordinator, then the broker; processes of one kind at once. */
+/** Stops the trainers, then the coordinator, then the broker. Processes of one kind stop concurrently. */
 export async function stopInOrder(children: readonly Child[], milliseconds: number): Promise<void> {
   const isTrainer = ({ name }: Child): boolean => name.startsWith('trainer-');
   await Promise.all(children.filter(isTrainer).map((child) => child.stop(milliseconds)));
@@ -164,7 +164,7 @@ export async function stopInOrder(children: readonly Child[], milliseconds: numb
   }
 }
 
-/** The coordinator's environment. `places`: how many trainers this machine has room for. */
+/** Returns the coordinator's environment. `places` is the number of trainers that fit on this machine. */
 function coordinatorEnv(options: LocalRunOptions, places: number): NodeJS.ProcessEnv {
   const { trainersOverride: trainers, jobFile, overwrite, stagesSince, resume, pause, finish, wire } = options;
   const given = {
@@ -192,8 +192,8 @@ function coordinatorEnv(options: LocalRunOptions, places: number): NodeJS.Proces
 }
 
 /**
- * The environment of a coordinator that takes over. The job is the one in the output folder: the file may have changed
- * since.
+ * Returns the environment of a restarted coordinator. It uses the job stored in the output folder, because the job file
+ * may have changed.
  */
 function takeOverEnv(
   options: LocalRunOptions,

@@ -1,5 +1,5 @@
-// Says how many processes serve a model, and how many threads each has. Many people are answered soonest by processes of one thread:
-// several threads wait for each other in every layer. Who comes alone is answered soonest by all processors together.
+// Chooses the number of serving processes and their thread counts. Single-threaded processes give the best throughput,
+// because threads synchronize in every layer. A lone request has the lowest latency on all CPU cores.
 
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
 import type { Graph } from '@thaw/common/model/graph.ts';
@@ -8,12 +8,12 @@ import { productsOf } from '@thaw/models/products.ts';
 import { usableProcessors } from './processors.ts';
 
 const processesMax = 8;
-/** Bytes of a process beside the weights: libraries, programs, pictures that are read. */
+/** Memory per process in addition to the weights: libraries, compiled programs and decoded images. */
 const ownBytes = 1.5 * 2 ** 30;
-/** How often a process holds the weights: as they came, in the engine, and folded into programs. */
+/** Copies of the weights per process: as loaded, in the engine, and constant-folded into programs. */
 const copies = 4;
 
-/** One at least; more where there are processors and memory for them. */
+/** Returns as many processes as the CPU cores and memory allow, and at least one. */
 export function modelProcesses({ graph }: { readonly graph: Graph }): number {
   const elements = graph.layers
     .flatMap(({ weights }) => weights)
@@ -22,10 +22,15 @@ export function modelProcesses({ graph }: { readonly graph: Graph }): number {
   return Math.max(1, Math.min(usableProcessors(), Math.floor(availableMemory() / bytes), processesMax));
 }
 
-/** Fewest multiplications for a sample that are worth dividing: a ResNet-18 has 1.8 billion, a MobileNetV2 0.3. */
+/**
+ * Minimum multiplications per sample for multithreading to pay off. ResNet-18 has 1.8 billion, MobileNetV2 0.3 billion.
+ */
 const dividedProductsMin = 1e9;
 
-/** Threads of the process in this place: the first one, which is asked first, computes a large network on all processors. */
+/**
+ * Returns the thread count of the process at this index. The first process gets requests first, and runs a large model
+ * on all CPU cores.
+ */
 export function threadsOf(place: number, engine: EngineKind, { graph }: { readonly graph: Graph }): number {
   if (place > 0 || engine !== 'tensorflow') return 1;
   const products = graph.layers.reduce((sum, layer) => sum + productsOf(graph, layer), 0);

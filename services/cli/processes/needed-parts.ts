@@ -1,4 +1,4 @@
-// Fetches TensorFlow and nats-server when a command first needs them. An image has its own.
+// Downloads TensorFlow and nats-server when a command first needs them. Container images already include them.
 
 import { installedImage } from '@thaw/common/environment/installed-image.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -8,8 +8,8 @@ import { SetupError, timed } from '../../setup/run.mjs';
 import { assignGpus } from './trainer-gpus.ts';
 
 /**
- * Fetches the missing ones of these parts. `starting`: called with what is fetched, in place of a line on stderr.
- * Throws SetupMissing.
+ * Downloads any of these components that are missing. Progress goes to `starting` if given, otherwise to stderr. Throws
+ * SetupMissing.
  */
 export async function needParts(
   parts: readonly PartName[],
@@ -18,7 +18,7 @@ export async function needParts(
 ): Promise<void> {
   if (installedImage() !== null) return;
   const told = async (what: string, work: () => Promise<void>): Promise<void> => {
-    starting?.(`fetching ${what}, once`);
+    starting?.(`downloading ${what} (first use only)`);
     await work();
   };
   try {
@@ -34,7 +34,7 @@ export function engineParts(engine: EngineKind | 'auto', gpus = 0): PartName[] {
   return engine === 'tensorflow' || engine === 'auto' ? ['tensorflow'] : [];
 }
 
-/** Fetches the engine for computing a job on this machine. Throws EngineUnavailable first if the job's GPU is missing. */
+/** Installs the engine that a job needs on this machine. Throws EngineUnavailable first if the job's GPU is missing. */
 export async function needEngine({ engine, gpus }: ResolvedJob['trainers'], env: NodeJS.ProcessEnv): Promise<void> {
   if (gpus > 0) assignGpus(1, env);
   await needParts(engineParts(engine, gpus), env);

@@ -1,5 +1,4 @@
-// Finds out why a process ended by its own account: from the last line of its stderr, where that names an error of the
-// catalogue.
+// Parses a process's own reason for exiting from the last line of its stderr, if that line has a known error code.
 
 import { type ErrorCode, errorCatalogue, lostTouchCodes } from '@thaw/common/errors/catalogue.ts';
 import type { Child } from './child.ts';
@@ -9,7 +8,7 @@ export interface Reason {
   readonly message: string;
 }
 
-/** The reason; null for a process that did not say, or said only that it has lost touch. */
+/** Returns null if the process reported no reason, or only a lost connection. */
 export function ownReason({ name, lastLines }: Pick<Child, 'name' | 'lastLines'>): Reason | null {
   const [, code = '', reason = ''] = /^error \[(\w+)\] (.*)$/.exec(lastLines().at(-1) ?? '') ?? [];
   if (lostTouchCodes.some((one) => one === code)) return null;

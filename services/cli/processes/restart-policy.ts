@@ -1,34 +1,30 @@
-// Decides whether a process that ended is started again, and after how long. A job wants a number of trainers; one that
-// dies is replaced, with growing patience for a name that keeps dying. A trainer that says why it gives up would do it
-// again: it is not started again, and without it the run goes on only where others train. Facts in, a verdict out: no
-// processes, no clock, no timers.
+// Decides whether and when an exited process is restarted. A crashed trainer is replaced, with exponential backoff per
+// trainer name. A trainer that reported its own error would fail again, so it is not restarted, and the run continues
+// only if enough other trainers are training. The policy is pure: it uses no processes, clocks or timers.
 
 import type { Exit } from './child.ts';
 
-/**
- * How long to wait before the next start, by the number of deaths in a row so far. After as many restarts the process
- * is given up.
- */
+/** Restart delays, indexed by the number of consecutive crashes. The policy gives up after the last one. */
 const backoffMilliseconds: readonly number[] = [0, 1000, 2000, 4000, 8000];
 /**
- * How long a trainer has to be ready so that its next death counts as the first of a row. It is counted from ready and
- * not from the start: a trainer that dies of loading the model may take as long for it each time.
+ * How long a trainer must stay ready for its crash count to reset. The time counts from readiness, because a trainer
+ * that crashes while loading the model may take this long on every attempt.
  */
 const provenMilliseconds = 30_000;
 /**
- * A trainer ends with status 0 when the coordinator lets it go: because the job has ended, or because it is surplus.
- * The job's end is heard within this time.
+ * Restart delay after exit status 0, which means that the job has ended or the trainer was surplus. If the job has
+ * ended, the launcher learns of it within this time.
  */
 const finishedMilliseconds = 1000;
 
 /** A trainer that has ended. */
 export interface Ending {
   readonly exit: Exit;
-  /** Whether the trainer itself said why it ended, or was refused. */
+  /** Whether the trainer reported its own error or was rejected. */
   readonly gaveReason: boolean;
-  /** How long the trainer was ready; null: it never got ready. */
+  /** How long the trainer was ready, or null if it never became ready. */
   readonly readyMilliseconds: number | null;
-  /** Deaths in a row under this name, before this end. */
+  /** Consecutive crashes under this name before this exit. */
   readonly deaths: number;
 }
 
@@ -36,23 +32,23 @@ export interface Ending {
 export interface Circumstances {
   /** Whether the job is over, or has been asked to end. */
   readonly isOver: boolean;
-  /** Whether the job has gathered its trainers, so that those that are there train. */
+  /** Whether the job has finished waiting for trainers and started training. */
   readonly isTraining: boolean;
   /** How many other trainers are alive or about to be started. */
   readonly others: number;
   /** How many trainers the job wants; none while it is suspended. */
   readonly wanted: number;
-  /** The fewest trainers with which the job goes on. */
+  /** The minimum number of trainers that the job needs. */
   readonly min: number;
 }
 
 export type Verdict =
-  /** Nothing is to be done: there are enough trainers, or none is needed any more. */
+  /** No action: there are enough trainers, or none are needed. */
   | { readonly kind: 'none' }
   | { readonly kind: 'restart'; readonly afterMilliseconds: number; readonly deaths: number }
-  /** The trainer would end again; the others go on without it. */
+  /** The trainer would fail again, so the others continue without it. */
   | { readonly kind: 'giveUp' }
-  /** The run cannot go on. `restarts`: how often the trainer was started again, in a row. */
+  /** The run cannot continue. `restarts` counts the trainer's consecutive restarts. */
   | { readonly kind: 'end'; readonly restarts: number };
 
 export function afterEnd(ending: Ending, { isOver, isTraining, others, wanted, min }: Circumstances): Verdict {
@@ -67,7 +63,7 @@ export function afterEnd(ending: Ending, { isOver, isTraining, others, wanted, m
   return { kind: 'restart', afterMilliseconds, deaths: deaths + 1 };
 }
 
-/** The lowest free names, `count` of them. */
+/** Returns the `count` lowest-numbered unused trainer names. */
 export function freeNames(used: ReadonlySet<string>, count: number): string[] {
   const names: string[] = [];
   for (let i = 0; names.length < count; i++) {
@@ -86,7 +82,7 @@ export function trainerIndex(name: string): number {
   return Number(name.slice(name.lastIndexOf('-') + 1));
 }
 
-/** Says how often a process was started again before it was given up. */
+/** Returns a message suffix with the number of restarts that were tried. */
 export function triedText(restarts: number): string {
-  return restarts > 0 ? `, after it had been started again ${restarts} times in a row` : '';
+  return restarts > 0 ? `, after ${restarts} consecutive restarts` : '';
 }

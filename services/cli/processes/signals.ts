@@ -1,5 +1,5 @@
-// Handles Ctrl-C and similar signals for a command with children: the first one asks for an orderly end, a second one
-// is not waited for.
+// Handles Ctrl-C and similar signals for a command with child processes. The first signal requests a graceful shutdown,
+// and a second one forces it.
 
 export interface Stopping {
   /** Resolves with the name of the first signal. */
@@ -11,10 +11,7 @@ export interface Stopping {
 
 const requests: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM'];
 
-/**
- * Watches signals. `again`: called on every signal after the first. SIGHUP is not watched where nohup has asked that it
- * be ignored.
- */
+/** Watches signals, calling `again` for each one after the first. SIGHUP is not watched under nohup. */
 export function watchSignals(env: NodeJS.ProcessEnv, again: () => void = () => undefined): Stopping {
   const signals = env.THAW_NOHUP === '1' ? requests : [...requests, 'SIGHUP' as const];
   let asked = false;

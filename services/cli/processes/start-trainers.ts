@@ -16,16 +16,16 @@ import { type assignGpus, gpuEnvironment } from './trainer-gpus.ts';
 export interface TrainerStart {
   readonly start: (options: ChildOptions) => Child;
   readonly env: NodeJS.ProcessEnv;
-  /** How many trainers the run begins with, and how many this machine has room for. */
+  /** The initial number of trainers, followed by the number that fit on this machine. */
   readonly trainers: number;
   readonly places: number;
   readonly threads: number;
   readonly engine: EngineKind | 'auto';
   /** The trainers' GPUs; null for a CPU job. */
   readonly gpuIds: ReturnType<typeof assignGpus> | null;
-  /** Folder of certificates; null: connections are not encrypted. */
+  /** Certificate folder, or null for unencrypted connections. */
   readonly certificates: string | null;
-  /** Folder of the logs, which is not written to before a trainer has the coordinator's address. */
+  /** The log folder. A trainer writes to it only after receiving the coordinator's address. */
   readonly logs: string;
   readonly cacheDirectory: string;
 }
@@ -35,10 +35,10 @@ export interface CoordinatorAccess {
   readonly token: string | null;
 }
 
-/** Share of this machine's memory that the trainers together keep features in. */
+/** Fraction of this machine's memory for the in-memory feature caches of all trainers. */
 const featureMemoryShare = 0.4;
 
-/** Starts the first trainers. Returns a function that sends a trainer to its coordinator: a waiting one, or a new one. */
+/** Starts the first trainers. Returns a function that connects a waiting trainer, or a new one, to the coordinator. */
 export function startTrainers(options: TrainerStart): (name: string, access: CoordinatorAccess) => Child {
   const first = freeNames(new Set(), Math.min(options.trainers, options.places));
   const waiting = new Map(first.map((name) => [name, startTrainer(name, options)]));
@@ -75,9 +75,9 @@ function startTrainer(name: string, { start, env, gpuIds, ...options }: TrainerS
 }
 
 /**
- * Bytes of memory for a trainer's features. Each trainer that the run starts with gets an equal share. It keeps that,
- * so a later one, the n-th, gets an n-th, and one that is started again gets what it had: at worst all together hold
- * more than the share, by the logarithm of how much their number grew.
+ * Returns a trainer's in-memory feature cache budget. The initial trainers get equal shares, which never shrink. A
+ * later, n-th trainer gets 1/n, and a restarted one gets its previous share. At worst, the total exceeds the budget by
+ * the logarithm of the growth in trainer count.
  */
 function featureBytes(name: string, trainers: number): number {
   return Math.floor((availableMemory() * featureMemoryShare) / Math.max(trainers, trainerIndex(name) + 1));

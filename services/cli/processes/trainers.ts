@@ -1,6 +1,6 @@
-// Keeps as many trainers alive as the job wants: starts them, hears of every end, tells the coordinator, and starts
-// again those that the policy says. Names are the lowest that are free, so that a name stands for a place and not for a
-// process. What the run does when a trainer cannot be kept alive is not decided here.
+// Supervises the trainers of a local run: starts the requested number, reports each exit to the coordinator, and
+// applies the restart policy. Trainers take the lowest free name, so a name identifies a slot rather than a process.
+// The caller decides how the run reacts when a trainer cannot be kept alive.
 
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { type JobEvent, newEvents } from '@thaw/common/results/job-event.ts';
@@ -13,33 +13,33 @@ import { afterEnd, freeNames, triedText, type Verdict } from './restart-policy.t
 
 export interface TrainersOptions {
   readonly wanted: number;
-  /** The fewest trainers with which the job goes on. */
+  /** The minimum number of trainers that the job needs. */
   readonly min: number;
   readonly start: (name: string) => Child;
   /** Whether the job is over, or has been asked to end. */
   readonly isOver: () => boolean;
-  /** Tells the coordinator that the process is gone. */
+  /** Reports a process exit to the coordinator. */
   readonly report: (child: Child, reason: string) => void;
   readonly warn: (message: string) => void;
-  /** Called at most once, when the run cannot go on. */
+  /** Called at most once, when the run cannot continue. */
   readonly lose: (lost: Lost) => void;
   /** Monotonic time in milliseconds. */
   readonly monotonic: () => number;
-  /** Calls `run` after a while, unless the returned function is called before. */
+  /** Calls `run` after a delay. Returns a function that cancels the call. */
   readonly after: (milliseconds: number, run: () => void) => () => void;
 }
 
 export interface Trainers {
-  /** Takes what the coordinator says: how many trainers are wanted, which got ready, which were refused. */
+  /** Applies a coordinator update: the requested trainer count, and which trainers are ready or rejected. */
   update(update: JobUpdate__Output): void;
-  /** Ends the keeping: no trainer is started any more. */
+  /** Stops supervising, so that no more trainers are started. */
   close(): void;
 }
 
-/** A name that is taken, by a process or by one that is to be started. */
+/** A trainer slot, held by a running process or a scheduled restart. */
 interface Place {
   readonly child: Child | null;
-  /** Cancels the start of a process that is to be started. */
+  /** Cancels the scheduled restart. */
   readonly cancel: () => void;
   readyAt: number | null;
   refusal: Reason | null;
@@ -56,23 +56,20 @@ export function keepTrainers(options: TrainersOptions): Trainers {
 
 class KeptTrainers implements Trainers {
   readonly #options: TrainersOptions;
-  readonly #places = new Map<string, Place>();
+  readonly #slots = new Map<string, Place>();
   /**
-   * Names of trainers that were given up. Their places stay empty as long as the others train, or until another number
-   * is wanted.
+   * Trainers that will not be restarted. Their slots stay empty while the others train, until the requested count
+   * changes.
    */
   readonly #givenUp = new Set<string>();
-  /** Deaths in a row, by name. */
+  /** Consecutive crashes, by name. */
   readonly #deaths = new Map<string, number>();
-  /** Process number of the newest trainer of each name that the coordinator has let in. */
+  /** PID of the latest trainer that joined under each name. */
   readonly #joined = new Map<string, number>();
   #wanted: number;
   #state = '';
-  /**
-   * Whether the coordinator's status is about this run: before its first event it may be about the run that is taken up
-   * again.
-   */
-  #isBegun = false;
+  /** Whether the status describes this run. Before the first event, it may still describe the run being resumed. */
+  #hasStarted = false;
   /** Number of the newest event. */
   #sequence = 0;
   #isClosed = false;
@@ -87,10 +84,10 @@ class KeptTrainers implements Trainers {
       this.#sequence = event.sequence;
       this.#note(event);
     }
-    if (!status || !this.#isBegun) return;
+    if (!status || !this.#hasStarted) return;
     this.#state = status.state;
     if (this.#isOver()) return;
-    // A job that gathers waits for all its trainers, and a changed number of trainers gives each name another chance.
+    // Retry every slot when the job is waiting for all its trainers, or when the requested count changes.
     if (status.state === 'Gathering' || status.trainersWanted !== this.#wanted) this.#givenUp.clear();
     this.#wanted = status.trainersWanted;
     this.#cancelSurplus();
@@ -99,13 +96,13 @@ class KeptTrainers implements Trainers {
 
   close(): void {
     this.#isClosed = true;
-    for (const { cancel } of this.#places.values()) cancel();
+    for (const { cancel } of this.#slots.values()) cancel();
   }
 
-  /** Starts as many trainers as are missing, whatever has happened before. */
+  /** Starts the missing trainers, regardless of earlier crashes. */
   fill(): void {
     if (this.#isOver()) return;
-    const missing = this.#wanted - this.#places.size - this.#givenUp.size;
+    const missing = this.#wanted - this.#slots.size - this.#givenUp.size;
     for (const name of freeNames(this.#taken(), missing)) this.#start(name);
   }
 
@@ -114,55 +111,53 @@ class KeptTrainers implements Trainers {
   }
 
   #taken(): ReadonlySet<string> {
-    return new Set([...this.#places.keys(), ...this.#givenUp]);
+    return new Set([...this.#slots.keys(), ...this.#givenUp]);
   }
 
   #note(event: JobEvent): void {
-    if (event.kind === 'jobStarted' || event.kind === 'jobResumed') this.#isBegun = true;
+    if (event.kind === 'jobStarted' || event.kind === 'jobResumed') this.#hasStarted = true;
     if (event.kind === 'trainerJoined') this.#joined.set(event.trainer, event.pid);
     if (event.kind === 'trainerLost') this.#endLost(event.pid);
     if (event.kind !== 'trainerReady' && event.kind !== 'trainerRefused') return;
-    const place = this.#places.get(event.trainer);
+    const place = this.#slots.get(event.trainer);
     if (!place?.child) return;
     if (event.kind === 'trainerRefused') place.refusal = { code: errorCodeOf(event.code), message: event.message };
     else if (this.#joined.get(event.trainer) === place.child.pid) place.readyAt = this.#options.monotonic();
   }
 
-  /** Ends a trainer that the job goes on without: one that hangs, or is frozen, would only come back to hang again. */
+  /** Kills a trainer that the job has dropped. A hung or frozen trainer would only rejoin and hang again. */
   #endLost(pid: number): void {
-    for (const { child } of this.#places.values()) if (child?.pid === pid) void child.stop(0);
+    for (const { child } of this.#slots.values()) if (child?.pid === pid) void child.stop(0);
   }
 
   #start(name: string): void {
     const child = this.#options.start(name);
-    this.#places.set(name, { child, cancel: () => undefined, readyAt: null, refusal: null });
+    this.#slots.set(name, { child, cancel: () => undefined, readyAt: null, refusal: null });
     void child.exited.then(() => this.#ended(child));
   }
 
   #startAfter(name: string, milliseconds: number): void {
     const cancel = this.#options.after(milliseconds, () => {
-      this.#places.delete(name);
+      this.#slots.delete(name);
       if (!this.#isOver()) this.#start(name);
     });
-    this.#places.set(name, { child: null, cancel, readyAt: null, refusal: null });
+    this.#slots.set(name, { child: null, cancel, readyAt: null, refusal: null });
   }
 
-  /**
-   * Cancels the starts that are not needed, those with the highest numbers first, as the coordinator lets trainers go.
-   */
+  /** Cancels surplus restarts, highest numbers first, which is the order in which the coordinator releases trainers. */
   #cancelSurplus(): void {
-    for (const [name, { child, cancel }] of [...this.#places].reverse()) {
-      if (child || this.#places.size <= this.#wanted) continue;
+    for (const [name, { child, cancel }] of [...this.#slots].reverse()) {
+      if (child || this.#slots.size <= this.#wanted) continue;
       cancel();
-      this.#places.delete(name);
+      this.#slots.delete(name);
     }
   }
 
   #ended(child: Child): void {
     const { name, exit } = child;
-    const place = this.#places.get(name);
+    const place = this.#slots.get(name);
     if (place?.child !== child || !exit) return;
-    this.#places.delete(name);
+    this.#slots.delete(name);
     if (!this.#isOver()) this.#options.report(child, describeExit(exit));
     const reason = place.refusal ?? ownReason(child);
     const { readyAt } = place;
@@ -175,14 +170,14 @@ class KeptTrainers implements Trainers {
     const circumstances = {
       isOver: this.#isOver(),
       isTraining: this.#state !== '' && this.#state !== 'Gathering',
-      others: this.#places.size,
+      others: this.#slots.size,
       wanted: this.#wanted,
       min: this.#options.min,
     };
-    this.#carryOut(afterEnd(ending, circumstances), child, reason);
+    this.#apply(afterEnd(ending, circumstances), child, reason);
   }
 
-  #carryOut(verdict: Verdict, child: Child, reason: Reason | null): void {
+  #apply(verdict: Verdict, child: Child, reason: Reason | null): void {
     const { name, pid, exit } = child;
     const how = `${name} (pid ${pid}) ${exit ? describeExit(exit) : 'ended'}`;
     switch (verdict.kind) {
@@ -190,7 +185,7 @@ class KeptTrainers implements Trainers {
         return;
       case 'giveUp':
         this.#givenUp.add(name);
-        this.#options.warn(`${how}: [${reason?.code}] ${reason?.message}; it is not started again`);
+        this.#options.warn(`${how}: [${reason?.code}] ${reason?.message}; not restarting it`);
         return;
       case 'end': {
         this.close();
@@ -201,7 +196,7 @@ class KeptTrainers implements Trainers {
         const { afterMilliseconds, deaths } = verdict;
         this.#deaths.set(name, deaths);
         const [next = name] = freeNames(this.#taken(), 1);
-        const what = next === name ? 'starting it again' : `starting ${next} in its place`;
+        const what = next === name ? 'restarting it' : `starting ${next} in its place`;
         const wait = afterMilliseconds > 0 ? ` in ${secondsText(afterMilliseconds / 1000)}` : '';
         if (exit?.code !== 0) this.#options.warn(`${how}; ${what}${wait}`);
         if (afterMilliseconds > 0) this.#startAfter(next, afterMilliseconds);

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Command } from 'commander';
+import { goldenFile } from '../../../test/support/golden.ts';
 import { capturedWorld } from '../testing/captured-world.ts';
 import { version } from '../version.ts';
 import { allCommands } from './all-commands.ts';
@@ -7,16 +9,29 @@ import { allCommands } from './all-commands.ts';
 const world = { ...capturedWorld({ cwd: '/nowhere', cacheDirectory: '/nowhere' }), command: './thaw' };
 const program = allCommands(world);
 
-test('the help lists every command but that for pods, those of a run first', () => {
-  const listed = program
-    .createHelp()
-    .visibleCommands(program)
-    .map((command) => command.name());
-  assert.deepEqual(listed, [
-    ...['run', 'init', 'join', 'status', 'scale', 'suspend', 'resume', 'cancel', 'logs', 'validate', 'data', 'plan'],
-    ...['lr-find', 'schema', 'predict', 'label', 'embed', 'nearest', 'generate', 'evaluate', 'serve', 'model'],
-    ...['debug', 'certs', 'cache', 'upload', 'results', 'runs', 'k8s', 'doctor', 'completion', 'help'],
-  ]);
+const golden = goldenFile(import.meta.url);
+
+test('the help of every command matches the golden file', () => {
+  const compare = (command: Command, name: string): void => {
+    let help = '';
+    const writeOut = (text: string): void => {
+      help += text;
+    };
+    command.configureOutput({ writeOut, getOutHelpWidth: () => 80 }).outputHelp();
+    golden(`${name} --help`, help);
+    for (const inner of command.commands) compare(inner, `${name} ${inner.name()}`);
+  };
+  compare(allCommands(world), 'thaw');
+});
+
+test('the help lists every command in a group, except the internal workspace command', () => {
+  const help = program.helpInformation();
+  const names = program.commands.map((command) => command.name());
+  assert.deepEqual(
+    names.filter((name) => !help.includes(`\n  ${name} `)),
+    ['workspace'],
+  );
+  assert.doesNotMatch(help, /^Commands:/m);
   assert.deepEqual(
     [program.name(), program.version(), program.commands.at(-1)?.name()],
     ['thaw', version, 'workspace'],
@@ -25,7 +40,7 @@ test('the help lists every command but that for pods, those of a run first', () 
 
 test('the help names defaults, but not that of a switch which is off', () => {
   const [ls, gc] = program.commands.find((command) => command.name() === 'cache')?.commands ?? [];
-  assert.match(ls?.helpInformation() ?? '', /--json +as JSON\n/);
+  assert.match(ls?.helpInformation() ?? '', /--json +print JSON\n/);
   assert.match(gc?.helpInformation() ?? '', /\(default:\s+30d\)/);
 });
 

@@ -1,4 +1,4 @@
-// Registers the commands of `thaw`, in the order in which its help lists them.
+// Registers the commands of `thaw`, grouped by purpose for `thaw --help`.
 
 import { Command, Help, type Option } from 'commander';
 import { cacheCommand } from '../commands/cache.ts';
@@ -34,58 +34,60 @@ import { version } from '../version.ts';
 import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
-const listed = [
-  runCommand,
-  initCommand,
-  joinCommand,
-  statusCommand,
-  scaleCommand,
-  suspendCommand,
-  resumeCommand,
-  cancelCommand,
-  logsCommand,
-  validateCommand,
-  dataCommand,
-  planCommand,
-  lrFindCommand,
-  schemaCommand,
-  predictCommand,
-  labelCommand,
-  embedCommand,
-  nearestCommand,
-  generateCommand,
-  evaluateCommand,
-  serveCommand,
-  modelCommand,
-  debugCommand,
-  certsCommand,
-  cacheCommand,
-  uploadCommand,
-  resultsCommand,
-  runsCommand,
-  k8sCommand,
-  doctorCommand,
-];
+const groups: Readonly<Record<string, readonly ((world: World, program: Command) => Command)[]>> = {
+  'Training:': [runCommand, initCommand, validateCommand, dataCommand, planCommand, lrFindCommand],
+  'Managing runs:': [
+    statusCommand,
+    logsCommand,
+    scaleCommand,
+    joinCommand,
+    suspendCommand,
+    resumeCommand,
+    cancelCommand,
+    runsCommand,
+  ],
+  'Models and inference:': [
+    predictCommand,
+    generateCommand,
+    evaluateCommand,
+    serveCommand,
+    labelCommand,
+    embedCommand,
+    nearestCommand,
+    modelCommand,
+  ],
+  'Clusters:': [k8sCommand, uploadCommand, resultsCommand, certsCommand],
+  'Setup and troubleshooting:': [doctorCommand, debugCommand, cacheCommand, schemaCommand, completionCommand],
+};
 
 export function allCommands(world: World): Command {
   const program = new Command('thaw')
-    .description('fine-tunes pretrained models in stages, on one machine or a cluster')
+    .description(
+      'Fine-tune pretrained image, video and language models on CPUs or GPUs, on one machine or a Kubernetes cluster.',
+    )
     .version(version)
+    // Listing only the names leaves room for the descriptions in 80 columns.
+    .configureHelp({ subcommandTerm: (command) => command.name() })
     .showHelpAfterError('(see thaw --help)')
     .exitOverride();
-  for (const command of listed) program.addCommand(prepared(world, command(world)));
-  program.addCommand(prepared(world, completionCommand(world, program)));
+  for (const [heading, commands] of Object.entries(groups)) {
+    program.commandsGroup(heading);
+    for (const command of commands) program.addCommand(prepared(world, command(world, program)));
+  }
+  program.helpCommand(true); // adds `help` to the last group
   return program.addCommand(prepared(world, workspaceCommand(world)), { hidden: true });
 }
 
-/** The description of an option. A switch that is off unless it is given needs no default. */
+/** Describes an option, omitting the default of a flag that is off and of an empty list. */
 function optionDescription(option: Option): string {
-  return option.defaultValue === false ? option.description : new Help().optionDescription(option);
+  const { defaultValue } = option;
+  const isUnset = defaultValue === false || (Array.isArray(defaultValue) && defaultValue.length === 0);
+  return isUnset ? option.description : new Help().optionDescription(option);
 }
 
 /**
- * Prepares a command with everything below it. An error shows no whole help, which would push it off the screen.
- * `above`: how the command is called.
+ * Configures a command and its subcommands. A usage error only points to --help, because the full help would scroll the
+ * error off the screen. `above` is the parent command's invocation.
  */
 function prepared(world: World, command: Command, above = world.command): Command {
   const name = `${above} ${command.name()}`;

@@ -1,4 +1,4 @@
-// The statuses with which the command line ends when a command has not done its work.
+// The CLI's nonzero exit statuses.
 
 export const failed = 1;
 export const misunderstood = 2;

@@ -1,4 +1,4 @@
-// Makes the world of commands from the process that they run in and its environment.
+// Builds the `World` that commands use from the real process and its environment.
 
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
 import { hubEnvironment } from '@thaw/common/environment/hub-environment.ts';
@@ -11,11 +11,11 @@ import { failed } from './exit-status.ts';
 
 export interface ProcessWorld {
   readonly world: World;
-  /** The status that commands have asked for so far. */
+  /** The exit status that commands have requested so far. */
   status(): number;
 }
 
-/** Ends the process where its working folder is gone. `env`: the process environment, read by main.ts only. */
+/** Exits if the working directory no longer exists. `env` is the process environment, which only main.ts reads. */
 export function processWorld(own: NodeJS.Process, env: NodeJS.ProcessEnv): ProcessWorld {
   let status = 0;
   const world: World = {
@@ -26,7 +26,7 @@ export function processWorld(own: NodeJS.Process, env: NodeJS.ProcessEnv): Proce
     s3: s3Environment(env),
     hub: hubEnvironment(env),
     get stdin() {
-      return own.stdin; // opened only by commands that read it: others must not wait for it
+      return own.stdin; // opened lazily, so that commands that do not read stdin never wait for it
     },
     stdout: own.stdout,
     stderr: own.stderr,
@@ -41,12 +41,12 @@ export function processWorld(own: NodeJS.Process, env: NodeJS.ProcessEnv): Proce
   return { world, status: () => status };
 }
 
-/** The folder in which the command was started. It may have been removed since the shell went there. */
+/** Returns the working directory, which may have been deleted since the shell entered it. */
 function workingFolder(own: NodeJS.Process): string {
   try {
     return own.cwd();
   } catch {
-    const message = 'the working folder is no longer there; expected one that is: `cd` to it and try again';
+    const message = 'the working directory no longer exists; `cd` to an existing one and try again';
     writeText(own.stderr, errorText(new ThawError('SourceNotFound', message)));
     own.exit(failed);
   }

@@ -1,4 +1,4 @@
-// Runs the command that the arguments name, prints the error that it throws, and asks for the status that goes with it.
+// Runs the command given by the arguments, prints any error that it throws, and sets the matching exit status.
 
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Command, CommanderError } from 'commander';
@@ -7,7 +7,7 @@ import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 import { failed, misunderstood, stopped } from './exit-status.ts';
 
-/** Names that Keras, Ultralytics and others have for a command. */
+/** Maps command names of Keras, Ultralytics and other tools to Thaw's. */
 const namesElsewhere: ReadonlyMap<string, string> = new Map([
   ...['train', 'fit', 'finetune', 'fine-tune', 'start'].map((name) => [name, 'run'] as const),
   ...['test', 'eval', 'val', 'score'].map((name) => [name, 'evaluate'] as const),
@@ -18,14 +18,14 @@ const namesElsewhere: ReadonlyMap<string, string> = new Map([
   ...['new', 'create'].map((name) => [name, 'init'] as const),
 ]);
 
-/** `argv`: as Node has it, with the command's name in the third place. */
+/** `argv` has the layout of `process.argv`, with the command name at index 2. */
 export async function runCommandLine(world: World, program: Command, argv: readonly string[]): Promise<void> {
   try {
     await program.parseAsync(argv);
   } catch (thrown) {
     if (thrown instanceof CommanderError) {
       const meant = thrown.code === 'commander.unknownCommand' ? namesElsewhere.get(argv[2] ?? '') : undefined;
-      if (meant) writeText(world.stderr, `\`${world.command} ${meant}\` is what other tools call so\n`);
+      if (meant) writeText(world.stderr, `the equivalent command is \`${world.command} ${meant}\`\n`);
       return world.exitWith(thrown.exitCode === 0 ? 0 : misunderstood);
     }
     writeText(world.stderr, errorText(thrown, world.command));

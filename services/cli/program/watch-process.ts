@@ -1,5 +1,4 @@
-// Ends the command line for reasons that no command sees: an error that nothing catches, an output that cannot be
-// written, and the end of the program that has started it.
+// Ends the CLI on process-level events: an uncaught error, an unwritable output, or the exit of the parent program.
 
 import { keepOnWithoutReader } from '../closed-output.ts';
 import { errorText } from '../error-text.ts';
@@ -15,7 +14,7 @@ export function watchProcess(own: NodeJS.Process, { env, command }: Pick<World, 
   for (const output of [own.stdout, own.stderr]) keepOnWithoutReader(output, endWithError);
   own.on('uncaughtException', endWithError);
   if (env.THAW_ENDS_WITH_STDIN === '1') {
-    // A program has started this command, and is gone.
+    // stdin closes when the parent program exits.
     own.stdin.resume().once('close', () => own.kill(own.pid, 'SIGINT'));
     (own.stdin as typeof own.stdin & { unref?(): void }).unref?.();
   }

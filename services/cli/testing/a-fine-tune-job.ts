@@ -1,4 +1,4 @@
-// A FineTuneJob as the API server gives it, for tests: it trains on one of two trainers.
+// Builds a FineTuneJob as returned by the API server. By default it is training, with one of two trainers ready.
 
 import type { Condition, FineTuneJob, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import { parseJobFile } from '@thaw/common/job/parse.ts';
@@ -6,7 +6,7 @@ import { aTinyJob } from '../../../test/support/fixtures/tiny-job.ts';
 
 export interface JobChanges {
   readonly spec?: Partial<FineTuneJob['spec']>;
-  /** Fields of the job's status; null: no operator has seen the job yet. */
+  /** Status overrides, or null if no operator has reconciled the job yet. */
   readonly status?: Partial<FineTuneJobStatus> | null;
   readonly conditions?: readonly Partial<Condition>[];
 }

@@ -1,4 +1,4 @@
-// A world for tests of one command: its output is kept, its folders are given, the environment is empty.
+// A `World` for command tests, with captured output, the given folders and an empty environment.
 
 import { PassThrough, Readable } from 'node:stream';
 import type { World } from '../world.ts';

@@ -1,8 +1,6 @@
-// A kubectl inside the test's own process, for tests of what is made of its answers. Its `exec` into a workspace's pod
-// leads to the real server, on a folder of the test.
-//
-// Use it for code that is handed a `Kubectl`. For whole commands, which start kubectl by themselves,
-// cluster/testing/played-cluster.ts gives the same answers. Only a test about a real process needs scripted-kubectl.ts.
+// An in-process fake `Kubectl` with canned responses. Its `exec` into a workspace pod runs the real workspace server on
+// a test folder. For whole commands, which spawn kubectl themselves, cluster/testing/played-cluster.ts serves the same
+// responses. Only tests of the real process need scripted-kubectl.ts.
 
 import path from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -12,7 +10,7 @@ import { kubectlError } from '../cluster/kubectl-error.ts';
 import { openChannel } from '../cluster/workspace/channel.ts';
 import { serveWorkspace } from '../cluster/workspace/serve-workspace.ts';
 
-/** What a started call prints before it ends by itself, as a watch does that the API server closes. */
+/** Output after which a started call exits, like a watch that the API server closes. */
 export class LastWords {
   readonly text: string;
 
@@ -21,10 +19,10 @@ export class LastWords {
   }
 }
 
-/** What kubectl prints, or the error with which it ends. */
+/** kubectl's output, or the error that it fails with. */
 type Answer = string | object | LastWords | ThawError;
 
-/** Answers by the beginning of the arguments. A list has those for the first call, the second and so on. */
+/** Responses by argument prefix. An array lists the responses to successive calls. */
 export type Answers = Readonly<Record<string, Answer | readonly Answer[]>>;
 
 export interface PlayedKubectl {
@@ -34,8 +32,8 @@ export interface PlayedKubectl {
 }
 
 /**
- * A call that is started prints its answer and stays, unless that is an error or its last words. `workspace`: the
- * folder that pods mount.
+ * A started call prints its response and keeps running, unless the response is an error or `LastWords`. `workspace` is
+ * the folder that pods mount.
  */
 export function playedKubectl(answers: Answers, workspace?: string): PlayedKubectl {
   const calls: string[] = [];
@@ -87,13 +85,15 @@ function aCall() {
   return { started: { input, output, ended, stop: () => end(null) } satisfies Started, end };
 }
 
-/** What kubectl writes where a cluster is asked for an API that it does not have. */
+/** kubectl's error message for an API that the cluster does not have. */
 export const noSuchApi = 'Error from server (NotFound): the server could not find the requested resource';
 
-/** The answer of a cluster that is not OpenShift. Its message is kubectl's own, which played-cluster.ts writes to stderr. */
+/**
+ * The response of a cluster that is not OpenShift, with kubectl's own message for played-cluster.ts to write to stderr.
+ */
 export const noOpenShift: Answers = { 'get --raw': Object.assign(kubectlError(noSuchApi, ''), { message: noSuchApi }) };
 
-/** The answers of a cluster whose namespace `team` has a workspace, and starts a pod for it at once. */
+/** The responses of a cluster whose namespace `team` has a workspace, and whose transfer pod starts immediately. */
 export const workspaceAnswers: Answers = {
   ...noOpenShift,
   'get persistentvolumeclaims': { metadata: { namespace: 'team' } },

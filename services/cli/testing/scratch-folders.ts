@@ -1,11 +1,11 @@
-// Notes the temporary folders that a command makes for itself, which have to be gone when it has ended.
+// Tracks the temporary folders that a command creates, so that tests can check that it removes them.
 
 import { existsSync } from 'node:fs';
 import files from 'node:fs/promises';
 import type { TestContext } from 'node:test';
 import { replace } from './scripted-processes.ts';
 
-/** Returns a function that lists those that are still there. The test's own folders do not count. */
+/** Returns a function that lists the remaining folders, excluding the test's own. */
 export function watchScratch(context: TestContext): () => string[] {
   const made: string[] = [];
   const { mkdtemp } = files;

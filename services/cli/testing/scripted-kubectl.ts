@@ -1,9 +1,7 @@
-// A kubectl that is a real program on PATH: it answers as the test says and records its calls. There is no cluster
-// behind it, and a test that has it on PATH cannot reach the real one.
-//
-// Each call starts Node. So use it only where the process is what is tested: that it is found, gets its arguments
-// without a shell, is gone after a command, or pipes to `thaw workspace serve`. All other tests take played-kubectl.ts,
-// or for whole commands cluster/testing/played-cluster.ts.
+// A fake kubectl executable on PATH that returns scripted responses and records its calls, and hides the real kubectl.
+// Each call starts Node, so use it only to test process handling: lookup on PATH, arguments without a shell, cleanup,
+// and piping to `thaw workspace serve`. Other tests use played-kubectl.ts or, for whole commands,
+// cluster/testing/played-cluster.ts.
 
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -13,11 +11,11 @@ import { type CapturedWorld, capturedWorld } from './captured-world.ts';
 
 export interface ScriptedAnswer {
   readonly stdout?: string | object;
-  /** What the call writes to stderr before it fails. */
+  /** If set, the call writes this to stderr and fails. */
   readonly complaint?: string;
-  /** Whether the call goes on after its answer, until it is ended. */
+  /** Whether the call keeps running after its response until it is killed. */
   readonly stays?: boolean;
-  /** A program with its arguments that answers, as `kubectl exec` would start it in a pod. */
+  /** A program and its arguments to run, as `kubectl exec` would in a pod. */
   readonly runs?: readonly string[];
 }
 
@@ -34,8 +32,7 @@ export interface ScriptedCluster {
 }
 
 /**
- * Answers by the beginning of the arguments, without flags that choose a place: for the first call, the second and so
- * on.
+ * Responses by argument prefix, ignoring --namespace and --context. An array lists the responses to successive calls.
  */
 export type Script = Readonly<Record<string, ScriptedAnswer | readonly ScriptedAnswer[]>>;
 

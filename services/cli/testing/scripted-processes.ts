@@ -1,9 +1,7 @@
-// Processes that a test plays itself, so that it knows every answer that a command gets, and none has to start. They
-// have no process number, so that no signal reaches a real one. Those of a local run are played on top of these by
-// processes/testing/run-processes.ts, and kubectl by cluster/testing/played-cluster.ts.
-//
-// Do not enable `context.mock.timers` in a test that uses them: the mocked timers would stay in every module that has
-// imported them by name, and a later test of the process would hang. `withoutPauses` shortens waits.
+// Fake child processes that a test scripts. They have no PID, so no signal can reach a real process.
+// processes/testing/run-processes.ts and cluster/testing/played-cluster.ts build on them.
+// Do not combine them with `context.mock.timers`: the mocked timers would stay in every module that imported them by
+// name, and a later test would hang. Use `withoutPauses` to shorten waits.
 
 import childProcess, { type SpawnOptions } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
@@ -22,7 +20,7 @@ export class ScriptedProcess extends EventEmitter {
   signal: string | null = null;
   #isEnded = false;
 
-  /** Ends the process by itself, once its last words are read. */
+  /** Writes the final output, and exits once it has been read. */
   async end(code: number, { stdout = '', stderr = '' } = {}): Promise<void> {
     this.#isEnded = true;
     await Promise.all([this.stdout.end(stdout), this.stderr.end(stderr)].map((one) => once(one.resume(), 'end')));
@@ -46,8 +44,8 @@ export interface Spawned extends SpawnOptions {
 }
 
 /**
- * Has `play` stand in for each program that is started during the test, or for those that `isPlayed` picks while the
- * others really start. Returns the played ones, in their order.
+ * Replaces `spawn` during the test: `play` handles the programs that `isPlayed` selects, and the others really start.
+ * Returns the faked processes in order.
  */
 export function scriptedPrograms(
   context: TestContext,
@@ -74,7 +72,7 @@ const replyKinds = {
 
 type Replied<Kind extends Request['kind']> = Omit<Extract<Reply, { kind: (typeof replyKinds)[Kind] }>, 'kind'>;
 
-/** What a model's process replies to each kind of request. It fails with what is thrown here. */
+/** An inference process's handler for each kind of request. A thrown error becomes a failure reply. */
 export type ModelScript = {
   readonly [Kind in Request['kind']]?: (
     request: Extract<Request, { kind: Kind }>,
@@ -91,7 +89,7 @@ const usual: ModelScript = {
   describe: () => ({ description: { engineClass, withoutGpu: null } }),
 };
 
-/** Has `script` answer for each process that runs a model during the test. Returns those that were started. */
+/** Fakes every inference process with `script` during the test. Returns the started processes. */
 export function scriptedModels(context: TestContext, script: ModelScript = {}): readonly ScriptedProcess[] {
   const all: ScriptedProcess[] = [];
   replace(context, childProcess, 'fork', () => {
@@ -117,7 +115,9 @@ export function scriptedModels(context: TestContext, script: ModelScript = {}): 
   return all;
 }
 
-/** Makes each pause of `node:timers/promises` last one turn during the test. Returns how long they would have been. */
+/**
+ * Shortens each `node:timers/promises` delay to one event loop turn during the test. Returns the requested durations.
+ */
 export function withoutPauses(context: TestContext): readonly number[] {
   const pauses: number[] = [];
   replace(context, timers, 'setTimeout', (milliseconds: number, value: unknown) => {
@@ -130,7 +130,7 @@ export function withoutPauses(context: TestContext): readonly number[] {
 /** The names of the functions that each test has replaced. */
 const replaced = new WeakMap<TestContext, readonly PropertyKey[]>();
 
-/** Replaces a function of a module of Node during the test, also for code that has imported it by its name. */
+/** Replaces a function of a built-in Node module during the test, including its named imports. */
 export function replace<Module>(context: TestContext, module: Module, name: keyof Module, standIn: unknown): void {
   const real = module[name];
   const put = (value: unknown): void => {
@@ -138,7 +138,7 @@ export function replace<Module>(context: TestContext, module: Module, name: keyo
     syncBuiltinESMExports();
   };
   put(standIn);
-  // Hooks run in the order in which they were added: a second one would put the first stand-in back.
+  // Hooks run in the order in which they were added, so a second hook would restore the first replacement.
   const names = replaced.get(context) ?? [];
   if (names.includes(name)) return;
   replaced.set(context, [...names, name]);

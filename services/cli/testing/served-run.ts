@@ -1,5 +1,5 @@
-// An output folder with a run under way, for tests of commands that speak to it: the real service over real gRPC, for a
-// job whose status the test sets. This process is its coordinator.
+// An output folder with an active run, for tests of job control commands. The test process acts as the coordinator,
+// serving the real gRPC service with a status that the test sets.
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -15,13 +15,13 @@ import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 
 export interface ServedRun {
   readonly out: string;
-  /** What was asked of the job, in words. */
+  /** The requests received so far, as text. */
   readonly asked: readonly string[];
-  /** Ends the job: its mark says how, and `events` are in its log. */
+  /** Ends the job: writes the state to its marker and `events` to its log. */
   end(state: string, ...events: readonly object[]): Promise<void>;
-  /** Ends the coordinator without a word about the job. */
+  /** Simulates a coordinator that was killed before it recorded an outcome. */
   kill(): Promise<void>;
-  /** Has the coordinator no longer listen. */
+  /** Stops the gRPC server. */
   close(): Promise<void>;
 }
 
@@ -31,10 +31,10 @@ export interface ServedOptions {
 }
 
 const uid = '01TEST';
-/** The number of a process that does not exist: Linux gives none as large. */
+/** A PID above the Linux maximum, so no such process exists. */
 const nobody = 4_194_305;
 
-/** Serves a run in `folder`/out. `status` changes that of a job that trains on one trainer. */
+/** Serves a run in `folder`/out. `status` overrides the default of a job that trains on one trainer. */
 export async function serveRun(
   context: TestContext,
   folder: string,

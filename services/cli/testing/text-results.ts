@@ -1,4 +1,4 @@
-// Finished results of the tiny networks for texts, with a single epoch, which is quicker to play than their usual jobs.
+// Output folders of the tiny text models, with a single epoch so that they are faster to create than the default jobs.
 
 import { type TinyResult, writeTinyResult } from '../../../test/support/fixtures/tiny-result.ts';
 import {
@@ -13,7 +13,7 @@ const kinds = {
   questions: { spec: questionChanges, write: writeTinyQuestions },
 };
 
-/** Writes the result into `folder`/out. */
+/** Writes the trained model to `folder`/out. */
 export function writeTextResult(folder: string, kind: keyof typeof kinds): Promise<TinyResult> {
   const { spec, write } = kinds[kind];
   const train = { schedule: { stages: [{ name: 'last', trainable: ['last(1)'], epochs: 1 }] } };

@@ -1,10 +1,10 @@
-// Draws the two small charts of the live view: how far an epoch is, and where the loss goes.
+// The two small charts of the live view: the epoch's progress bar and the loss sparkline.
 
 const filled = '━';
 const open = '─';
 const bars = '▁▂▃▄▅▆▇█';
 
-/** A bar of `width` cells in two parts, done and to do. */
+/** Returns the completed and remaining parts of a bar that is `width` cells wide. */
 export function stepBar(done: number, total: number, width: number): readonly [string, string] {
   const ratio = total > 0 ? Math.min(1, Math.max(0, done / total)) : 0;
   const cells = Math.max(0, width);
@@ -12,7 +12,7 @@ export function stepBar(done: number, total: number, width: number): readonly [s
   return [filled.repeat(full), open.repeat(cells - full)];
 }
 
-/** A chart of the newest values, one cell each, from their least to their largest. */
+/** Plots the latest values, one per cell, scaled from their minimum to their maximum. */
 export function sparkline(values: readonly number[], width: number): string {
   const shown = width > 0 ? values.slice(-width) : [];
   const least = Math.min(...shown);

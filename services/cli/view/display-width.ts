@@ -1,6 +1,6 @@
-// Measures how many terminal cells a text takes, and shortens it. Where terminals disagree (joined emoji), the larger
-// answer is given: a line may come out short, but it never wraps. Text from outside goes through `plainText` first, so
-// that a file name or a log line cannot move the cursor or change colours.
+// Measures and truncates strings in terminal cells. Where terminals disagree (joined emoji), the larger width is used,
+// so a line may be short but never wraps. Untrusted text must pass through `plainText` first, so that a file name or
+// log line cannot move the cursor or change colors.
 
 /** ECMA-48 control sequences and operating system commands, with their parameters. */
 const escapeSequences = new RegExp(
@@ -13,7 +13,7 @@ const controls = /[\p{Cc}\p{Zl}\p{Zp}]/gu;
 /** Format characters, which are invisible and may reverse the text after them. Only the emoji joiner is allowed. */
 const formats = /(?!\u200d)\p{Cf}/gu;
 
-/** A text in one line, without anything that a terminal would obey. */
+/** Returns the text as one line, without escape sequences or control characters. */
 export function plainText(text: string): string {
   return text.replaceAll(escapeSequences, '').replaceAll(controls, ' ').replaceAll(formats, '');
 }
@@ -49,7 +49,7 @@ const wideRanges = [
   [0x20000, 0x3fffd],
 ] as const;
 
-/** How many cells a plain text takes. */
+/** Returns the width of plain text in cells. */
 export function displayWidth(text: string): number {
   let cells = 0;
   for (const character of text) cells += cellsOf(character);
@@ -68,7 +68,7 @@ function cellsOf(character: string): number {
 
 const graphemes = new Intl.Segmenter('en', { granularity: 'grapheme' });
 
-/** The longest start of a text within `width` cells; never half a grapheme. */
+/** Returns the longest prefix that fits in `width` cells without splitting a grapheme. */
 export function startWithin(text: string, width: number): string {
   let cells = 0;
   let start = '';
@@ -111,6 +111,6 @@ function brokenWord(word: string, width: number): string[] {
     pieces.push(piece);
     rest = rest.slice(piece.length);
   }
-  // A grapheme that is wider than the whole line has no place.
+  // A grapheme that is wider than the whole line cannot be shown.
   return displayWidth(rest) > width ? [...pieces, '…'] : [...pieces, rest];
 }

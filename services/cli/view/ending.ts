@@ -1,5 +1,5 @@
-// Writes the closing lines of a run, when nothing moves any more. What people copy (paths, digests, commands, messages)
-// is never cut; only the table of stages turns into a list when the terminal is too narrow for it.
+// Prints the final summary of a run. Text that users copy (paths, digests, commands, messages) is never truncated. The
+// table of stages becomes a list if the terminal is too narrow.
 
 import { splitNames } from '@thaw/common/data/manifest.ts';
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
@@ -24,22 +24,22 @@ export type RunEnding =
       readonly report: Report;
       /** The command to type next. */
       readonly predictCommand: string;
-      /** The command for the run that the report advises, where it has advice. */
+      /** The command that applies the report's advice, if any. */
       readonly betterCommand?: string;
-      /** The checks of the exports, and the command that makes them again; absent where the model writes no texts. */
+      /** The export checks and the command that repeats them. Only for models that generate text. */
       readonly checked?: { readonly checks: readonly ExportCheck[]; readonly command: string };
     }
   | {
       readonly kind: 'failed';
       readonly code: string;
       readonly message: string;
-      /** A sentence that says what was kept, and where. */
+      /** A sentence that lists the saved files. */
       readonly kept: string;
       /** The last lines of the process at fault; may be empty. */
       readonly logLines: readonly string[];
     }
   | { readonly kind: 'cancelled'; readonly kept: string }
-  /** The run has succeeded on a cluster, and its report cannot be read from here. */
+  /** The run succeeded on a cluster, but its report cannot be read from this machine. */
   | {
       readonly kind: 'succeededUnread';
       readonly name: string;
@@ -49,11 +49,11 @@ export type RunEnding =
       readonly why: string;
       readonly next: string;
     }
-  /** Only the view has ended: the job goes on, on a cluster. */
+  /** Only the view has ended. The job continues on the cluster. */
   | { readonly kind: 'left'; readonly name: string; readonly next: readonly NextCommand[] };
 
 export interface NextCommand {
-  /** What the command is for, in a word. */
+  /** A one-word label for the command. */
   readonly what: string;
   readonly command: string;
 }
@@ -66,8 +66,8 @@ export interface EndingStreams {
 const kindsWithResult: readonly RunEnding['kind'][] = ['succeeded', 'succeededUnread'];
 
 /**
- * Writes the ending. A result goes to stdout, the reason for a missing one to stderr. `seconds`: since the command
- * began, which reads model and data before the job's own time begins.
+ * Prints the summary: to stdout on success, otherwise to stderr. `seconds` counts from the start of the command, so
+ * unlike the job's own time it includes loading the model and the dataset.
  */
 export function writeEnding(ending: RunEnding, { stdout, stderr }: EndingStreams, seconds = 0): void {
   const stream = kindsWithResult.includes(ending.kind) ? stdout : stderr;
@@ -87,7 +87,7 @@ export function endingLines(ending: RunEnding, width: number, seconds = 0): Line
     case 'failed': {
       const { code, message, logLines, kept } = ending;
       const [first = '', ...more] = message.split('\n');
-      const log = logLines.length > 0 ? [line('last lines of its log:', 'dim'), ...logLines.map(indented)] : [];
+      const log = logLines.length > 0 ? [line('last log lines:', 'dim'), ...logLines.map(indented)] : [];
       return [
         [span(`error [${code}]`, 'bad'), span(` ${first}`)],
         ...more.map((text) => line(text)),
@@ -102,16 +102,16 @@ export function endingLines(ending: RunEnding, width: number, seconds = 0): Line
       return [
         [span('succeeded', 'good'), span(` ${name}`)],
         [],
-        fact('result', out),
+        fact('output', out),
         fact('weights', weightsDigest),
-        line(`Its report could not be read from here: ${why}`),
+        line(`The report could not be read from this machine: ${why}`),
         [],
         [span('next: ', 'dim'), span(next, 'bold')],
       ];
     }
     case 'left':
       return [
-        line(`${ending.name} goes on without this view`),
+        line(`${ending.name} keeps running on the cluster`),
         ...ending.next.map(({ what, command }) => fact(what, command)),
       ];
   }
@@ -129,12 +129,12 @@ function succeededLines(
   elapsed: number,
 ): Line[] {
   const { seconds, name, testViews } = report;
-  const seen = testViews ? `, each in ${testViewsText(testViews)}` : '';
+  const seen = testViews ? `, each with ${testViewsText(testViews)}` : '';
   const test = definedTest(report.test);
   return [
     [span('succeeded', 'good'), span(` ${name} in ${secondsText(Math.max(seconds.total, elapsed))}`)],
     [],
-    fact('result', out),
+    fact('output', out),
     fact('report', resultFiles(out).page),
     fact('test', `${changeWords(report.baseline ?? {}, test)}, ${plural(test.count, nounOf(report.task))}${seen}`),
     ...(report.serving ? [fact(report.serving.isServed ? 'served' : 'not served', report.serving.reason)] : []),
@@ -154,7 +154,7 @@ function succeededLines(
 
 function adviceLines({ advice }: Report, command: string | undefined): Line[] {
   if (!advice) return [];
-  const said = [span('better: ', 'dim'), span(`${advice.reason}${command ? ':' : ''}`)];
+  const said = [span('tip: ', 'dim'), span(`${advice.reason}${command ? ':' : ''}`)];
   return command ? [said, [span('  '), span(command, 'bold')]] : [said];
 }
 
@@ -164,17 +164,17 @@ function fact(label: string, text: string): Line {
   return [span(label.padEnd(labelCells), 'dim'), span(text)];
 }
 
-/** Room for the end of a prompt, and for what the model has written after it. */
+/** Widths for the end of the prompt and the start of its completion. */
 const [promptCells, completionCells] = [40, 120];
 
-/** Lines with one text that the model has continued; the report's page has them all. */
+/** Shows one completion from before and after fine-tuning. The HTML report has all of them. */
 function completionFacts({ completions: [first] = [] }: Report): Line[] {
   if (!first) return [];
   const { prompt, before, after } = first;
   const inLine = (text: string): string => plainText(text.replace(/\s+/g, ' '));
   const shown = (text: string): string =>
     `${elideStart(inLine(prompt), promptCells)}${elideEnd(inLine(text), completionCells)}`;
-  return [fact('wrote before', shown(before)), fact('writes', shown(after))];
+  return [fact('pretrained', shown(before)), fact('fine-tuned', shown(after))];
 }
 
 function calibrationFacts({ test: { calibrated } }: Report): Line[] {
@@ -184,7 +184,7 @@ function calibrationFacts({ test: { calibrated } }: Report): Line[] {
   return [fact('calibration', `temperature ${temperature}, expected calibration error ${error}`)];
 }
 
-/** Part of the samples from which on nothing is said of the others, most of which nobody can compare. */
+/** The summary mentions the coverage of the near-duplicate check only below this fraction of the samples. */
 const comparedMin = 0.9;
 
 function nearDuplicateFacts({ task = 'imageClassification', nearDuplicates, samples }: Report, out: string): Line[] {
@@ -195,18 +195,18 @@ function nearDuplicateFacts({ task = 'imageClassification', nearDuplicates, samp
     splitNames.reduce((sum, set) => sum + (counts[set] ?? 0), 0);
   const [compared, all] = [sumOf(nearDuplicates.compared), sumOf(samples)];
   const part = compared < comparedMin * all ? `${compared} of ${plural(all, noun)} compared` : '';
-  if (validation + test === 0) return part === '' ? [] : [fact('look-alikes', `none found, ${part}`)];
+  if (validation + test === 0) return part === '' ? [] : [fact('duplicates', `no near-duplicates found, ${part}`)];
   const { report } = resultFiles(out);
-  const found = `${plural(test, noun)} of test and ${validation} of validation look like one of an earlier set`;
-  return [fact('look-alikes', `${found}${part && `, ${part}`}, listed in ${report} under nearDuplicates`)];
+  const found = `${test} test and ${validation} validation ${noun}s have a near-duplicate in another split`;
+  return [fact('duplicates', `${found}${part && `, ${part}`}, listed in ${report} under nearDuplicates`)];
 }
 
 function featureFacts({ featureCache }: Report): Line[] {
   if (!featureCache || featureCache.read === 0) return [];
   const { read, computed, savedSeconds, writtenBytes, corrupt } = featureCache;
-  const kept = writtenBytes > 0 ? `; ${bytesText(writtenBytes)} kept for the next run` : '';
-  const damaged = corrupt > 0 ? `; damaged on disk and computed again: ${corrupt}` : '';
-  const saved = `about ${secondsText(savedSeconds)} of computing saved`;
+  const kept = writtenBytes > 0 ? `; ${bytesText(writtenBytes)} cached for the next run` : '';
+  const damaged = corrupt > 0 ? `; ${corrupt} corrupt on disk and recomputed` : '';
+  const saved = `about ${secondsText(savedSeconds)} of compute saved`;
   return [fact('features', `computed ${computed} times, read ${read} times: ${saved}${kept}${damaged}`)];
 }
 
@@ -219,14 +219,14 @@ function badSampleFacts({ badSamples }: Report, out: string): Line[] {
   return [
     fact(
       'bad samples',
-      `${plural(total, 'unreadable sample')} left out (${bySet}), listed in ${report} under badSamples`,
+      `${plural(total, 'unreadable sample')} skipped (${bySet}), listed in ${report} under badSamples`,
     ),
   ];
 }
 
 const columnGap = '  ';
 
-/** The stages as a table, or one below the other where it does not fit. */
+/** Formats the stages as a table, or as a list if the table does not fit. */
 function stageLines(stages: readonly StageReport[], width: number): Line[] {
   const header = ['stage', 'epochs', 'steps', 'best validation', 'seconds'];
   const rows = stages.map((stage) => [
@@ -246,7 +246,7 @@ function stageLines(stages: readonly StageReport[], width: number): Line[] {
   return [line(rowText(header), 'dim'), ...rows.map((row) => line(rowText(row)))];
 }
 
-/** A cell of the table: words stand to the left, numbers to the right. */
+/** Aligns text to the left and numbers to the right. */
 function alignedCell(cell: string, cells: number, column: number): string {
   return column === 0 || column === 3 ? padToWidth(cell, cells) : cell.padStart(cells);
 }
@@ -262,7 +262,7 @@ function nameOf({ name, rolledBack }: StageReport): string {
   return rolledBack ? `${name} (rolled back)` : name;
 }
 
-/** The best value of the metric that the stage is judged by. */
+/** The best value of the stage's monitored metric. */
 function bestText({ best: { metric, value } }: StageReport): string {
   return `${metricTitle(metric)} ${metricText(metric, value)}`;
 }

@@ -1,4 +1,4 @@
-// Adds the coordinator's updates to the view's state, and makes the lines that they add to the history. Pure.
+// A pure reducer that applies the coordinator's updates to the view state and returns the new history lines.
 
 import { newEvents } from '@thaw/common/results/job-event.ts';
 import { seeEvent } from '@thaw/common/results/seen-run.ts';

@@ -1,5 +1,5 @@
-// Writes one line for each event that matters, with the time in front. The lines scroll away above the live block, or
-// make up the plain view; the plain view also has the events that a live block shows by itself (`minor`).
+// Formats one timestamped line per significant event. The lines scroll above the live block, or form the plain view.
+// Only the plain view prints `minor` events, which the live block already reflects.
 
 import { eventText, isMinor, retentionText } from '@thaw/common/results/event-text.ts';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
@@ -12,25 +12,22 @@ import { fitLine, type Line, line, type Style, span } from './styled-line.ts';
 import type { ViewState } from './view-state.ts';
 
 export interface HistoryEntry {
-  /** Seconds since the command began; null for a heading, which has no time. */
+  /** Seconds since the command started, or null for a heading. */
   readonly seconds: number | null;
   readonly minor: boolean;
   readonly content: Content;
 }
 
-/**
- * The content of an entry. Lines are cut when the terminal is too narrow for the last variant; prose is wrapped, since
- * none of it may be lost.
- */
+/** The content of an entry. A line is truncated if its narrowest variant does not fit. Prose is wrapped instead. */
 export type Content =
   | { readonly kind: 'line'; readonly variants: readonly Line[] }
   | { readonly kind: 'prose'; readonly text: string; readonly style: Style };
 
 const stampCells = 7;
-/** Narrowest terminal, in cells, whose lines begin with the time. */
+/** Minimum terminal width, in cells, for showing timestamps. */
 const stampedFromCells = 60;
 
-/** An entry as lines of at most `width` cells; Infinity leaves them whole. */
+/** Formats an entry as lines of at most `width` cells. Infinity disables wrapping and truncation. */
 export function historyLines({ seconds, content }: HistoryEntry, width: number): Line[] {
   const stamped = width >= stampedFromCells;
   const time = seconds === null ? '' : durationText(seconds);
@@ -43,19 +40,22 @@ export function historyLines({ seconds, content }: HistoryEntry, width: number):
   ]);
 }
 
-/** `state`: with this event in it. Null for what has no line. */
+/** Returns null for an event that has no line. `state` already includes the event. */
 export function historyOf(event: JobEvent, state: ViewState): HistoryEntry | null {
   if (kindsWithoutLine.has(event.kind)) return null;
   const seconds = Math.max(0, Date.parse(event.at) - state.began.wall) / 1000;
   return { seconds, minor: isMinor(event), content: contentOf(event, state) };
 }
 
-/** Names the columns of a stage's evaluations. `event`: the first of them that is shown. */
+/** Returns the column heading for a stage's evaluations. `event` is the first one shown. */
 export function headingOf(event: Evaluated, state: ViewState): HistoryEntry {
   return { seconds: null, minor: false, content: { kind: 'line', variants: headingVariants(event, state) } };
 }
 
-/** The run's ending tells some of these, and an epoch has one line, when it was evaluated. The output folder's events have all. */
+/**
+ * The final summary covers the job's end, and an epoch gets one line, after its evaluation. events.jsonl has all
+ * events.
+ */
 const kindsWithoutLine: ReadonlySet<JobEvent['kind']> = new Set([
   ...(['jobSucceeded', 'jobFailed', 'jobCancelled'] as const),
   ...(['epochTrained', 'stateStored', 'snapshotStored'] as const),
@@ -69,11 +69,11 @@ function contentOf(event: JobEvent, state: ViewState): Content {
 
 export type Evaluated = Extract<JobEvent, { readonly kind: 'epochEvaluated' }>;
 
-/** What the columns of the evaluations below hold, as wide as these. */
+/** Returns the heading variants, which match the widths of the evaluation lines. */
 function headingVariants({ epoch, validation, retention }: Evaluated, state: ViewState): Line[] {
   const { trained } = state;
   const deciding = stageOf(state, epoch)?.metric;
-  // A long title takes the place of the word before the figures, and of the loss's.
+  // A long metric title also uses the space above the split name and the loss.
   const titles = (set: object, width: number): string => {
     const title = mainFigure(set, deciding)?.title;
     const both = title === undefined ? 'loss        ' : `loss ${title}`;
@@ -87,23 +87,22 @@ function headingVariants({ epoch, validation, retention }: Evaluated, state: Vie
     `  ${train}  ${titles(validation, 18)}`,
     titles(validation, 19),
   ];
-  const variants = withOldTask(columns, retention && 'accuracy and its change');
+  const variants = withOldTask(columns, retention && 'accuracy (change)');
   return [...variants.map((text) => line(head + text, 'dim')), line('')];
 }
 
-/** Cells of the old task's column, with room for "old task 100.0 % (+100.0 points)". */
-const oldTaskCells = 33;
+/** Width of the previous task's column, enough for "prev. task 100.0 % (+100.0 points)". */
+const oldTaskCells = 35;
 
-/** Adds the old task's column to each variant. It gives way only where the narrowest one has no room for it. */
+/**
+ * Adds the previous task's column to each variant. The column is dropped only if the narrowest variant cannot fit it.
+ */
 function withOldTask(variants: readonly string[], column: string | null | undefined): readonly string[] {
   if (!column) return variants;
   return [...variants.map((text) => text + column.padStart(oldTaskCells)), ...variants.slice(-1)];
 }
 
-/**
- * The variants of an evaluation's line. Their columns are aligned below each other; `best` stands where no cut reaches
- * it.
- */
+/** Returns the variants of an evaluation line, with aligned columns. `best` comes early, so it is never truncated. */
 function evaluatedVariants({ epoch, validation, best, retention }: Evaluated, state: ViewState): Line[] {
   const number = String(epochInStage(state, epoch)).padStart(3);
   const head = [span(`epoch ${number} `), span(best ? 'best' : '    ', 'good')];
@@ -119,7 +118,7 @@ function evaluatedVariants({ epoch, validation, best, retention }: Evaluated, st
     `  train ${train}  val ${validated}`,
     ` val ${validated}`,
   ];
-  const variants = withOldTask(columns, retention && `old task ${retentionText(retention)}`);
+  const variants = withOldTask(columns, retention && `prev. task ${retentionText(retention)}`);
   return [
     ...variants.map((text) => [...head, span(text)]),
     [span(`${number.trim()}${best ? ' best' : ''} ${mainCell(validation, deciding).trim()}`)],

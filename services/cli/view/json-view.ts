@@ -1,6 +1,6 @@
-// The view for programs: each event of the job on stdout as one line of JSON, as in OUT/events.jsonl, and a last line
-// that says how the run ended. The first event has one field more: `page`, the address of the live page. Text for
-// people goes to stderr.
+// The machine-readable view. It prints each job event to stdout as a JSON line, as in OUT/events.jsonl, followed by a
+// line with the outcome. The first event has the extra field `page`, the URL of the live page. Human-readable text goes
+// to stderr.
 
 import { newEvents } from '@thaw/common/results/job-event.ts';
 import { metricsIn } from '@thaw/common/results/metric-text.ts';

@@ -1,7 +1,7 @@
-// A block at the end of the terminal that is redrawn in place, with lines that scroll away above it. Between two draws
-// the cursor rests, hidden, at the block's first cell: when the terminal is resized and wraps its lines again, the
-// cursor stays with that cell, so that the next draw starts at the right place without knowing the old width. The block
-// is drawn with wrapping off: a terminal that has just become narrower, without our knowing yet, takes no more rows.
+// A block at the bottom of the terminal that is redrawn in place, with scrolling lines above it. Between draws, the
+// hidden cursor rests on the block's first cell. When a resize reflows the terminal, the cursor moves with that cell,
+// so the next draw needs no knowledge of the old width. Line wrapping is off while drawing, so the block takes no extra
+// rows if the terminal has just become narrower.
 
 export interface AreaOutput {
   write(text: string): unknown;
@@ -14,7 +14,7 @@ export interface LiveArea {
    * nothing changed.
    */
   draw(above: readonly string[], block: readonly string[]): void;
-  /** Removes the block and shows the cursor, at the place where the block began. */
+  /** Removes the block and shows the cursor at the block's first cell. */
   clear(): void;
 }
 

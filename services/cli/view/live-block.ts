@@ -1,5 +1,5 @@
-// The few lines of a run that are redrawn in place. Each line has variants from wide to narrow; where the last one does
-// not fit, it is cut. Their number stays the same while stages run, so that the block does not jump.
+// The progress lines that are redrawn in place. Each line has variants from wide to narrow, and the narrowest is
+// truncated if needed. The number of lines is constant during training, so that the block does not jump.
 
 import { adviceText } from '@thaw/common/results/advice-text.ts';
 import { figuresOfSet } from '@thaw/common/results/metric-text.ts';
@@ -20,10 +20,7 @@ const sparklineCellsMax = 40;
 const sparklineCellsMin = 6;
 const wrappedLinesMax = 5;
 
-/**
- * The block as lines of at most `width` cells. `now`: the monotonic clock. The first line is empty and sets the block
- * apart.
- */
+/** Returns the block as lines of at most `width` cells, starting with a blank separator. `now` is monotonic time. */
 export function liveBlock(state: ViewState, width: number, now: number): Line[] {
   return [[], ...blockLines(state, width, now).map((variants) => fitLine(variants, width))];
 }
@@ -32,7 +29,7 @@ function blockLines(state: ViewState, width: number, now: number): (readonly Lin
   const { status, starting, stopping, stages } = state;
   const elapsed = durationText(elapsedSeconds(state, now));
   const alone = (what: string) => [...wrappedLines(what, width), [line(`elapsed ${elapsed}`, 'dim')]];
-  // The steps and the time left are those of a run that goes on.
+  // Steps and remaining time do not apply to a run that is stopping.
   if (stopping !== null) return alone(stopping);
   if (!status) return alone(starting || 'starting');
   const { progress } = status;
@@ -47,7 +44,7 @@ function blockLines(state: ViewState, width: number, now: number): (readonly Lin
   ];
 }
 
-/** Lines for a job that does not train yet, or any more: what is done instead may take more than one. */
+/** Wraps the startup or shutdown message, which may need several lines. */
 function wrappedLines(what: string, width: number): (readonly Line[])[] {
   const lines = wrapText(plainText(what), width).slice(0, wrappedLinesMax);
   return lines.map((text) => [line(text)]);
@@ -66,7 +63,7 @@ function stageLine(status: JobStatus__Output, progress: JobProgress__Output): Li
   ];
 }
 
-/** The line with the bar, which takes the room that the numbers leave. */
+/** The progress bar fills the width that the numbers leave. */
 function barLine({ stepInEpoch, stepsInEpoch, pace, paceUnit }: JobProgress__Output, width: number): Line {
   const digits = String(stepsInEpoch).length;
   const steps = `${String(Math.min(stepInEpoch, stepsInEpoch)).padStart(digits)}/${stepsInEpoch}`;
@@ -89,7 +86,7 @@ function trainVariants({ loss, metrics }: JobProgress__Output): Line[] {
   return [line(`train       ${shown ? titledCells(shown) : 'loss      –'}`), line(`train ${both}`), line(`t ${both}`)];
 }
 
-/** The line with the recent losses: the widest variant that leaves room for them; without room there are none. */
+/** Appends the loss sparkline to the widest variant that leaves room for it, or omits it if none does. */
 function withSparkline(variants: readonly Line[], losses: readonly number[], width: number): Line {
   const gap = 2;
   const roomy = variants.find((variant) => lineWidth(variant) + gap + sparklineCellsMin <= width);

@@ -1,5 +1,5 @@
-// The view on a terminal: history above, a live block below, both on stderr; the result goes to stdout. Lines wait for
-// the next frame, so that the terminal is written to at most ten times a second whatever happens.
+// The interactive terminal view: history above and a live block below, both on stderr. The summary of a successful run
+// goes to stdout. Lines are buffered until the next frame, which limits terminal writes to ten per second.
 
 import type { Clock } from '@thaw/common/system/clock.ts';
 import { plainText, wrapText } from './display-width.ts';
@@ -41,7 +41,7 @@ export function createLiveView({ stdout, stderr, clock, frames }: LiveViewOption
   let waiting: Line[] = [];
   let ended = false;
 
-  /** Width of the lines. The last column stays free: a character there leaves the cursor between two lines. */
+  /** The last column stays empty, because writing to it leaves the cursor in a pending-wrap state. */
   const width = (): number => (stderr.columns || columnsDefault) - 1;
   const draw = (): void => {
     const text = (spans: Line): string => paint(spans, colour);
@@ -52,7 +52,7 @@ export function createLiveView({ stdout, stderr, clock, frames }: LiveViewOption
     waiting.push(...lines);
     if (waiting.length > waitingLinesMax) draw();
   };
-  /** Gives the terminal back. Waiting lines are printed first, so that nothing is lost on any way out. */
+  /** Restores the terminal. Buffered lines are printed first, so that no exit path loses them. */
   const release = (): void => {
     if (waiting.length > 0) draw();
     area.clear();
@@ -65,7 +65,7 @@ export function createLiveView({ stdout, stderr, clock, frames }: LiveViewOption
     starting(what) {
       state = { ...state, starting: what, status: null };
     },
-    // Long lines are left to the terminal to break, so that they are copied as one.
+    // The terminal wraps these lines itself, so that they can be copied in one piece.
     page: (place) => print(pageLines(place).map((text) => line(text))),
     update(update) {
       const folded = foldUpdate(state, update);

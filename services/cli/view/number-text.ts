@@ -13,17 +13,19 @@ export function percentText(ratio: number): string {
   return shareText(ratio).padStart(7);
 }
 
-/** A count with its digits in groups, 12,345,678, to be read and not copied. */
+/** Formats a count with thousands separators: 12,345,678. */
 export function groupedText(count: number): string {
   return count.toLocaleString('en-US');
 }
 
-/** The loss and the main metric, in thirteen characters or more. `deciding`: the metric by which an epoch is best. */
+/**
+ * Formats the loss and the main metric in at least 13 characters. `deciding` is the metric that selects the best epoch.
+ */
 export function cells(figures: { readonly loss: number }, deciding?: string): string {
   return `${lossText(figures.loss)} ${mainCell(figures, deciding)}`;
 }
 
-/** The main metric in seven characters; empty where only the loss is known. */
+/** Formats the main metric in seven characters, blank if only the loss is known. */
 export function mainCell(figures: object, deciding?: string): string {
   const main = mainFigure(figures, deciding);
   return (main ? metricText(main.name, main.value) : '').padStart(7);

@@ -10,9 +10,9 @@ import type { ViewMode } from './view-mode.ts';
 
 export interface RunViewOptions {
   readonly mode: ViewMode;
-  /** Stream for the result. */
+  /** Stream for the summary of a successful run. */
   readonly stdout: NodeJS.WriteStream;
-  /** Stream for progress, warnings and the reason for a missing result. */
+  /** Stream for progress, warnings and errors. */
   readonly stderr: NodeJS.WriteStream;
   readonly clock: Clock;
 }

@@ -1,11 +1,11 @@
-// Says to people where a browser shows the run. A command has a line of its own, to be copied.
+// Formats the link to a run's live page. The port-forward command gets its own line, so that it is easy to copy.
 
 export interface PagePlace {
   readonly url: string;
-  /** A command that has to run for the page; absent where the page is served on this machine. */
+  /** The command that makes the URL reachable. Absent if the page is served on this machine. */
   readonly command?: string;
 }
 
 export function pageLines({ url, command }: PagePlace): readonly string[] {
-  return command === undefined ? [`live page: ${url}`] : [`live page: ${url} while this runs:`, command];
+  return command === undefined ? [`live page: ${url}`] : [`live page: ${url} while this command runs:`, command];
 }

@@ -1,5 +1,5 @@
-// The view where nobody watches: one line for each event on stderr, without escape codes, and a line of progress after
-// ten seconds without one. The result goes to stdout.
+// The non-interactive view: one line per event on stderr, without escape codes, and a progress line after ten seconds
+// without output. The summary of a successful run goes to stdout.
 
 import type { Clock } from '@thaw/common/system/clock.ts';
 import { writeEnding } from './ending.ts';

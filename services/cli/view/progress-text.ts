@@ -1,5 +1,4 @@
-// Writes a job's status as one line without a line end: how far it is, what it does, how well, how long it may still
-// take.
+// Formats a job's status as one line: progress, phase, metrics and remaining time.
 
 import { lossWords } from '@thaw/common/results/metric-text.ts';
 import { isWaiting, phaseWords, trainersExpected } from '@thaw/common/results/phase-words.ts';

@@ -1,5 +1,5 @@
-// The interface of what a person or a program sees while `thaw run` runs. A view is made once for a run, told
-// everything in order, and ended exactly once on every way out.
+// The interface for displaying `thaw run`. A view is created once per run, receives all updates in order, and is ended
+// exactly once on every exit path.
 
 import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import type { RunEnding } from './ending.ts';
@@ -9,9 +9,9 @@ export type { RunEnding } from './ending.ts';
 export { viewMode } from './view-mode.ts';
 
 export interface RunView {
-  /** Says what is done until the job has a status, such as "starting 2 trainers", or why it does not go on. */
+  /** Shows the current startup step, such as "starting 2 trainers", or the reason why the job is waiting. */
   starting(what: string): void;
-  /** Says where a browser shows the run; called at most once, before the first event. */
+  /** Shows the link to the live page. Called at most once, before the first event. */
   page(place: PagePlace): void;
   /**
    * Takes each message of the coordinator's Jobs.Watch stream, in order. A stream that is opened again may repeat
@@ -20,8 +20,8 @@ export interface RunView {
   update(update: JobUpdate__Output): void;
   /** Shows a warning of any process. */
   warn(message: string): void;
-  /** Says that the run is being ended, because the user has asked for it, and what that takes. */
+  /** Shows that the run is stopping at the user's request. */
   stopping(how: string): void;
-  /** Removes the live block, gives the terminal back and prints the closing lines. Only the first call counts. */
+  /** Removes the live block, restores the terminal and prints the summary. Later calls are ignored. */
   end(ending: RunEnding): void;
 }

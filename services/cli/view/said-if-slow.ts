@@ -1,11 +1,11 @@
-// Says what a command is doing, where that takes longer than people like to wait without a word.
+// Prints a command's current activity if it takes longer than a few seconds.
 
 import type { World } from '../world.ts';
 import { writeText } from './write-text.ts';
 
 const silentMilliseconds = 3000;
 
-/** Does the work. `what`: in words, as "reading the data". */
+/** Runs `work`. `what` describes it, for example "reading the data". */
 export async function saidIfSlow<T>(
   { stderr }: Pick<World, 'stderr'>,
   what: string,

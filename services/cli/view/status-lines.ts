@@ -1,5 +1,4 @@
-// The lines of `thaw status`, fact by fact, for a run on this machine or on a cluster, under way or over. What a place
-// does not know is left out.
+// Formats `thaw status` for an active or finished run, local or on a cluster. Unavailable fields are omitted.
 
 import type { FineTuneSweepStatus, TrialStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { figuresOfSet, lossWords } from '@thaw/common/results/metric-text.ts';
@@ -14,9 +13,9 @@ type OfJob = Pick<JobStatus__Output, 'message' | 'generation' | 'trainersReady' 
 type OfSweep = Pick<FineTuneSweepStatus, 'tried' | 'training' | 'best' | 'tested'>;
 type OfEnd = Pick<StoppedRun, 'code' | 'weightsDigest' | 'seconds'>;
 
-/** What is known of a run, under the names that `--json` has for it. */
+/** A run's status, with the field names of `--json`. */
 export interface StatusFacts extends Partial<OfJob>, Partial<OfSweep>, OfEnd {
-  /** Where the result lies; absent for a sweep on a cluster, whose trials have each their own. */
+  /** The output folder. Absent for a sweep on a cluster, where each trial has its own. */
   readonly out?: string;
   readonly name: string;
   readonly running: boolean;
@@ -30,15 +29,15 @@ type ProgressFacts = Pick<JobProgress__Output, 'stageName' | 'epochInStage' | 's
   Partial<JobProgress__Output> & { readonly advice?: string; readonly now?: string };
 
 interface StatusWords {
-  /** What the run does; absent: its state, and why. */
+  /** The run's current activity. Default: its state and the reason. */
   readonly doing?: string;
-  /** What another number of trainers would bring; null: nothing worth a word; absent: what the progress says of it. */
+  /** Scaling advice, or null for none. Default: the advice in `progress`. */
   readonly advice?: string | null;
-  /** Where the result lies, as a person would write it; absent: as a program reads it. */
+  /** The output folder, formatted for display. Default: `out`. */
   readonly output?: string;
-  /** Address of the live page, and what it takes to see it. */
+  /** The URL of the live page, and the command needed to reach it. */
   readonly page?: readonly string[];
-  /** What can be done for a run that is over. */
+  /** Suggested next steps for a run that has ended. */
   readonly next?: readonly string[];
 }
 
@@ -62,7 +61,7 @@ export function statusLines(facts: StatusFacts, words: StatusWords): Line[] {
   ];
 }
 
-/** All facts in one line, for people who read a log. */
+/** Formats the status as one line, for logs. */
 export function factText(facts: StatusFacts): string {
   const { name, state, progress } = facts;
   const done = doneText(facts);
@@ -73,8 +72,7 @@ export function factText(facts: StatusFacts): string {
 }
 
 /**
- * The trainers that are ready, or for a sweep the trials: `, 1/2 trainers`; empty before an operator has seen the
- * sweep.
+ * Formats the ready trainers (`, 1/2 trainers`) or a sweep's trials. Empty until an operator has reconciled the sweep.
  */
 function doneText({ tried, trainersReady, trainersWanted }: StatusFacts): string {
   if (tried !== undefined) return `, ${tried} trials`;
@@ -85,9 +83,9 @@ function howText({ state, seconds }: StatusFacts): string {
   return `${state.toLowerCase()}${seconds === undefined ? '' : ` in ${secondsText(seconds)}`}`;
 }
 
-/** Why the run does not train, or has no result: `: [NonFinite] the loss became NaN`; empty where nothing is wrong. */
+/** Explains why the run is waiting or has failed: `: [NonFinite] the loss became NaN`. Empty if nothing is wrong. */
 function whyText({ state, code, message = '' }: Pick<StatusFacts, 'state' | 'code' | 'message'>): string {
-  // That the user wants it so is all that a suspended job of a cluster says.
+  // A suspended cluster job's message only repeats that the user suspended it.
   if (state === 'Suspended' && code === state) return '';
   const why = [...(code === undefined ? [] : [`[${code}]`]), ...(message === '' ? [] : [message])];
   return why.length === 0 ? '' : `: ${why.join(' ')}`;
@@ -95,13 +93,13 @@ function whyText({ state, code, message = '' }: Pick<StatusFacts, 'state' | 'cod
 
 function trainersText({ trainersReady = 0, trainersWanted = 0, guests = 0, generation = 0 }: StatusFacts): string {
   const ready = `${trainersReady} of ${trainersWanted + guests} ready`;
-  return generation > 0 ? `${ready}, generation ${generation}` : ready;
+  return generation > 0 ? `${ready}, trainer group ${generation}` : ready;
 }
 
 function sweepLines({ running, training = 0, best }: StatusFacts, tried: string): Line[] {
-  const now = running ? `, ${plural(training, 'trial')} under way` : '';
+  const now = running ? `, ${plural(training, 'trial')} running` : '';
   return [
-    fact('tried', `${tried}${now}`),
+    fact('trials', `${tried}${now}`),
     ...(best ? [fact('best', `${best.job}, ${best.figure}`), fact('', best.settings)] : []),
   ];
 }
@@ -128,7 +126,7 @@ function progressLines(progress: ProgressFacts): Line[] {
   ];
 }
 
-/** How long the run may still take: `, about 1:23 left`; empty where nobody can tell. */
+/** Formats the remaining time: `, about 1:23 left`. Empty without an estimate. */
 function leftText({ remainingSeconds = 0 }: Pick<ProgressFacts, 'remainingSeconds'>): string {
   return remainingSeconds > 0 ? `, about ${durationText(remainingSeconds)} left` : '';
 }

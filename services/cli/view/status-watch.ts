@@ -1,4 +1,4 @@
-// Shows a status that changes: redrawn in place on a terminal, else with a line at each turn.
+// Displays a changing status: redrawn in place on a terminal, otherwise as one line per change.
 
 import type { RunStatus } from '../job-control/steered-run.ts';
 import { wrapText } from './display-width.ts';
@@ -15,7 +15,7 @@ export interface StatusWatch {
 }
 
 const columnsDefault = 80;
-/** Where the text of a status begins, after its label. */
+/** The column at which a value starts after its label. */
 const indent = 12;
 
 export function createStatusWatch(stdout: NodeJS.WriteStream, env: NodeJS.ProcessEnv): StatusWatch {
@@ -49,7 +49,7 @@ function liveWatch(stdout: NodeJS.WriteStream): StatusWatch {
   };
 }
 
-/** A line as several where it is too wide: what a run waits for, and what to do about it, may take a sentence. */
+/** Wraps a long line, such as the reason why a run is waiting and its remedy. */
 function wrapLine(spans: Line, width: number): Line[] {
   const [label = span(''), ...others] = spans;
   const text = others.map((one) => one.text).join('');
@@ -74,7 +74,7 @@ function plainWatch(stdout: NodeJS.WriteStream): StatusWatch {
   };
 }
 
-/** A text that changes when there is something to report. */
+/** Returns a key that changes whenever a new line should be printed. */
 function turnOf({ state, code, tried, trainersReady, trainersWanted, progress }: StatusFacts): string {
   const { stage, stageName, epochInStage } = progress ?? {};
   return [state, code, tried, trainersReady, trainersWanted, stage, stageName, epochInStage].join();

@@ -1,5 +1,5 @@
-// A line of the terminal as spans of plain text, each with a style. So it is cut and measured without escape codes in
-// the way, and painted last. There are few styles, by meaning; all of them may be left out.
+// Represents a terminal line as styled spans of plain text, so that it can be measured and truncated before escape
+// codes are added. The styles are semantic, and the text is readable without them.
 
 import { displayWidth, plainText, startWithin } from './display-width.ts';
 
@@ -25,14 +25,14 @@ export function lineWidth(spans: Line): number {
   return spans.reduce((sum, { text }) => sum + displayWidth(text), 0);
 }
 
-/** The first of the variants, widest first, that fits; the last one is cut if need be. */
+/** Returns the first variant that fits (they are ordered widest first), or else truncates the last one. */
 export function fitLine(variants: readonly Line[], width: number): Line {
   return variants.find((variant) => lineWidth(variant) <= width) ?? cutLine(variants.at(-1) ?? [], width);
 }
 
 const ellipsis = '…';
 
-/** The line cut to `width` cells; an ellipsis marks the cut. */
+/** Truncates the line to `width` cells, with an ellipsis. */
 export function cutLine(spans: Line, width: number): Line {
   if (lineWidth(spans) <= width) return spans;
   const kept: Span[] = [];
@@ -46,7 +46,7 @@ export function cutLine(spans: Line, width: number): Line {
   return kept;
 }
 
-/** The line as the terminal gets it, with escape codes for its styles. */
+/** Renders the line, with ANSI escape codes if colors are enabled. */
 export function paint(spans: Line, colour: boolean): string {
   return spans
     .map(({ text, style }) =>

@@ -1,5 +1,5 @@
-// Gives the terminal back on the ways out that nobody announces: the end of the process, also by an exception (Node
-// emits `exit` before it prints the trace), and Ctrl-Z. For signals that end a run, the command calls the view's `end`.
+// Restores the terminal on Ctrl-Z and on process exit, including an uncaught exception (Node emits `exit` before it
+// prints the trace). For signals that end a run, the command calls the view's `end` instead.
 
 export interface Guarded {
   /** Removes the live block and shows the cursor. */
@@ -8,7 +8,7 @@ export interface Guarded {
   resume(): void;
 }
 
-/** Guards the terminal. Returns a function that ends that. */
+/** Installs the handlers. Returns a function that removes them. */
 export function guardTerminal({ release, resume }: Guarded): () => void {
   const stop = (): void => {
     release();

@@ -1,5 +1,5 @@
-// Decides which view a run gets. A live one needs a terminal that people look at; what is piped, recorded by a CI
-// system or shown on a terminal that cannot move its cursor gets plain lines.
+// Selects a run's view. The live view needs an interactive terminal. Pipes, CI systems and dumb terminals get plain
+// lines.
 
 export type ViewMode = 'live' | 'plain' | 'json';
 
@@ -17,7 +17,7 @@ export function viewMode({ json, isTerminal, env }: ViewSurroundings): ViewMode 
   return isTerminal && !inCi && env.TERM !== 'dumb' ? 'live' : 'plain';
 }
 
-/** Whether a stream takes colours: it is a terminal with some, and neither NO_COLOR nor TERM=dumb is set. */
+/** Whether a stream is a color terminal, and neither NO_COLOR nor TERM=dumb is set. */
 export function takesColour(stream: NodeJS.WriteStream): boolean {
   return stream.isTTY === true && stream.hasColors();
 }

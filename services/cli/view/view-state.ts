@@ -1,16 +1,16 @@
-// The terminal's knowledge of a run: the latest status, and from the events what a status does not hold (the stages'
-// best epochs, recent losses, bad samples).
+// The view's state: the latest status, plus data accumulated from earlier updates (each stage's best epoch, recent
+// losses and bad samples).
 
 import { nothingSeen, type SeenRun } from '@thaw/common/results/seen-run.ts';
 import type { JobStatus__Output } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
 
 export interface ViewState extends SeenRun {
-  /** Time of the command's beginning, by both clocks in milliseconds. */
+  /** Start time of the command on both clocks, in milliseconds. */
   readonly began: { readonly monotonic: number; readonly wall: number };
-  /** What is done to start the run; shown until the first status. */
+  /** The current startup step, shown until the first status arrives. */
   readonly starting: string;
   readonly status: JobStatus__Output | null;
-  /** What is done to end the run; null until the user asks for that. */
+  /** The shutdown message, or null until the user stops the run. */
   readonly stopping: string | null;
   /** Training losses of the newest steps seen, oldest first. */
   readonly losses: readonly number[];

@@ -118,7 +118,7 @@ it('refuses --gpu on a machine without TensorFlow', async (context) => {
   const cwd = await temporaryFolder(context);
   const world = { ...capturedWorld({ cwd, cacheDirectory: cwd }), env: { PATH: cwd, THAW_WITHOUT_TENSORFLOW: '1' } };
   await assert.rejects(imagesCommand(world).parseAsync(['build', '--gpu'], { from: 'user' }), {
-    code: 'SetupMissing',
+    code: 'EngineUnavailable',
     message: /^--gpu needs/,
   });
 });

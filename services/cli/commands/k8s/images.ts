@@ -1,5 +1,5 @@
-// The commands `thaw k8s images build` and `push`, which make container images of what is installed here, and bring
-// them to where a cluster gets them from.
+// The commands `thaw k8s images build` and `push`, which build container images from this installation and push them to
+// a registry.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -16,7 +16,7 @@ import { needParts } from '../../processes/needed-parts.ts';
 import { writeText } from '../../view/write-text.ts';
 import type { World } from '../../world.ts';
 
-/** The default base image: Node's newest line that Thaw runs on, with glibc and libstdc++. */
+/** The default base image: the newest Node.js release line that Thaw supports, with glibc and libstdc++. */
 const baseDefault = 'node:22-bookworm-slim';
 const tagDefault = 'dev';
 const manifests = path.join(repositoryRoot, 'deploy', 'k8s');
@@ -34,24 +34,30 @@ interface BuildOptions extends ImageOptions {
 }
 
 export function imagesCommand(world: World): Command {
-  const command = new Command('images').description('build the container images of this Thaw, and push them');
+  const command = new Command('images').description("build and push Thaw's container images");
   const add = (name: string, what: string): Command => {
     const added = new Command(name)
       .description(what)
-      .option('--tag <tag>', 'of both images', tagOf, tagDefault)
-      .addOption(new Option('--with <program>', 'what does it; else the first that is there').choices(builderNames))
-      .option('--json', 'as JSON', false);
+      .option('--tag <tag>', 'tag of both images', tagOf, tagDefault)
+      .addOption(
+        new Option('--with <program>', 'container tool to use, instead of the first one found').choices(builderNames),
+      )
+      .option('--json', 'print JSON', false);
     command.addCommand(added);
     return added;
   };
-  add('build', 'build localhost/thaw and localhost/thaw-trainer from what is installed here')
-    .option('--base <image>', 'an image with Node.js 20.19 or newer, glibc, libstdc++ and, for GPUs, zlib', baseDefault)
+  add('build', 'build localhost/thaw and localhost/thaw-trainer from this installation')
+    .option(
+      '--base <image>',
+      'base image with Node.js 20.19 or newer, glibc, libstdc++ and, for GPUs, zlib',
+      baseDefault,
+    )
     .option('--gpu', 'include CUDA in the trainer image, for jobs with gpus: 1; this machine needs no GPU')
     .option('--no-gpu', 'leave CUDA out, even if it is installed here')
     .action((options: BuildOptions) => build(world, options));
-  add('push', 'push them, and write the kustomize overlay that names them')
-    .argument('<registry>', 'HOST[:PORT][/PATH] that the cluster reaches too', registryOf)
-    .option('--overlay <folder>', 'where kustomization.yaml is written; else deploy/k8s/overlays/registry')
+  add('push', 'push both images and write a kustomize overlay that references them')
+    .argument('<registry>', 'HOST[:PORT][/PATH] of a registry that the cluster can reach', registryOf)
+    .option('--overlay <folder>', 'folder for kustomization.yaml (default: deploy/k8s/overlays/registry)')
     .action((registry: string, options: ImageOptions & { readonly overlay?: string }) =>
       push(world, registry, options),
     );
@@ -76,12 +82,12 @@ async function build(world: World, options: BuildOptions): Promise<void> {
   writeText(stdout, json ? `${JSON.stringify({ images: built }, null, 2)}\n` : `${built.join('\n')}\n`);
 }
 
-/** Selects the TensorFlow build. Throws SetupMissing if this platform has no CUDA build. */
+/** Selects the TensorFlow build. Throws EngineUnavailable if this platform has no CUDA build. */
 function buildEnvironment(env: NodeJS.ProcessEnv, gpu: boolean | undefined): NodeJS.ProcessEnv {
   if (gpu === undefined) return env;
   const selected = { ...env, THAW_TENSORFLOW_GPU: gpu ? '1' : '0' };
   const reason = gpu ? withoutEngine(selected) : null;
-  if (reason !== null) throw new ThawError('SetupMissing', `--gpu needs TensorFlow with CUDA, but ${reason}`);
+  if (reason !== null) throw new ThawError('EngineUnavailable', `--gpu needs TensorFlow with CUDA, but ${reason}`);
   return selected;
 }
 
@@ -110,7 +116,7 @@ async function push(
 
 function tagOf(text: string): string {
   if (/^\w[\w.-]{0,127}$/.test(text)) return text;
-  throw new InvalidArgumentError(`found "${text}"; expected letters, digits, _, . and -, 128 at most`);
+  throw new InvalidArgumentError(`found "${text}"; expected at most 128 characters: letters, digits, _, . and -`);
 }
 
 const registryForm = /^[a-z0-9.-]+(:\d{1,5})?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*$/i;

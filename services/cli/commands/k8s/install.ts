@@ -1,5 +1,5 @@
-// The command `thaw k8s install`, which installs an operator, and the definition of FineTuneJobs. It waits until the
-// operator runs, and says what keeps it from that. A namespace that is there belongs to somebody, and stays as it is.
+// The command `thaw k8s install`, which installs the operator and the FineTuneJob CRD. It waits for the rollout and
+// reports anything that blocks it. Existing namespaces are never modified.
 
 import { managerName } from '@thaw/common/cluster/names.ts';
 import { reachOf } from '@thaw/common/cluster/operator-reach.ts';
@@ -27,7 +27,7 @@ import { untilRolledOut } from './rollout.ts';
 import { servedBy, servedIn, serving, withdrawn } from './served-list.ts';
 
 const fieldManager = 'thaw';
-/** Names of images in deploy/k8s/operator that have to be replaced, because nobody publishes images of Thaw. */
+/** Placeholder image names in deploy/k8s/operator. They must be replaced, because Thaw has no published images. */
 const placeholders = ['thaw', 'thaw:latest', 'thaw-trainer:latest'];
 
 interface InstallOptions extends ManifestOptions {
@@ -36,14 +36,15 @@ interface InstallOptions extends ManifestOptions {
 
 export function installCommand(world: World): Command {
   return new Command('install')
-    .description('install or update the operator, and wait until it runs')
-    .option('--overlay <folder>', 'a kustomize overlay (default: the one that `images push` has written)')
-    .option('-n, --namespace <name>', 'namespace of the operator (default: as the folder says)')
+    .description('install or upgrade the operator and wait for its rollout')
+    .option('--overlay <folder>', 'kustomize overlay (default: the one written by `images push`)')
+    .option('-n, --namespace <name>', "namespace of the operator (default: the overlay's)")
     .option(
       '--for <namespaces>',
-      "serve these alone, and have no rights in others: a,b or '*' (default: as before, else all)",
+      "restrict the operator and its permissions to these namespaces: a,b or '*' " +
+        '(default: unchanged, or all on first install)',
     )
-    .option('--context <name>', 'context of kubectl (default: the current one)')
+    .option('--context <name>', 'kubectl context (default: the current context)')
     .action((options: InstallOptions) => install(world, options));
 }
 
@@ -53,7 +54,7 @@ async function install(world: World, options: InstallOptions): Promise<void> {
   const { ofCluster, ofOperator: given } = manifests;
   requireImages(world, given);
   const wanted = options.for === undefined ? undefined : servedIn(options.for, given);
-  // An update does not widen the rights of an operator that nobody asks to widen them.
+  // An upgrade never widens the operator's permissions unless --for requests it.
   const before = servedBy(await objectsThere(kubectl, given.filter(isOperator)), given);
   const served = wanted === undefined ? before : wanted;
   const ofOperator = serving(given, served);
@@ -71,19 +72,19 @@ async function install(world: World, options: InstallOptions): Promise<void> {
 }
 
 /**
- * Warns of operators that would both carry out the same jobs. Where one runs in the namespace of the jobs, the other
- * gives way by itself.
+ * Warns if two operators would reconcile the same jobs. An operator in the jobs' own namespace causes no conflict,
+ * because the other operator yields to it.
  */
 async function warnOfOthers(world: World, kubectl: Kubectl, [own]: readonly OperatorDeployment[]): Promise<void> {
   if (!own || String(reachOf(own)) === namespaceOf(own)) return;
-  // A user who may not look into other namespaces cannot install an operator for them.
+  // A user who cannot list other namespaces cannot install an operator for them either.
   const there = await operatorsThere(kubectl).catch(() => []);
   for (const other of there.filter((one) => namespaceOf(one) !== namespaceOf(own))) {
     const [ours, theirs, places] = [reachOf(own), reachOf(other), [own, other].map(namespaceOf)];
     const both = (ours ?? theirs)?.filter((name) => (theirs?.includes(name) ?? true) && !places.includes(name));
     if (both?.length === 0) continue;
-    const found = `an operator in ${namespaceOf(other)} serves ${both?.join(', ') ?? 'all namespaces'}, too`;
-    const remedy = `expected one; \`${world.command} k8s uninstall -n ${namespaceOf(other)}\` takes the other one away, and jobs train on`;
+    const found = `an operator in ${namespaceOf(other)} also manages ${both?.join(', ') ?? 'all namespaces'}`;
+    const remedy = `remove it with \`${world.command} k8s uninstall -n ${namespaceOf(other)}\`; jobs keep training`;
     writeText(world.stderr, `warning: ${found}; ${remedy}\n`);
   }
 }
@@ -94,15 +95,15 @@ async function apply(kubectl: Kubectl, objects: readonly ClusterObject[]): Promi
 }
 
 /**
- * The namespaces to make. Those that are there keep their labels: what else runs in them may not fit what Thaw's own
- * namespace enforces.
+ * Returns the namespaces to create. Existing ones keep their labels, because their other workloads may violate the
+ * policy that Thaw's own namespace enforces.
  */
 async function missingNamespaces(kubectl: Kubectl, { namespaces }: Manifests): Promise<readonly ClusterObject[]> {
   const missing: ClusterObject[] = [];
   for (const namespace of namespaces) {
     const { name } = namespace.metadata;
     const asked = kubectl.run(['get', 'namespace', name, '--ignore-not-found', '--output=name']);
-    // A user who may not look at namespaces may not make any either.
+    // A user who cannot read namespaces cannot create them either.
     const found = await asked.catch((thrown: unknown) => {
       if (toThawError(thrown).code === 'AccessDenied') return name;
       throw thrown;
@@ -112,7 +113,7 @@ async function missingNamespaces(kubectl: Kubectl, { namespaces }: Manifests): P
   return missing;
 }
 
-/** Throws SetupMissing where nodes would look for images that nobody has pushed. */
+/** Throws SetupMissing if the manifests still reference placeholder images. */
 function requireImages(world: World, objects: readonly ClusterObject[]): void {
   const { command } = world;
   const settings = objects.find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === managerName);
@@ -121,14 +122,14 @@ function requireImages(world: World, objects: readonly ClusterObject[]): void {
   const placeholder = named.find((name) => name !== undefined && placeholders.includes(name));
   if (placeholder === undefined) return;
   const found = `found no image that the cluster could pull: "${placeholder}" is a placeholder`;
-  const expected = `expected \`${command} k8s images build\` and \`${command} k8s images push REGISTRY\` before this command`;
-  const loaded = `with images that were loaded into the nodes, as for kind: --overlay ${typedPath(world, loadedFolder)}`;
+  const expected = `run \`${command} k8s images build\` and \`${command} k8s images push REGISTRY\` first`;
+  const loaded = `for images already loaded into the nodes (as with kind), use --overlay ${typedPath(world, loadedFolder)}`;
   throw new ThawError('SetupMissing', `${found}; ${expected}; ${loaded}`);
 }
 
 /**
- * Installs the definition of FineTuneJobs, without which an operator ends at once. A user who may not do that is told
- * who can.
+ * Installs the FineTuneJob CRD if it is missing, because the operator exits without it. A user without permission is
+ * referred to the cluster administrator.
  */
 async function requireDefinition(world: World, kubectl: Kubectl, { context }: ManifestOptions): Promise<void> {
   const known = await kubectl.run(['api-resources', '--api-group=thaw.dev', '--output=name']);
@@ -138,7 +139,7 @@ async function requireDefinition(world: World, kubectl: Kubectl, { context }: Ma
     if (error.code !== 'AccessDenied') throw thrown;
     const at = context === undefined ? '' : ` --context ${context}`;
     const command = `${world.command} k8s install --overlay ${typedPath(world, clusterFolder)}${at}`;
-    const message = `the cluster does not know FineTuneJobs yet; its administrator runs \`${command}\` once`;
+    const message = `the FineTuneJob CRD is not installed; ask a cluster administrator to run \`${command}\` once`;
     throw new ThawError('AccessDenied', message, { cause: thrown });
   });
 }
@@ -149,7 +150,7 @@ function imageOf({ spec }: OperatorDeployment): string | undefined {
 
 function installedText({ command }: World, operators: readonly OperatorDeployment[]): string {
   if (operators.length === 0) {
-    return `the cluster knows FineTuneJobs; an operator is installed with \`${command} k8s install\`\n`;
+    return `the FineTuneJob CRD is installed; install an operator with \`${command} k8s install\`\n`;
   }
   const lines = operators.map((operator) => {
     const { name, namespace = 'default' } = operator.metadata;

@@ -1,4 +1,4 @@
-// The commands `thaw k8s …`, which bring a cluster what it needs of this checkout. Each subject has a file.
+// The `thaw k8s` commands, which install Thaw on a cluster. Each subcommand has its own file.
 
 import { Command } from 'commander';
 import type { World } from '../../world.ts';

@@ -1,5 +1,5 @@
-// The command `thaw k8s manifest JOB`, which prints a job in the form that `kubectl apply` and GitOps take. It asks no
-// cluster.
+// The command `thaw k8s manifest JOB`, which prints a job as a manifest for `kubectl apply` and GitOps. It does not
+// contact a cluster.
 
 import path from 'node:path';
 import { fileSources } from '@thaw/common/cluster/job-sources.ts';
@@ -12,11 +12,11 @@ import type { World } from '../../world.ts';
 
 export function manifestCommand(world: World): Command {
   const command = new Command('manifest')
-    .description('print a job in the long form, for kubectl apply and GitOps')
+    .description('print a job as a full manifest, for kubectl apply and GitOps')
     .argument('<job>', 'job file (YAML)')
     .action(async (job: string, options: FieldOptions) => {
       const parsed = parseJobFile(await readJobText(path.resolve(world.cwd, job)), job, fieldsOf(options));
-      // This call refuses sources that no workspace can have.
+      // Rejects sources that cannot be stored in a workspace.
       fileSources(parsed);
       // kubectl reads YAML 1.1, in which words such as `no` and `on` have to be quoted.
       writeText(world.stdout, stringify(parsed.given, { version: '1.1', aliasDuplicateObjects: false, lineWidth: 0 }));

@@ -1,5 +1,5 @@
-// The objects that make up Thaw on a cluster: those of the checkout's own folder, or of an overlay over it, as
-// kubectl's kustomize makes them. Objects of the whole cluster are told from those of one operator here.
+// Renders Thaw's Kubernetes objects with kustomize, from the base folder or an overlay, and separates the shared
+// cluster-wide objects from those of one operator.
 
 import { mkdtemp, readFile, realpath, rm, stat, writeFile } from 'node:fs/promises';
 import os from 'node:os';
@@ -12,9 +12,9 @@ import type { Kubectl } from '../../cluster/kubectl.ts';
 import type { World } from '../../world.ts';
 
 export interface ManifestOptions {
-  /** The overlay's folder, as the user wrote it. */
+  /** The overlay folder, as typed. */
   readonly overlay?: string;
-  /** Namespace that replaces the one in the folder. */
+  /** Overrides the overlay's namespace. */
   readonly namespace?: string;
   readonly context?: string;
 }
@@ -34,20 +34,17 @@ export interface ClusterRoleBinding extends ClusterObject {
 }
 
 export interface Manifests {
-  /**
-   * Objects that the cluster has once for all operators: the definition of a FineTuneJob, and roles. Empty where the
-   * folder has none.
-   */
+  /** Objects shared by all operators: the CRDs and roles. Empty if the overlay has none. */
   readonly ofCluster: readonly ClusterObject[];
   /** The objects of one operator. */
   readonly ofOperator: readonly ClusterObject[];
-  /** Namespaces that the operator is in. Once they exist, they may be used by others too. */
+  /** The operator's namespaces. Once created, they may also contain other workloads. */
   readonly namespaces: readonly ClusterObject[];
 }
 
 const folderOf = (...names: readonly string[]): string => path.join(repositoryRoot, 'deploy', 'k8s', ...names);
 
-/** Folder of the cluster's objects, which its administrator installs once. */
+/** Folder of the cluster-wide objects, which an administrator installs once. */
 export const clusterFolder = folderOf('cluster');
 /** Folder of the overlay that `thaw k8s images push` writes. */
 export const registryFolder = folderOf('overlays', 'registry');
@@ -57,7 +54,7 @@ export const loadedFolder = folderOf('overlays', 'dev');
 
 const namespaceDefault = 'thaw-system';
 
-/** Reads the objects. Throws SourceNotFound, and what kustomize has against the folder. */
+/** Renders the objects. Throws SourceNotFound, or kustomize's error for an invalid overlay. */
 export async function readManifests(world: World, kubectl: Kubectl, options: ManifestOptions): Promise<Manifests> {
   const folder = await chosenFolder(world, options.overlay);
   const objects = (await inNamespace(folder, options.namespace, (place) => objectsOf(kubectl, place))).map(ownBinding);
@@ -67,7 +64,10 @@ export async function readManifests(world: World, kubectl: Kubectl, options: Man
   return { ofCluster: objects.filter(isOfCluster), ofOperator, namespaces: await namespacesOf(objects) };
 }
 
-/** The namespaces to make. A team's overlay has none, because people who apply it may not make any. */
+/**
+ * Returns the namespaces that the objects need. A team overlay declares none, because its users may lack permission to
+ * create them.
+ */
 async function namespacesOf(objects: readonly ClusterObject[]): Promise<readonly ClusterObject[]> {
   const [own] = objectsIn(await readFile(folderOf('base', 'namespace.yaml'), 'utf8')) as [ClusterObject];
   const names = new Set(objects.flatMap(({ metadata }) => metadata.namespace ?? []));
@@ -83,7 +83,7 @@ export async function clusterObjects(): Promise<readonly ClusterObject[]> {
   return (await Promise.all(resources.map(read))).flatMap(objectsIn);
 }
 
-/** Asks the cluster for these objects. Returns those that exist, as they are there. */
+/** Returns the live versions of those objects that exist in the cluster. */
 export async function objectsThere(
   kubectl: Kubectl,
   objects: readonly ClusterObject[],
@@ -96,13 +96,13 @@ export async function objectsThere(
   return found.items ?? [found];
 }
 
-/** Deletes those of the objects that exist. */
+/** Deletes the objects, ignoring missing ones. */
 export async function removeObjects(kubectl: Kubectl, objects: readonly ClusterObject[]): Promise<void> {
   if (objects.length > 0)
     await kubectl.run(['delete', '--ignore-not-found', '--filename=-'], { input: listOf(objects) });
 }
 
-/** Objects as text that kubectl takes from stdin. */
+/** Serializes objects as a List for kubectl's stdin. */
 export function listOf(items: readonly ClusterObject[]): string {
   return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
 }
@@ -112,7 +112,10 @@ async function chosenFolder(world: World, overlay: string | undefined): Promise<
     if (await hasKustomization(registryFolder)) return registryFolder;
     const base = folderOf('base');
     if (await hasKustomization(base)) return base;
-    throw new ThawError('SourceNotFound', `found no kustomization.yaml in ${base}; expected a whole checkout of Thaw`);
+    throw new ThawError(
+      'SourceNotFound',
+      `found no kustomization.yaml in ${base}; expected a complete checkout of Thaw`,
+    );
   }
   const folder = path.resolve(world.cwd, overlay);
   if (await hasKustomization(folder)) return folder;
@@ -141,7 +144,9 @@ function idOf({ kind, metadata }: ClusterObject): string {
   return `${kind}/${metadata.name}`;
 }
 
-/** Calls `work` with a folder whose objects are moved to the namespace; null leaves them where they are. */
+/**
+ * Calls `work` with a kustomization that moves the objects to `namespace`, or with `folder` if no namespace is given.
+ */
 async function inNamespace<T>(
   folder: string,
   namespace: string | undefined,
@@ -161,8 +166,8 @@ async function inNamespace<T>(
 }
 
 /**
- * A transformer that moves objects to a namespace. The field `namespace` of a kustomization would leave the subjects of
- * role bindings where they were.
+ * A transformer that moves objects to a namespace. A kustomization's `namespace` field would not update the subjects of
+ * role bindings.
  */
 function movedTo(namespace: string): object {
   return {
@@ -175,8 +180,8 @@ function movedTo(namespace: string): object {
 }
 
 /**
- * Gives a role binding a name of its own. With a common name an operator elsewhere would take the rights of the one
- * that has them.
+ * Makes the ClusterRoleBinding's name unique per namespace. With a shared name, installing a second operator would
+ * revoke the first one's permissions.
  */
 function ownBinding(object: ClusterObject): ClusterObject {
   const { kind, metadata } = object;

@@ -1,4 +1,5 @@
-// Finds the operators of a cluster by their Deployments. One may serve all namespaces, a list, or its own alone.
+// Finds a cluster's operators by their Deployments. An operator manages all namespaces, a list of them, or only its
+// own.
 
 import { managerName } from '@thaw/common/cluster/names.ts';
 import { nameLabel, reachOf } from '@thaw/common/cluster/operator-reach.ts';
@@ -26,7 +27,7 @@ export function servesAll(operator: OperatorDeployment): boolean {
   return reachOf(operator) === null;
 }
 
-/** The operators of all namespaces. */
+/** Lists the operators in all namespaces. */
 export async function operatorsThere(kubectl: Kubectl): Promise<readonly OperatorDeployment[]> {
   const selector = `--selector=${nameLabel}=${managerName}`;
   const text = await kubectl.run(['get', 'deployments', '--all-namespaces', selector, '--output=json']);

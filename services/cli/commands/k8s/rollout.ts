@@ -1,6 +1,5 @@
-// Waits for a Deployment as `kubectl rollout status` does, until all its pods are those of the newest template, and
-// says what keeps them from running. Pods of an earlier template work on meanwhile, and their troubles are not
-// reported.
+// Waits for a Deployment's rollout, like `kubectl rollout status`, and reports why the new pods are not ready. Pods of
+// earlier revisions keep running meanwhile, and their problems are not reported.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -28,17 +27,17 @@ interface ReplicaSet {
 export interface RolloutPlace {
   readonly name: string;
   readonly namespace: string;
-  /** Called with the reason why the Deployment does not run yet, whenever that changes. */
+  /** Called whenever the reason why the Deployment is not ready changes. */
   readonly waiting: (why: string) => void;
 }
 
 const pollMilliseconds = 1000;
-/** How long to wait, also for an image over a slow line. */
+/** Rollout timeout, long enough to pull an image over a slow connection. */
 const readyMilliseconds = 300_000;
 const revision = 'deployment.kubernetes.io/revision';
 const templateHash = 'pod-template-hash';
 
-/** Waits until the Deployment runs. Throws ClusterFailed with what is wrong with its pods. */
+/** Waits until the rollout is complete. On timeout, throws ClusterFailed with the pods' problem. */
 export async function untilRolledOut(kubectl: Kubectl, { name, namespace, waiting }: RolloutPlace): Promise<void> {
   const until = performance.now() + readyMilliseconds;
   let told = '';
@@ -51,8 +50,8 @@ export async function untilRolledOut(kubectl: Kubectl, { name, namespace, waitin
     told = why;
     if (performance.now() > until) {
       const minutes = readyMilliseconds / 60_000;
-      const before = deployment.status?.availableReplicas ? '; the one before it goes on' : '';
-      const found = `${name} in ${namespace} does not run after ${minutes} minutes; ${why}${before}`;
+      const before = deployment.status?.availableReplicas ? '; the previous version is still running' : '';
+      const found = `${name} in ${namespace} is not ready after ${minutes} minutes; ${why}${before}`;
       throw new ThawError('ClusterFailed', found);
     }
     await delay(pollMilliseconds);
@@ -62,7 +61,7 @@ export async function untilRolledOut(kubectl: Kubectl, { name, namespace, waitin
 function isRolledOut({ metadata, spec, status = {} }: RollingDeployment): boolean {
   const { observedGeneration = 0, replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status;
   const isSeen = observedGeneration >= metadata.generation;
-  // Available pods may be those of an earlier template, until there are no others.
+  // Available pods may belong to an earlier revision until all replicas are updated.
   return (
     isSeen && updatedReplicas >= (spec.replicas ?? 1) && replicas <= updatedReplicas && availableReplicas >= replicas
   );

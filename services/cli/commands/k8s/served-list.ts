@@ -1,32 +1,29 @@
-// Turns the objects of an operator for all namespaces into those of one for a list: a RoleBinding in each namespace
-// takes the place of the ClusterRoleBinding, so that it has no right anywhere else.
+// Restricts a cluster-wide operator to a list of namespaces. A RoleBinding in each namespace replaces the
+// ClusterRoleBinding, so the operator has no permissions elsewhere.
 
 import { onlyNamespaces, reachOf, servedNamespaces } from '@thaw/common/cluster/operator-reach.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ClusterObject } from './manifests.ts';
 import { isOperator, namespaceOf, servesAll } from './operators.ts';
 
-/** Namespaces; null stands for all. */
+/** Namespace names, or null for all namespaces. */
 export type Served = readonly string[] | null;
 
-/** Reads the value of `--for`, for the objects of an overlay. Throws JobInvalid. */
+/** Parses `--for` and checks that the overlay supports it. Throws JobInvalid. */
 export function servedIn(text: string, objects: readonly ClusterObject[]): Served {
   if (!isForAll(objects)) {
     throw new ThawError(
       'JobInvalid',
-      '--for: found an overlay without an operator for all namespaces; expected one over deploy/k8s/base',
+      '--for: found an overlay without a cluster-wide operator; expected an overlay of deploy/k8s/base',
     );
   }
   if (text === '*') return null;
   const names = servedNamespaces(text);
   if (names?.every((name) => /^[a-z\d]([-a-z\d]*[a-z\d])?$/.test(name))) return names;
-  throw new ThawError(
-    'JobInvalid',
-    `--for: found "${text}"; expected namespaces with commas between them, or '*' for all`,
-  );
+  throw new ThawError('JobInvalid', `--for: found "${text}"; expected comma-separated namespaces, or '*' for all`);
 }
 
-/** What the operator of an overlay's objects serves, by those that are installed; all where there is none. */
+/** Returns the namespaces that the overlay's installed operator manages, or null (all) if it is not installed. */
 export function servedBy(installed: readonly ClusterObject[], objects: readonly ClusterObject[]): Served {
   const operator = installed.find(isOperator);
   return operator && isForAll(objects) ? reachOf(operator) : null;
@@ -36,7 +33,7 @@ function isForAll(objects: readonly ClusterObject[]): boolean {
   return objects.filter(isOperator).some(servesAll);
 }
 
-/** The objects of an operator that serves these namespaces. */
+/** Returns the operator's objects, restricted to these namespaces. */
 export function serving(objects: readonly ClusterObject[], served: Served): readonly ClusterObject[] {
   const operator = objects.find(isOperator);
   if (served === null || !operator) return objects;
@@ -57,7 +54,7 @@ export function serving(objects: readonly ClusterObject[], served: Served): read
   });
 }
 
-/** The bindings that an operator had and is not to keep. */
+/** Returns the role bindings to delete when the managed namespaces change from `before` to `after`. */
 export function withdrawn(objects: readonly ClusterObject[], before: Served, after: Served): readonly ClusterObject[] {
   const idOf = ({ kind, metadata }: ClusterObject): string => `${kind} ${metadata.namespace} ${metadata.name}`;
   const kept = new Set(serving(objects, after).map(idOf));

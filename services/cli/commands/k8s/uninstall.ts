@@ -1,6 +1,6 @@
-// The command `thaw k8s uninstall`, which removes one operator with its objects. Jobs that are under way train on
-// without it, results stay where they are, and a later install takes up what it finds. No namespace is deleted, because
-// everything in it would go too; and the definition of FineTuneJobs stays as long as there are any.
+// The command `thaw k8s uninstall`, which removes one operator and its objects. Running jobs keep training, their
+// outputs are kept, and a later install adopts them. Namespaces are never deleted, because that would delete their
+// contents. The FineTuneJob CRD is kept while any jobs exist.
 
 import { labels, managerName, operatorKeyName } from '@thaw/common/cluster/names.ts';
 import { reachOf } from '@thaw/common/cluster/operator-reach.ts';
@@ -30,11 +30,11 @@ const whichClaims = `kubectl get pvc -A -l ${labels.partOf}=thaw lists them`;
 
 export function uninstallCommand(world: World): Command {
   return new Command('uninstall')
-    .description('take the operator away; jobs and their results stay')
-    .option('--overlay <folder>', 'the one that was installed')
-    .option('--jobs', 'end and remove every FineTuneJob that it serves too; results stay', false)
-    .option('-n, --namespace <name>', 'the one that it was installed in')
-    .option('--context <name>', 'context of kubectl (default: the current one)')
+    .description('remove the operator, keeping jobs and their outputs')
+    .option('--overlay <folder>', 'kustomize overlay used for the installation')
+    .option('--jobs', "also stop and delete the operator's FineTuneJobs; their outputs are kept", false)
+    .option('-n, --namespace <name>', 'namespace of the operator')
+    .option('--context <name>', 'kubectl context (default: the current context)')
     .action((options: UninstallOptions) => uninstall(world, options));
 }
 
@@ -44,9 +44,7 @@ async function uninstall(world: World, options: UninstallOptions): Promise<void>
   const say = (text: string): void => void writeText(world.stdout, `${text}\n`);
   if (ofOperator.length === 0) {
     await removeDefinition(kubectl, ofCluster, options);
-    return say(
-      `the cluster does not know FineTuneJobs any more; results stay in their PersistentVolumeClaims\n${whichClaims}`,
-    );
+    return say(`removed the FineTuneJob CRD; job outputs remain in their PersistentVolumeClaims\n${whichClaims}`);
   }
   const named = [...ofOperator, ...ofOperator.flatMap(earlierName)];
   const going = (await objectsThere(kubectl, named)).filter((object) => isOwn(object, ofOperator));
@@ -54,30 +52,27 @@ async function uninstall(world: World, options: UninstallOptions): Promise<void>
   const served = servedBy(going, ofOperator);
   const others = ofCluster.length === 0 ? [] : await operatorsBeside(kubectl, operators);
   const kinds = await knownKinds(kubectl);
-  // Jobs are removed first, because the operator ends them in order.
+  // Delete the jobs first, while the operator can still stop them gracefully.
   if (options.jobs && kinds.length > 0)
     await removeJobs(kubectl, kinds, { own: serving(ofOperator, served).filter(isOperator), others });
   const isLast = options.jobs && others.length === 0;
   const own = [...going, ...withdrawn(ofOperator, served, null), ...operators.map(leaseOf)];
   const all = [...own, ...(isLast ? await objectsThere(kubectl, ofCluster) : [])];
-  // Jobs that stay need the key: with it the next operator goes on without starting their pods again.
+  // Remaining jobs need the operator's key, so that the next operator can adopt them without restarting their pods.
   await removeObjects(kubectl, [...all, ...(options.jobs ? ofOperator.filter(isOperator).map(keyOf) : [])]);
-  if (all.length === 0) return say('there is no operator to take away');
+  if (all.length === 0) return say('found no operator to remove');
   const left = options.jobs || kinds.length === 0 || ofCluster.length === 0 ? [] : await jobsThere(kubectl);
-  const jobs = left.length === 0 ? '' : `, and ${plural(left.length, 'FineTuneJob')}`;
-  say(`the operator is gone; results stay in their PersistentVolumeClaims${jobs}\n${whichClaims}`);
+  const jobs = left.length === 0 ? '' : ` and kept ${plural(left.length, 'FineTuneJob')}`;
+  say(`removed the operator${jobs}; job outputs remain in their PersistentVolumeClaims\n${whichClaims}`);
 }
 
-/** The name that the operator's binding had in Thaw 0.1.0, where it was the same for every operator. */
+/** Returns the operator's binding under its Thaw 0.1.0 name, which all operators shared. */
 function earlierName(object: ClusterObject): readonly ClusterObject[] {
   if (object.kind !== 'ClusterRoleBinding' || !object.metadata.name.startsWith(`${managerName}-`)) return [];
   return [{ ...object, metadata: { ...object.metadata, name: managerName } }];
 }
 
-/**
- * The lease that the working operator holds. Left behind, it would keep the next operator from its work for half a
- * minute.
- */
+/** The leader election Lease. If left behind, it would block the next operator for 30 seconds. */
 function leaseOf(operator: OperatorDeployment): ClusterObject {
   const metadata = { name: managerName, namespace: namespaceOf(operator) };
   return { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata };
@@ -87,7 +82,10 @@ function keyOf(operator: OperatorDeployment): ClusterObject {
   return { apiVersion: 'v1', kind: 'Secret', metadata: { name: operatorKeyName, namespace: namespaceOf(operator) } };
 }
 
-/** Whether an object belongs to this operator: a binding of the same name may be that of an operator elsewhere. */
+/**
+ * Whether an object belongs to this operator. A binding of the same name may belong to an operator in another
+ * namespace.
+ */
 function isOwn(object: ClusterObject, ofOperator: readonly ClusterObject[]): boolean {
   if (object.kind !== 'ClusterRoleBinding') return true;
   const places = new Set(ofOperator.map(({ metadata }) => metadata.namespace));
@@ -102,14 +100,14 @@ async function operatorsBeside(
   return (await operatorsThere(kubectl)).filter((operator) => !places.includes(namespaceOf(operator)));
 }
 
-/** Thaw's kinds that the cluster knows. Sweeps come first, because one that is there makes its jobs again. */
+/** Returns Thaw's installed resource kinds. Sweeps come first, because a sweep recreates its deleted jobs. */
 async function knownKinds(kubectl: Kubectl): Promise<readonly string[]> {
   const known = await kubectl.run(['api-resources', '--api-group=thaw.dev', '--output=name']);
   const kinds = known.split('\n').filter((line) => line.trim() !== '');
   return kinds.toSorted((a, b) => Number(a === resource) - Number(b === resource));
 }
 
-/** Deletes the jobs and sweeps that this operator serves. Those in namespaces with an operator of their own stay. */
+/** Deletes the jobs and sweeps that this operator manages, except in namespaces that have their own operator. */
 async function removeJobs(
   kubectl: Kubectl,
   kinds: readonly string[],
@@ -128,7 +126,7 @@ async function removeJobs(
   for (const place of places) if (!served.has(place)) await removeIn(`--namespace=${place}`);
 }
 
-/** Deletes the definition of FineTuneJobs. Throws ClusterFailed as long as anybody needs it. */
+/** Deletes the FineTuneJob CRD. Throws ClusterFailed while it is still in use. */
 async function removeDefinition(
   kubectl: Kubectl,
   ofCluster: readonly ClusterObject[],
@@ -136,13 +134,13 @@ async function removeDefinition(
 ): Promise<void> {
   const [operator] = await operatorsThere(kubectl);
   if (operator) {
-    const found = `an operator in ${namespaceOf(operator)} needs to know what a FineTuneJob is`;
-    throw new ThawError('ClusterFailed', `${found}; expected none, so take it away first`);
+    const found = `an operator in ${namespaceOf(operator)} still needs the FineTuneJob CRD`;
+    throw new ThawError('ClusterFailed', `${found}; uninstall that operator first`);
   }
   const left = (await knownKinds(kubectl)).length > 0 ? await jobsThere(kubectl) : [];
   if (left.length > 0 && !jobs) {
-    const found = `${plural(left.length, 'FineTuneJob')} would go with the definition`;
-    throw new ThawError('ClusterFailed', `${found}; --jobs says that they may`);
+    const found = `removing the CRD would delete ${plural(left.length, 'FineTuneJob')}`;
+    throw new ThawError('ClusterFailed', `${found}; pass --jobs to confirm`);
   }
   await removeObjects(kubectl, ofCluster);
 }

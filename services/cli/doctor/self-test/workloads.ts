@@ -25,7 +25,7 @@ export const seed = 1;
 /** The class of each sample. The training split has 32 samples, so an epoch is one step. */
 const labels = Array.from({ length: 40 }, (_, index) => index % 2);
 
-/** Covers convolutions, depthwise convolutions, pooling and batch normalisation, on images of `size` x `size` pixels. */
+/** Covers convolutions, depthwise convolutions, pooling and batch normalization, on images of `size` x `size` pixels. */
 export function cnn(size = 96): Workload {
   return {
     name: 'CNN',
@@ -49,7 +49,7 @@ export function cnn(size = 96): Workload {
 
 function cnnGraph(size: number): Graph {
   const net = network({ height: size, width: size });
-  // With Glorot's initialisation, the frozen features would be too small to affect the loss.
+  // With Glorot initialization, the frozen features would be too small to affect the loss.
   const normal = { class_name: 'TruncatedNormal', config: { stddev: 0.25 } };
   const window = { kernel_size: [3, 3], padding: 'same', kernel_initializer: normal, depthwise_initializer: normal };
   const layers = [
@@ -79,7 +79,7 @@ async function image(size: number, label: number, index: number): Promise<Uint8A
 const words = Array.from({ length: 60 }, (_, index) => `word${index}`);
 const tokens = 64;
 
-/** Covers embeddings, masked attention, layer normalisation and dense layers, with a hidden size of `width`. */
+/** Covers embeddings, masked attention, layer normalization and dense layers, with a hidden size of `width`. */
 export function transformer(width = 256): Workload {
   const vocabulary = ['[PAD]', '[UNK]', '[CLS]', '[SEP]', ...words];
   const config = {

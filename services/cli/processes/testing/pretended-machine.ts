@@ -1,4 +1,4 @@
-// Another machine than the one that runs the tests, for code that asks how much room there is.
+// Mocks the machine's CPU cores, memory and disk space for tests.
 
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -7,16 +7,16 @@ import type { TestContext } from 'node:test';
 
 export interface Machine {
   readonly processors?: number;
-  /** How many processors the control group allows; absent where it has no limit. */
+  /** The cgroup CPU limit in cores. Default: no limit. */
   readonly allowed?: number | undefined;
   readonly memoryBytes?: number;
   /** Free bytes of every disk, a multiple of 1000. */
   readonly freeBytes?: number;
-  /** A place that may not be written, even by root. */
+  /** A path that is not writable, even by root. */
   readonly readOnly?: string;
 }
 
-/** Has the system answer as that machine would, until the test is over. */
+/** Mocks the system calls until the test ends. */
 export function pretendMachine(context: TestContext, machine: Machine): void {
   const { processors = 8, allowed, memoryBytes = 64e9, freeBytes = 1e12, readOnly } = machine;
   const { mock } = context;

@@ -1,5 +1,5 @@
-// The coordinator, trainers and broker of a local run as scripted processes: real ones take seconds to start. The
-// launcher speaks to them over their streams, as it does to real ones. Other programs really start.
+// Fakes the coordinator, trainers and broker of a local run, because real ones take seconds to start. The launcher
+// communicates with the fakes over their streams as usual. Other programs are really spawned.
 
 import childProcess, { type SpawnOptions } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -11,29 +11,29 @@ import { cachedNatsServer } from '../../../setup/locations.mjs';
 import { replace, type Spawned, scriptedPrograms } from '../../testing/scripted-processes.ts';
 
 export interface PlayedProcess {
-  /** The name that the launcher has for it: coordinator, trainer-0, nats-server. */
+  /** The launcher's name for the process: coordinator, trainer-0, nats-server. */
   readonly name: string;
   readonly env: NodeJS.ProcessEnv;
   /** Writes a line of JSON to its stdout. */
   say(message: object): void;
   /** The next line of JSON on its stdin. */
   told(): Promise<Record<string, unknown>>;
-  /** Ends it with a status, as the first signal does without one. */
+  /** Exits with this status. The first signal also ends the process. */
   end(status: number): void;
 }
 
 export interface PlayedMachine {
-  /** An environment in which nothing has to be fetched. */
+  /** An environment that needs no downloads. */
   readonly env: NodeJS.ProcessEnv;
   readonly started: readonly PlayedProcess[];
   /** Names of the processes that were sent a signal, in that order. */
   readonly stopped: readonly string[];
 }
 
-/** The port that played brokers name. Nobody calls it, because their clients are played too. */
+/** The port that fake brokers report. Nothing connects to it, because their clients are also fakes. */
 export const playedBrokerPort = 14_222;
 
-/** Plays the processes of runs until the test is over. Trainers and brokers only wait for their end. */
+/** Fakes the processes of runs until the test ends. Trainers and brokers only wait to be stopped. */
 export async function playProcesses(
   context: TestContext,
   coordinate: (coordinator: PlayedProcess) => Promise<void>,

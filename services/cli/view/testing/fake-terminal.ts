@@ -1,4 +1,4 @@
-// A stream that acts as a terminal of a given size, in memory: what is written appears on a TerminalScreen.
+// An in-memory terminal stream of a given size, which renders its output on a TerminalScreen.
 
 import { EventEmitter } from 'node:events';
 import { TerminalScreen } from './terminal-screen.ts';
@@ -8,7 +8,7 @@ export interface FakeTerminal {
   readonly screen: TerminalScreen;
   /** Every write, unchanged. */
   readonly writes: readonly string[];
-  /** Tells the program another width; what is on the screen stays as it is. */
+  /** Reports a new width to the program, without reflowing the screen. */
   resize(columns: number): void;
 }
 
@@ -28,7 +28,7 @@ export function fakeTerminal(options: {
     hasColors: () => colours,
     write: (text: string): boolean => {
       writes.push(text);
-      // A terminal's driver turns a line feed into both characters.
+      // A terminal driver converts LF to CRLF.
       return screen.write(text.replaceAll(/\r?\n/g, '\r\n'));
     },
   });

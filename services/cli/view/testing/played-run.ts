@@ -1,5 +1,5 @@
-// Plays a whole run as the coordinator reports it, for tests and the demo: decided by the real core, shown by the real
-// status, and sent through the real messages. Trainers are made up: their results get better, and one sample is bad.
+// Simulates the updates of a whole run for tests and the demo, using the real coordinator core, status and protobuf
+// messages. The trainers are fake: their metrics improve, and they report one bad sample.
 
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { plainCrossEntropy } from '@thaw/common/objectives/classification/losses.ts';
@@ -13,7 +13,7 @@ import type { JobUpdate__Output } from '@thaw/proto/gen/thaw/v1/JobUpdate.ts';
 import { thawProto } from '@thaw/proto/load.ts';
 
 export interface PlayedUpdate {
-  /** When the update comes, in milliseconds since the command began. */
+  /** Time of the update, in milliseconds since the command started. */
   readonly at: number;
   readonly update: JobUpdate__Output;
 }
@@ -21,7 +21,7 @@ export interface PlayedUpdate {
 export interface PlayedRun {
   readonly updates: readonly PlayedUpdate[];
   readonly report: Report;
-  /** Wall time at which the command began. */
+  /** Wall time at which the command started. */
   readonly began: number;
 }
 
@@ -43,15 +43,13 @@ const plan: JobPlan = aPlan({
   ],
 });
 
-/**
- * How many of ten samples are right in each validation part, by epoch: the head reaches a plateau in its fourth one.
- */
+/** Correct predictions out of ten in each validation part, by epoch. The head plateaus in its fourth epoch. */
 const script = [6, 7, 8, 8, 9, 8, 9, 10, 9];
 const stepMilliseconds = 400;
 const countMilliseconds = 300;
 const countsInPhase = 5;
 
-/** Plays about three minutes of a job with three stages and two trainers. */
+/** Simulates about three minutes of a job with three stages and two trainers. */
 export function playRun(): PlayedRun {
   const run = new PlayedJob();
   run.gather();
@@ -80,7 +78,7 @@ class PlayedJob {
     this.play.now = began + 2000;
   }
 
-  /** Sends the updates that a watcher gets at this moment. */
+  /** Records the update that a watcher would receive now. */
   tell(beat: Partial<Heartbeat__Output> | null = null): void {
     const { state, now } = this.play;
     const events = state.outbox.filter(({ sequence }) => sequence > this.#told).map(eventLine);
@@ -106,14 +104,14 @@ class PlayedJob {
       this.play.tell({ kind: 'ready', from: incarnationOf(index), ready: aReady({ engineClass, probeDigest: 'abc' }) });
       this.tell();
     }
-    // A third trainer comes, which computes other bits.
+    // A third trainer joins and fails the determinism check.
     this.play.tell({ kind: 'hello', hello: aHello(2) });
     const ready = aReady({ engineClass, probeDigest: 'def' });
     this.play.tell({ kind: 'ready', from: incarnationOf(2), ready });
     this.tell();
   }
 
-  /** Carries out the current directive, with what trainers would report on the way. */
+  /** Executes the current directive, including the trainers' progress reports. */
   directive(): void {
     const { work } = this.play.state.directive ?? {};
     if (work?.kind === 'train') this.#train(work.train.firstStep, work.train.lastStep, work.train.epoch);
@@ -175,7 +173,7 @@ function aHeartbeat(changes: Partial<Heartbeat__Output>): Heartbeat__Output {
 
 const { responseSerialize, responseDeserialize } = thawProto().Jobs.service.Watch;
 
-/** A message as the receiver of a call gets it: every field is there, and every number is a number. */
+/** Round-trips a message through protobuf, which fills in default fields and normalizes numbers. */
 export function overTheWire(update: Parameters<typeof responseSerialize>[0]): JobUpdate__Output {
   return responseDeserialize(responseSerialize(update));
 }

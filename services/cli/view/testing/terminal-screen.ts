@@ -1,5 +1,5 @@
-// A small terminal for tests: it takes what a program writes and holds what a person would see and could scroll back
-// to. It knows only the control sequences that the view uses and refuses any other, so that nothing slips in unnoticed.
+// A minimal terminal emulator for tests, with a screen and scrollback. It supports only the control sequences that the
+// view uses, and fails on any other.
 
 import assert from 'node:assert/strict';
 import { displayWidth } from '../display-width.ts';
@@ -17,7 +17,7 @@ export class TerminalScreen {
   readonly columns: number;
   readonly rows: number;
   cursorVisible = true;
-  /** How many escape sequences have set a colour. */
+  /** The number of color escape sequences received. */
   colours = 0;
   readonly #scrolledOff: string[] = [];
   readonly #screen: string[][];
@@ -82,12 +82,10 @@ export class TerminalScreen {
     else if (name === 'J' && argument === '') this.#clearBelow();
     else if (argument === '?25') this.cursorVisible = name === 'h';
     else if (argument === '?7') this.#wraps = name === 'h';
-    else assert.fail(`the terminal got ${JSON.stringify(sequence)}, which it does not know`);
+    else assert.fail(`unsupported control sequence ${JSON.stringify(sequence)}`);
   }
 
-  /**
-   * Clears the line from the cursor on. A cursor that waits after the last column stands on it, as on real terminals.
-   */
+  /** Clears from the cursor to the end of the line. As on real terminals, a pending wrap counts as the last column. */
   #clearLine(): void {
     const row = this.#screen[this.#row] ?? [];
     row.length = Math.min(row.length, this.#column, this.columns - 1);
