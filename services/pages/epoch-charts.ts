@@ -31,7 +31,7 @@ export interface EpochCharts {
   readonly legend: Markup;
 }
 
-/** The charts with their legend. `more`: further figures to put beside them. */
+/** Renders the charts and their legend. `more` adds further charts. */
 export function chartsMarkup({ figures, legend }: EpochCharts, more: readonly Markup[] = []): Markup {
   return markup`<div class="charts">${[...figures, ...more]}</div>${legend}`;
 }
@@ -79,9 +79,9 @@ export function oldTaskFigure(run: ChartedRun, before: ClassifierMetrics): Marku
     retention ? [{ x: epoch + 1, y: retention.accuracy }] : [],
   );
   const all = [{ x: 0, y: before.accuracy }, ...points];
-  return figure('Accuracy on the old task', {
+  return figure('Accuracy on the previous task', {
     id: 'chart-forgetting',
-    series: [{ name: 'old task', style: 2, points: all, highlights: [] }],
+    series: [{ name: 'previous task', style: 2, points: all, highlights: [] }],
     yText: percentTick,
     ...chartsFrame(run),
   });
@@ -106,7 +106,7 @@ export function figure(title: string, chart: Omit<LineChart, 'title' | 'descript
 
 function described({ name, points }: Series, text: (y: number) => string): string {
   const [first, last] = [points[0], points.at(-1)];
-  if (!first || !last) return `${name}: nothing.`;
+  if (!first || !last) return `${name}: no data.`;
   return `${name}: from ${text(first.y)} in epoch ${first.x} to ${text(last.y)} in epoch ${last.x}.`;
 }
 
@@ -126,7 +126,9 @@ export function seriesOf(
   };
 }
 
+/** Leaves mixed-case abbreviations such as mAP and mIoU unchanged. */
 function capitalised(title: string): string {
+  if (/^.[A-Z]/.test(title)) return title;
   return `${title.charAt(0).toUpperCase()}${title.slice(1)}`;
 }
 

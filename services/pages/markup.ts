@@ -1,6 +1,5 @@
-// HTML and SVG as text that inserted values cannot break: everything that is not Markup is escaped, between tags and
-// inside quoted attributes alike. Markup comes only from the tag below, or from trusted() for text that Thaw wrote
-// itself.
+// Auto-escaping templates for HTML and SVG. Every value that is not Markup is escaped, in both text and quoted
+// attributes. Markup comes only from the template tag, or from trusted() for Thaw's own constant text.
 
 import { escaped } from '@thaw/common/text/escaped.ts';
 

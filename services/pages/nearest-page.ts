@@ -1,4 +1,4 @@
-// The page of `thaw nearest`: each query beside the samples of a set that are most like it.
+// The page of `thaw nearest`: each query next to its nearest neighbors.
 
 import { type Markup, markup } from './markup.ts';
 import { groupedText } from './number-text.ts';
@@ -8,7 +8,7 @@ import type { Thumbnail } from './report/page/thumbnails.ts';
 import { wholePage } from './whole-page.ts';
 
 export interface ShownSample {
-  /** Null for a text that was typed, which is its own name. */
+  /** Null for a literal text query. */
   readonly id: string | null;
   readonly thumbnail: Thumbnail;
 }
@@ -19,16 +19,16 @@ export interface ShownQuery {
 }
 
 export interface NearestPage {
-  /** The file of the vectors. */
+  /** The embeddings file. */
   readonly name: string;
-  /** The network that made them. */
+  /** The model that produced the embeddings. */
   readonly model: string;
-  /** What one sample is called: `picture`. */
+  /** The word for a sample, such as `image`. */
   readonly noun: string;
   /** How many samples the set has. */
   readonly count: number;
   readonly queries: readonly ShownQuery[];
-  /** How many queries there were, with those that the page has no room for. */
+  /** Total number of queries, including those that do not fit on the page. */
   readonly asked: number;
 }
 
@@ -47,7 +47,7 @@ export function nearestPage({ name, model, noun, count, queries, asked }: Neares
   const left =
     asked > queries.length ? note(`The first ${queries.length} of ${groupedText(asked)} queries are shown.`) : null;
   const body = markup`<header><p class="kind">Thaw</p><h1>Nearest ${noun}s</h1>
-<p class="lead">Of the ${set} in <code>${name}</code>, as <code>${model}</code> sees them. Each number is the cosine of two vectors: 1 where the network cannot tell them apart.</p>${left}</header>
+<p class="lead">Searched ${set} in <code>${name}</code>, embedded with <code>${model}</code>. Scores are cosine similarities; 1 is the closest possible match.</p>${left}</header>
 <main class="nearest">${queries.map((query, i) => queryMarkup(query, { noun, number: i + 1 }))}</main>`;
   return wholePage({ title: `Nearest ${noun}s in ${name}`, body, style });
 }
@@ -61,6 +61,6 @@ function queryMarkup({ query, nearest }: ShownQuery, { noun, number }: { noun: s
   const list =
     cards.length > 0
       ? markup`<ol class="mistakes${areTexts ? ' large' : ''}">${cards}</ol>`
-      : note(`The set has no other ${noun}.`);
+      : note(`The file contains no other ${noun}.`);
   return markup`<section class="${areTexts ? 'texts' : 'pictures'}" aria-labelledby="query-${number}"><div class="query">${shown(query)}<h2 id="query-${number}">Query ${number}</h2><p class="file">${query.id}</p></div>${list}</section>\n`;
 }

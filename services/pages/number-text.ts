@@ -1,9 +1,9 @@
-// Numbers as the pages show them: with few digits, their unit beside them, and a dash where there is none.
+// Number formatting for the pages: few digits, with units, and a dash for missing values.
 
 import { metricRules } from '@thaw/common/results/metric-text.ts';
 import { none } from '@thaw/common/text/number-text.ts';
 
-/** A share as a percentage, such as 96.2 %. What is not quite all never becomes 100 %. */
+/** Formats a ratio as a percentage, such as 96.2 %. A ratio below 1 is never rounded up to 100 %. */
 export function percentText(ratio: number): string {
   if (!Number.isFinite(ratio)) return none;
   return ratio < 1 && ratio >= 0.9995 ? '> 99.9 %' : `${(ratio * 100).toFixed(1)} %`;
@@ -30,7 +30,7 @@ export function countText(count: number, noun: string, nouns = `${noun}s`): stri
   return `${groupedText(count)} ${count === 1 ? noun : nouns}`;
 }
 
-/** A whole number with groups of three digits, such as 12 345, separated by a space that does not break. */
+/** Formats an integer with non-breaking spaces as thousands separators, such as 12 345. */
 export function groupedText(count: number): string {
   return String(count).replace(/\B(?=(\d{3})+$)/g, '\u202f');
 }

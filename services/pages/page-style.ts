@@ -1,4 +1,4 @@
-// CSS of the pages: one column on a phone, two or three beside each other on a desktop; light, dark, and ink on paper.
+// Page CSS: one column on phones, two or three on desktops, with light, dark and print themes.
 
 import { chartColours, chartStyle } from './chart/chart-style.ts';
 

@@ -3,7 +3,7 @@
 import { type Insert, type Markup, markup } from './markup.ts';
 
 export interface Section {
-  /** Id of the section, by which links reach it: #id. */
+  /** The section's anchor id. */
   readonly id: string;
   readonly title: string;
   readonly body: Insert;
@@ -13,7 +13,7 @@ export function sectionMarkup({ id, title, body }: Section): Markup {
   return markup`<section id="${id}" aria-labelledby="${id}-heading"><h2 id="${id}-heading">${title}</h2>${body}</section>`;
 }
 
-/** A box that scrolls where its content is too wide, also by keyboard. */
+/** Wraps wide content in a keyboard-accessible scroll box. */
 export function scrolled(label: string, content: Markup): Markup {
   return markup`<div class="scroll" role="region" aria-label="${label}" tabindex="0">${content}</div>`;
 }
@@ -51,7 +51,7 @@ export function tableMarkup<Row>({ caption, columns, rows, isSortable = false }:
   );
 }
 
-/** A table that can be opened, for people who want the numbers or cannot see the chart. */
+/** Renders a collapsible table, as an exact and accessible alternative to a chart. */
 export function numbers(title: string, table: Markup): Markup {
   return markup`<details><summary>${title}</summary>${table}</details>`;
 }

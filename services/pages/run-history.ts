@@ -1,5 +1,5 @@
-// All epochs of a run. Its events have every epoch; records that are still kept replace them. If an epoch was trained
-// twice, because a coordinator came back, the later training counts.
+// Reconstructs all epochs of a run from the event log, preferring the retained epoch records. If an epoch was trained
+// twice after a coordinator restart, the later one counts.
 
 import type { EpochRecord, Metrics, Retention, StepParts } from '@thaw/common/results/figures.ts';
 import type { LogEntry } from '@thaw/common/results/job-event.ts';
@@ -7,7 +7,7 @@ import type { LogEntry } from '@thaw/common/results/job-event.ts';
 export interface RunHistory {
   /** The epochs in order; `epoch` counts from 0 over the whole job. */
   readonly epochs: readonly EpochFigures[];
-  /** Number of trained epochs that left no figures. */
+  /** Number of trained epochs without recorded metrics. */
   readonly epochsMissing: number;
 }
 
@@ -15,11 +15,11 @@ export interface EpochFigures {
   readonly epoch: number;
   readonly stage: number;
   readonly loss: number;
-  /** Training accuracy; absent where answers are neither right nor wrong. */
+  /** Training accuracy; absent for tasks that do not define it. */
   readonly accuracy?: number;
   readonly learningRate: number;
   readonly seconds: number;
-  /** Seconds by part of a step; null where the log is from an older version of Thaw without them. */
+  /** Seconds per step phase; null in logs from older versions. */
   readonly parts: StepParts | null;
   readonly reducedBytes: number | null;
   readonly validation: Metrics | null;
@@ -35,7 +35,7 @@ export interface StageEpochs {
   readonly history: readonly EpochRecord[];
 }
 
-/** Figures of epochs, by the epoch's number in the whole job. */
+/** Epoch metrics by job-wide epoch number. */
 export type LoggedEpochs = Map<number, EpochFigures>;
 
 /** Reads the epochs from the text of events.jsonl, leaving out an incomplete last line; none when the text is empty. */
@@ -46,7 +46,7 @@ export function loggedEpochs(log: string): LoggedEpochs {
   return epochs;
 }
 
-/** Adds what an event says of an epoch; most events say nothing. */
+/** Records an event's epoch metrics. Other events are ignored. */
 export function noteEpoch(epochs: LoggedEpochs, event: LogEntry): void {
   if (event.kind === 'epochTrained') epochs.set(event.epoch, trained(event));
   if (event.kind !== 'epochEvaluated') return;

@@ -1,5 +1,5 @@
-// A page that carries everything with it. A policy inside it forbids everything else: no address is ever requested, and
-// only the one script whose digest is named may run.
+// Renders a self-contained HTML page. Its Content-Security-Policy blocks all network requests by default and allows
+// only the page's own script, by hash.
 
 import { contentPolicy } from './content-policy.ts';
 import { type Insert, markup, trusted } from './markup.ts';
@@ -8,11 +8,11 @@ import { pageStyle } from './page-style.ts';
 export interface WholePage {
   readonly title: string;
   readonly body: Insert;
-  /** CSS of this page alone, which extends that of all pages. */
+  /** Page-specific CSS, appended to the shared CSS. */
   readonly style?: string;
-  /** Text of the page's script; absent where it needs none. */
+  /** Text of the page's script; absent if it needs none. */
   readonly script?: string;
-  /** What the policy allows beyond the page's own parts, such as "connect-src 'self'". */
+  /** Additional policy directives, such as "connect-src 'self'". */
   readonly more?: readonly string[];
 }
 

@@ -1,5 +1,5 @@
-// Runs before `./thaw doctor`, which itself needs Node and the npm packages. Where these are not there, this says so,
-// and what set-up would need, in plain words, and fails; otherwise it is silent. It needs Node alone.
+// Runs before `./thaw doctor`, which needs a supported Node.js and the npm packages. If these are missing, lists the
+// prerequisites and fails; otherwise prints nothing. Depends only on Node.js.
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
@@ -9,7 +9,7 @@ import { setUpTools, toolVersion } from './tools.mjs';
 
 const problem = nodeProblem() ?? packagesProblem() ?? (await programsProblem());
 if (problem !== null) {
-  const lines = [`thaw doctor: ${problem}`, '', 'What set-up needs:'];
+  const lines = [`thaw doctor: ${problem}`, '', 'Setup requires:'];
   for (const tool of setUpTools) {
     const version = await toolVersion(tool, process.env);
     const found = version === null ? `not found. ${tool.advice}` : version;
@@ -28,7 +28,7 @@ function nodeProblem() {
   }
 }
 
-/** What is wrong with the npm packages; a set-up that was cut off leaves node_modules without the stamp. */
+/** Checks the npm packages. An interrupted setup leaves node_modules without the stamp file. */
 function packagesProblem() {
   const modules = path.join(repositoryRoot, 'node_modules');
   const needed = ['.thaw-set-up.json', 'esbuild', 'commander'].map((name) => path.join(modules, name));
@@ -37,10 +37,7 @@ function packagesProblem() {
   return `${found}. \`./thaw --version\` installs them.`;
 }
 
-/**
- * What is wrong with the compiled programs. The module is imported here, because the checks before have to work where
- * nothing is installed.
- */
+/** Checks that the programs compile. Imported lazily, because the earlier checks must work with nothing installed. */
 async function programsProblem() {
   const { compileChangedPrograms } = await import('./set-up.mjs');
   try {

@@ -1,18 +1,15 @@
-// Copies the compiled programs to places without a checkout: the npm package and images.
+// Copies the compiled programs into the npm package and container images.
 
 import { cpSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
-/**
- * Folder of the programs in such a place. It is as deep as in a checkout: programs find what lies beside their sources
- * from there.
- */
+/** Same depth as in a checkout, because programs locate their data files relative to this folder. */
 export const programsFolder = 'dist/programs';
 
 /**
- * Copies some of the programs in `from`, and the packages that they use, below `target`. What V8 has compiled of them
- * is for this machine's Node, and is not copied. Returns the folder of the programs, from `target`.
- * @param {string} from @param {string} target @param {readonly string[]} names
+ * Copies the named programs and their bundled packages from `from` into `target`. Skips V8 code caches, which are
+ * specific to this Node.js build. Returns the programs' folder relative to `target`.
+ * @param {string} from @param {string} target @param {string[]} names
  */
 export function copyPrograms(from, target, names) {
   const starts = names.map((name) => `${name}.cjs`);

@@ -1,5 +1,5 @@
-// Fetches ffmpeg, which decodes videos: the static program of a pinned PyPI wheel, kept in the cache folder. It is
-// under the GPL and is run as a process, never linked.
+// Downloads the video decoder into the cache folder: a static ffmpeg binary from a pinned PyPI wheel. It is
+// GPL-licensed and runs as a separate process, never linked.
 
 import { mkdir, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -7,7 +7,7 @@ import { cachedFfmpeg, platformName } from './locations.mjs';
 import { ffmpeg } from './pins.mjs';
 import { fetchWheel, unpack } from './wheel.mjs';
 
-/** Names of machines in the wheel, by those that Node has. */
+/** Maps Node's architecture names to the wheel's. */
 const machines = { x64: 'x86_64', arm64: 'aarch64' };
 
 /** @param {NodeJS.ProcessEnv} env */

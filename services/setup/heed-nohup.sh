@@ -1,4 +1,4 @@
-# nohup asks that SIGHUP be ignored. Node takes that back as it starts, without a trace, so it is said in another way.
+# nohup sets SIGHUP to be ignored, but Node resets that at startup. Detect it here and pass it on as THAW_NOHUP.
 while read -r name signals; do
   case $name$signals in
     SigIgn:*[13579bdf]) export THAW_NOHUP=1 ;;

@@ -1,4 +1,4 @@
-// Tells whether a path leaves the folder from which it is given, for set-up and for every program.
+// Checks whether a relative path escapes its base folder. Used by setup and all programs.
 
 import path from 'node:path';
 

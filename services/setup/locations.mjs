@@ -1,5 +1,4 @@
-// Places where set-up puts things, for set-up itself, the command line, the doctor and the tests. It reads the
-// environment given to it.
+// Installation paths, shared by setup, the CLI, `thaw doctor` and tests. Reads the given environment.
 
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -16,7 +15,7 @@ export const repositoryRoot = path.resolve(fileURLToPath(new URL('../..', import
 /** Whether this is a checkout: an installed package comes without package-lock.json. */
 export const isCheckout = existsSync(path.join(repositoryRoot, 'package-lock.json'));
 
-/** File that says which npm packages are installed: package-lock.json may be newer. */
+/** Records which npm packages are installed, because package-lock.json may be newer. */
 export const packagesStamp = path.join(repositoryRoot, 'node_modules', '.thaw-set-up.json');
 
 export function platformName() {
@@ -24,8 +23,8 @@ export function platformName() {
 }
 
 /**
- * The TensorFlow that the engine is built on: the one for GPUs, or for processors, as THAW_TENSORFLOW_GPU says, else
- * the one that is there. The driver is asked only where there is none, because that takes longer than most commands do.
+ * Selects the GPU or CPU build of TensorFlow: by THAW_TENSORFLOW_GPU, otherwise the installed one. The GPU driver is
+ * queried only if neither is installed, because the query is slow.
  * @param {NodeJS.ProcessEnv} env
  */
 export function chosenTensorflow(env) {
@@ -38,7 +37,7 @@ export function chosenTensorflow(env) {
 }
 
 /**
- * Folder of the chosen engine, whether it is there or not. It has tensorflow/ and nvidia/, as the wheels do.
+ * Folder of the chosen engine, which may not exist yet. It has tensorflow/ and nvidia/, as the wheels do.
  * @param {NodeJS.ProcessEnv} env
  */
 export function engineDirectory(env) {
@@ -51,14 +50,14 @@ function directoryOf(pin, env) {
   return path.join(cacheDirectory(env), 'engine', `${name}_${platformName()}`);
 }
 
-/** TensorFlow's library that set-up has fetched; null where it has not. @param {NodeJS.ProcessEnv} env */
+/** Returns the downloaded TensorFlow library, or null. @param {NodeJS.ProcessEnv} env */
 export function fetchedLibrary(env) {
   const preferred = env.THAW_TENSORFLOW_GPU === '0' ? [tensorflow] : [tensorflowGpu, tensorflow];
   const files = preferred.map((pin) => path.join(directoryOf(pin, env), 'tensorflow', 'libtensorflow_cc.so.2'));
   return files.find((file) => existsSync(file)) ?? null;
 }
 
-/** The ffmpeg program in the cache folder, whether it is there or not. @param {NodeJS.ProcessEnv} env */
+/** The ffmpeg program in the cache folder, which may not exist yet. @param {NodeJS.ProcessEnv} env */
 export function cachedFfmpeg(env) {
   return path.join(cacheDirectory(env), 'ffmpeg', `${ffmpeg.program}_${platformName()}`, 'ffmpeg');
 }
@@ -69,7 +68,7 @@ export function cachedNatsServer(env) {
 }
 
 /**
- * The nats-server to start: the one on PATH when it is new enough, else the one that set-up fetched, else null.
+ * The nats-server to start: the one on PATH when it is new enough, else the one that setup downloaded, else null.
  * @param {NodeJS.ProcessEnv} env
  */
 export function natsServerPath(env) {
@@ -81,7 +80,7 @@ export function natsServerPath(env) {
   return existsSync(cached) ? cached : null;
 }
 
-/** Version of a nats-server, such as "2.10.4"; null when the file does not say. @param {string} file */
+/** Returns a nats-server's version, such as "2.10.4", or null if unknown. @param {string} file */
 export function natsServerVersion(file) {
   try {
     const output = execFileSync(file, ['--version'], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });

@@ -1,6 +1,5 @@
-// Allows one set-up at a time for each folder. The lock is a symbolic link whose target names its owner: made in one
-// step, so it is never there without its owner, whatever is killed when. An owner that is gone loses it; nobody waits
-// without end.
+// Per-folder setup lock. The lock is a symlink whose target names the owner, so it is created atomically with its
+// content. Stale locks are taken over, and waiting has a timeout.
 
 import { readFileSync } from 'node:fs';
 import { mkdir, readlink, rm, symlink } from 'node:fs/promises';
@@ -10,16 +9,18 @@ import { SetupError } from './run.mjs';
 import { storageProblem } from './storage-problem.mjs';
 
 const pollMilliseconds = 200;
-/** How long to wait for another set-up: longer than one takes over a slow line. */
+/** How long to wait for another setup, allowing for a slow connection. */
 const waitMinutesMax = 60;
 
 /**
- * Runs `work` with the lock. Throws SetupError when the folder cannot be written or its owner does not end.
+ * Runs `work` with the lock. Throws SetupError if the folder is not writable or the wait times out.
  * @param {string} directory @param {() => Promise<void>} work
  */
 export async function withLock(directory, work) {
   await mkdir(directory, { recursive: true }).catch((error) => {
-    throw new SetupError(storageProblem(error, { path: directory }) ?? `${directory} cannot be made: ${error.message}`);
+    throw new SetupError(
+      storageProblem(error, { path: directory }) ?? `${directory} cannot be created: ${error.message}`,
+    );
   });
   const file = path.join(directory, 'set-up.lock');
   await waitForLock(file);
@@ -40,12 +41,12 @@ async function waitForLock(file) {
     if (isGone(owner)) {
       if (await dropStale(file, owner)) continue;
     } else if (!told) {
-      process.stderr.write(`thaw set-up: waiting for another set-up (${owner})\n`);
+      process.stderr.write(`thaw set-up: waiting for another setup (${owner})\n`);
       told = true;
     }
     if (performance.now() > until) {
       throw new SetupError(
-        `waited ${waitMinutesMax} minutes for another set-up (${owner}); if it is gone, remove ${file}`,
+        `waited ${waitMinutesMax} minutes for another setup (${owner}); if it is no longer running, remove ${file}`,
       );
     }
     await new Promise((resolve) => setTimeout(resolve, pollMilliseconds));
@@ -59,22 +60,20 @@ async function take(file) {
     return true;
   } catch (error) {
     if (error.code === 'EEXIST') return false;
-    throw new SetupError(storageProblem(error, { path: file }) ?? `${file} cannot be made: ${error.message}`);
+    throw new SetupError(storageProblem(error, { path: file }) ?? `${file} cannot be created: ${error.message}`);
   }
 }
 
 /**
- * The lock's owner; null without a lock. A lock of some other kind has no owner that could be alive. @param {string}
- * file
+ * Returns the lock's owner, or null without a lock. A lock that is not a symlink counts as stale. @param {string} file
  */
 async function ownerOf(file) {
   return readlink(file).catch((error) => (error.code === 'ENOENT' ? null : ''));
 }
 
 /**
- * Removes a lock whose owner is gone. Only the process that holds the take-over may do that, and it looks again before:
- * of two that find a stale lock, the second must not remove the lock that the first has taken since. Returns false when
- * another process is at it.
+ * Removes a stale lock. Holds a second, takeover lock and rechecks the owner, so that a racing process cannot remove a
+ * lock that was just acquired. Returns false if another process is taking over.
  * @param {string} file @param {string} owner
  */
 async function dropStale(file, owner) {
@@ -92,17 +91,12 @@ async function dropStale(file, owner) {
   return true;
 }
 
-/**
- * This process as the owner of a lock: `process 123 started 4567 on host`. The start tells a process from a later one
- * with the same number.
- */
+/** Returns this process's owner string: `process 123 started 4567 on host`. The start time guards against PID reuse. */
 function ownName() {
   return `process ${process.pid} started ${startOf(process.pid)} on ${os.hostname()}`;
 }
 
-/**
- * Whether the owner certainly is gone, which nobody here can tell of a process on another host. @param {string} owner
- */
+/** Whether the owner is certainly dead. A process on another host is presumed alive. @param {string} owner */
 function isGone(owner) {
   const [, pid, start, host] = /^process (\d+) started (\d+) on (.*)$/.exec(owner) ?? [];
   if (pid === undefined) return true;
@@ -110,8 +104,7 @@ function isGone(owner) {
 }
 
 /**
- * When a process started, in clock ticks since boot; 0 where there is no /proc, -1 for a process that has ended and
- * whose parent has not taken note of that.
+ * Returns a process's start time in clock ticks since boot: 0 without /proc, -1 for a zombie.
  * @param {number} pid
  */
 function startOf(pid) {

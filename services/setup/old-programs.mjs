@@ -4,8 +4,8 @@ import { readdirSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
 
 /**
- * How many days a folder of programs is kept after its last use. A run needs the programs that it was started with for
- * as long as it takes, and marks its folder as used every hour.
+ * Days to keep a programs folder after its last use. A run needs its original programs until it ends, and touches their
+ * folder every hour.
  */
 const daysKept = 7;
 

@@ -1,6 +1,5 @@
-// Bundles the npm packages that Thaw's programs use into one file, which is made again when others are installed or the
-// list changes. A process that looks for a thousand files in node_modules, and compiles them, is busy with that for
-// longer than most commands take.
+// Bundles the npm dependencies into one file, rebuilt when the installed packages or the import list change. Resolving
+// and compiling a thousand files in node_modules would take longer than most commands.
 
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,7 +9,7 @@ import { packagesStamp, repositoryRoot } from './locations.mjs';
 
 /** Packages that Node loads from node_modules, because they look for native files beside themselves. */
 const native = ['sharp'];
-/** Packages of megabytes that few runs need, each in a file of its own. */
+/** Large, rarely needed packages, each bundled separately. */
 const large = ['h5wasm', 'undici', '@aws-sdk/credential-provider-node'];
 /** Files that a package loads from its own folder, by the package's name. */
 const besideCode = { '@tensorflow/tfjs-backend-wasm': 'dist/tfjs-backend-wasm-simd.wasm' };
@@ -36,7 +35,7 @@ export async function bundlePackages(esbuild, directory, names) {
   writeFileSync(list, listOf(bundled));
   const entries = [list, ...bundled.filter((name) => large.includes(name))];
   const { metafile } = await esbuild.build(buildOptions(entries, unfinished));
-  writeFileSync(path.join(unfinished, 'LICENSES.txt'), licencesOf(Object.keys(metafile.inputs)));
+  writeFileSync(path.join(unfinished, 'LICENSES.txt'), licensesOf(Object.keys(metafile.inputs)));
   for (const name of bundled.filter((one) => Object.hasOwn(besideCode, one))) {
     const file = path.join(name, besideCode[name]);
     cpSync(path.join(repositoryRoot, 'node_modules', file), path.join(unfinished, 'files', file));
@@ -46,31 +45,33 @@ export async function bundlePackages(esbuild, directory, names) {
 }
 
 /**
- * The licences of bundled packages, which go into the npm package and images with them.
+ * The licenses of bundled packages, which go into the npm package and images with them.
  * @param {string[]} files from the root of the checkout
  */
-function licencesOf(files) {
+function licensesOf(files) {
   const folders = files.flatMap((file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []);
   const texts = [...new Set(folders)].sort().map((folder) => {
     const { name, version, license } = JSON.parse(
       readFileSync(path.join(repositoryRoot, folder, 'package.json'), 'utf8'),
     );
     const file = readdirSync(path.join(repositoryRoot, folder)).find((one) => /^licen[cs]e/i.test(one));
-    const text = file ? readFileSync(path.join(repositoryRoot, folder, file), 'utf8').trim() : 'no text came with it';
+    const text = file
+      ? readFileSync(path.join(repositoryRoot, folder, file), 'utf8').trim()
+      : 'The package includes no license text.';
     return `${name} ${version}, ${license}\n\n${text}\n`;
   });
   return texts.join(`\n${'-'.repeat(80)}\n\n`);
 }
 
 /**
- * Code that lists the packages; each runs when it is first asked for. Programs take all that a package exports for its
- * default export, as Node does with CommonJS, so an ES module that has only a default export is listed as that.
+ * Generates a module that loads each package lazily. Programs treat a package's exports object as its default export,
+ * as Node does for CommonJS, so an ES module with only a default export is unwrapped.
  * @param {string[]} names
  */
 function listOf(names) {
   const lines = names.map((name) => {
-    const place = large.includes(name) ? fileOf(name) : name;
-    return `  get ${JSON.stringify(name)}() { return exported(require(${JSON.stringify(place)})); },\n`;
+    const specifier = large.includes(name) ? fileOf(name) : name;
+    return `  get ${JSON.stringify(name)}() { return exported(require(${JSON.stringify(specifier)})); },\n`;
   });
   const exported =
     "const exported = (all) => (all.__esModule && Object.keys(all).join() === 'default' ? all.default : all);";
@@ -95,14 +96,11 @@ function buildOptions(files, outdir) {
     metafile: true,
     external: [...native, ...large.map(fileOf)],
     banner: { js: 'const ownFolder = (name) => require("node:path").join(__dirname, "files", name);' },
-    plugins: [withoutUnused, ownPlaces],
+    plugins: [withoutUnused, relocatedFiles],
   };
 }
 
-/**
- * Leaves out most of the client of Kubernetes: one file of it is used; the rest is 75 MB of classes that nobody asks
- * for.
- */
+/** Tree-shakes the Kubernetes client: Thaw uses one file, and the rest is 75 MB of unused classes. */
 const withoutUnused = {
   name: 'without unused',
   setup(build) {
@@ -114,9 +112,9 @@ const withoutUnused = {
   },
 };
 
-/** Has packages find the files that they load from beside their code in files/. */
-const ownPlaces = {
-  name: 'own places',
+/** Redirects the packages' __dirname to files/, where their data files are copied. */
+const relocatedFiles = {
+  name: 'relocated files',
   setup(build) {
     build.onLoad({ filter: /\.c?js$/ }, async ({ path: file }) => {
       const text = await readFile(file, 'utf8');

@@ -1,5 +1,5 @@
-// Fetches TensorFlow, nats-server and ffmpeg into the cache folder when a command first needs them. Each is complete or
-// absent: it is made under a temporary name and renamed, so an interrupted set-up goes on where it stopped.
+// Downloads TensorFlow, nats-server and ffmpeg into the cache folder on first use. Each component is installed
+// atomically, so an interrupted setup resumes with the missing ones.
 
 import { existsSync } from 'node:fs';
 import { engineIsThere, fetchEngine, withoutEngine } from './engine.mjs';
@@ -52,7 +52,7 @@ function withCuda(env) {
  * Fetches those of `names` that are missing. Throws SetupError.
  * @param {readonly PartName[]} names
  * @param {NodeJS.ProcessEnv} env
- * @param {(what: string, work: () => Promise<void>) => Promise<void>} timed does the work, and says what it is
+ * @param {(what: string, work: () => Promise<void>) => Promise<void>} timed runs the work and reports progress
  */
 export async function fetchMissing(names, env, timed) {
   const missing = () => names.map((name) => parts[name]).filter((part) => !part.isThere(env));

@@ -1,30 +1,27 @@
-// Fetches one pinned file with pip, which checks its hash. Only the file's contents are used, so neither the Python
-// that a user has nor their settings for packages that they install may decide about it.
+// Downloads one pinned file with pip, which verifies its hash. Only the file's contents are used, so the user's Python
+// version and install settings must not affect the download.
 
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { run, SetupError } from './run.mjs';
 
-/**
- * Options that have pip fetch a package for another Python: it leaves out what does not fit the one that it runs on,
- * and many systems have an older one than a package wants.
- */
+/** Targets a fixed Python version, because pip otherwise skips packages that need a newer Python than the system's. */
 const anyPython = ['--python-version', '3.12'];
 
 /**
  * @typedef {object} PinnedFile
- * @property {string} name the package's
+ * @property {string} name package name
  * @property {string} version
  * @property {string} sha256 hexadecimal
- * @property {readonly string[]} [chosenBy] options of pip that choose the file, where there is one for each machine
- * @property {number} [secondsMax] after which it is ended
+ * @property {readonly string[]} [chosenBy] pip options that select a platform-specific file
+ * @property {number} [secondsMax] timeout
  */
 
 /**
  * Downloads the file and returns its path.
  * @param {PinnedFile} file
- * @param {string} directory empty, or not there
+ * @param {string} directory empty or nonexistent
  * @returns {Promise<string>} path of the file
  */
 export async function downloadWithPip({ name, version, sha256, chosenBy = [], secondsMax }, directory) {
@@ -41,7 +38,7 @@ export async function downloadWithPip({ name, version, sha256, chosenBy = [], se
       secondsMax,
     },
   ).catch((error) => {
-    throw withoutRoom(error, name, directory) ?? error;
+    throw diskSpaceError(error, name, directory) ?? error;
   });
   await rm(requirements);
   const [file] = await readdir(directory);
@@ -50,16 +47,16 @@ export async function downloadWithPip({ name, version, sha256, chosenBy = [], se
 }
 
 /**
- * Explains pip's error for a full disk, which has only a number.
+ * Adds the folders and a remedy to pip's disk-full errors.
  * @param {Error} error @param {string} name @param {string} directory
  */
-function withoutRoom({ message }, name, directory) {
-  const places = `${directory} and ${os.tmpdir()}, where pip works`;
+function diskSpaceError({ message }, name, directory) {
+  const folders = `${directory} and pip's temporary folder ${os.tmpdir()}`;
   if (/No space left on device|Disk quota exceeded/.test(message)) {
     return new SetupError(
-      `no space is left for ${name}; free some in ${places}, or set THAW_CACHE and TMPDIR to other folders`,
+      `no space is left for ${name}; free some in ${folders}, or set THAW_CACHE and TMPDIR to other folders`,
     );
   }
   if (!/No usable temporary directory/.test(message)) return null;
-  return new SetupError('pip found no temporary folder that can be written; set TMPDIR to one');
+  return new SetupError('pip found no writable temporary folder; set TMPDIR to one');
 }

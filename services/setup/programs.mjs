@@ -1,6 +1,5 @@
-// Compiles Thaw's programs with esbuild: a process that starts from TypeScript spends a second on translating 250
-// files, one that starts from these does not (docs/adr/0002). They lie in .cache/programs of the checkout, in a folder
-// for every state of the sources, and `cli.cjs` beside these folders starts the newest.
+// Compiles Thaw's programs with esbuild, which saves each process a second of transpiling 250 files (docs/adr/0002).
+// The output goes to .cache/programs, with one folder per state of the sources; `cli.cjs` there starts the newest.
 
 import { createHash } from 'node:crypto';
 import {
@@ -40,13 +39,13 @@ export function programsAreCompiled() {
   }
 }
 
-/** Compiles the programs. The caller has to hold the lock of set-up. */
+/** Compiles the programs. The caller must hold the setup lock. */
 export async function compilePrograms() {
   const esbuild = await import('esbuild');
   try {
     await compileWith(esbuild);
   } finally {
-    await esbuild.stop(); // a process of its own, which would stay as long as the command
+    await esbuild.stop(); // otherwise its child process lives as long as the command
   }
 }
 
@@ -90,8 +89,7 @@ function buildOptions(entryPoints) {
     outdir: path.join(directory, 'new'),
     outExtension: { '.js': '.program.cjs' },
     bundle: true,
-    // V8 keeps the compiled code of scripts, but not that of modules; and a script that it has kept cannot import
-    // modules.
+    // V8's code cache works for scripts but not ES modules, and a cached script cannot use dynamic import.
     format: 'cjs',
     supported: { 'dynamic-import': false },
     platform: 'node',
@@ -101,7 +99,7 @@ function buildOptions(entryPoints) {
     write: false,
     metafile: true,
     logLevel: 'error',
-    // The path leads from a file two folders below .cache, where every compiled one lies.
+    // The path is relative to a compiled file, two folders below .cache.
     banner: {
       js: 'const urlOf = (source) => new URL("../../../" + source, require("node:url").pathToFileURL(__filename)).href;',
     },
@@ -117,7 +115,7 @@ export function leavePackagesOut(build) {
   });
 }
 
-/** Keeps `import.meta.url` naming the source, beside which its data lie. */
+/** Keeps `import.meta.url` pointing at the source file, so that its data files are found. */
 const ownSourcesOnly = {
   name: 'own sources only',
   setup(build) {
@@ -155,7 +153,7 @@ function startsOf(names, packages, flags) {
  * @param {string} folder @param {Map<string, string>} starts what starts each program, by its name
  */
 function writeFolder(folder, outputFiles, starts) {
-  if (existsSync(folder)) return; // the same bytes, and runs that are under way may start from them
+  if (existsSync(folder)) return; // identical content, and running jobs may be using it
   const unfinished = `${folder}.${process.pid}`;
   rmSync(unfinished, { recursive: true, force: true });
   mkdirSync(unfinished, { recursive: true });

@@ -1,13 +1,13 @@
-// Runs one outside program for set-up, quietly: its output is shown only when it fails.
+// Runs external programs for setup. Their output is shown only on failure.
 
 import { spawn } from 'node:child_process';
 
-/** An error that the user has to mend; its message is all that they see. */
+/** An error that the user must fix. Only its message is shown. */
 export class SetupError extends Error {}
 
 const outputLinesShown = 10;
 
-/** Programs that run at the moment. Each leads a process group, so that what it started ends with it. */
+/** Running programs. Each leads a process group, so that its children are killed with it. */
 const running = new Set();
 
 const signals = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 };
@@ -22,10 +22,10 @@ function endAll() {
 }
 
 /**
- * Handles signals while a program runs, where nothing else does. This begins before the program starts: a signal that
- * nobody handles would end this process alone.
+ * Installs handlers for unhandled signals before the program starts. Otherwise a signal would kill only this process
+ * and orphan the program.
  */
-function heedSignals() {
+function handleSignals() {
   if (running.size > 0) return;
   process.on('exit', endAll);
   for (const signal of Object.keys(signals)) {
@@ -61,7 +61,7 @@ function endGroup(child) {
 export function run(command, args, { cwd, env, missing, secondsMax } = {}) {
   return new Promise((resolve, reject) => {
     const stdio = ['ignore', 'pipe', 'pipe'];
-    heedSignals();
+    handleSignals();
     const child = spawn(command, args, { cwd, env: env ?? process.env, stdio, detached: true });
     running.add(child);
     const timer = secondsMax === undefined ? undefined : setTimeout(endGroup, secondsMax * 1000, child);
@@ -100,7 +100,7 @@ export async function runs(command, args) {
 }
 
 /**
- * Does one part of set-up and says how long it took.
+ * Runs one setup step and reports its duration.
  * @param {string} what @param {() => Promise<void>} work
  */
 export async function timed(what, work) {
@@ -113,7 +113,7 @@ export async function timed(what, work) {
 const silentMilliseconds = 3000;
 
 /**
- * Does one part of set-up that is quick as a rule, and says what it is where it takes longer.
+ * Runs a setup step that is usually fast, and announces it only if it is slow.
  * @param {string} what @param {() => Promise<void>} work
  */
 export async function saidIfSlow(what, work) {

@@ -10,8 +10,8 @@ import { compilePrograms, programsAreCompiled } from './programs.mjs';
 import { run, saidIfSlow, timed } from './run.mjs';
 
 /**
- * Identifies the packages that belong in node_modules; they are installed again when it changes. They are the same for
- * every version of Node, as the compiled ones speak Node-API.
+ * Identifies the required contents of node_modules; a change triggers a reinstall. It does not depend on the Node.js
+ * version, because the native addons use Node-API.
  */
 function packagesKey() {
   const lock = readFileSync(path.join(repositoryRoot, 'package-lock.json'));
@@ -33,11 +33,11 @@ export async function setUpCheckout() {
   if (packagesAreInstalled() && programsAreCompiled()) return;
   await withLock(lockDirectory, async () => {
     if (!packagesAreInstalled()) await timed('npm packages', installPackages);
-    if (!programsAreCompiled()) await saidIfSlow('compiling the programs, once', compilePrograms);
+    if (!programsAreCompiled()) await saidIfSlow('compiling the programs (one-time step)', compilePrograms);
   });
 }
 
-/** Compiles the programs where sources have changed, and does nothing else of set-up; the packages must be there. */
+/** Recompiles the programs if their sources changed. The packages must already be installed. */
 export async function compileChangedPrograms() {
   if (programsAreCompiled()) return;
   await withLock(lockDirectory, async () => {

@@ -1,5 +1,5 @@
-// Starts a program that set-up has compiled, from what V8 has made of it before: compiling takes longer than most commands do.
-// The first start keeps that. A Node of another version, or with other flags, makes its own.
+// Starts a compiled program using V8's code cache, because compilation takes longer than most commands. The first start
+// writes the cache. Each Node.js version and set of flags has its own.
 
 const { mkdirSync, readFileSync, renameSync, utimesSync, writeFileSync } = require('node:fs');
 const { SourceMap, createRequire, isBuiltin, wrap, wrapper } = require('node:module');
@@ -8,22 +8,22 @@ const path = require('node:path');
 const { cachedDataVersionTag, setFlagsFromString } = require('node:v8');
 const { Script } = require('node:vm');
 
-/** A folder counts as used, and is kept, as long as something that was started from it runs. */
+/** Interval at which a running program touches its folders, so that they are not pruned. */
 const hour = 3_600_000;
 /**
- * Milliseconds: what a start has compiled by then is kept, the later the more complete. The process of a small model
- * may have answered, and been killed, within a second.
+ * Delays in milliseconds at which the code cache is saved. Later saves are more complete, but a small model's worker
+ * may be killed within a second.
  */
-const keptAfter = [250, 1000, 5000];
+const saveDelays = [250, 1000, 5000];
 
 /**
- * @param {NodeJS.Module} starter NAME.cjs, which stands for the program NAME.program.cjs beside it
- * @param {string} packages folder of the packages that it uses
- * @param {string} [flags] of V8, which compares them before it takes what it has compiled
+ * @param {NodeJS.Module} starter NAME.cjs, the launcher of NAME.program.cjs in the same folder
+ * @param {string} packages folder of the bundled packages
+ * @param {string} [flags] V8 flags, which must match for the code cache to be accepted
  */
 module.exports = function startProgram(starter, packages, flags) {
   if (flags) setFlagsFromString(flags);
-  // Asked for by nohup (heed-nohup.sh), for this program as for the command that has started it.
+  // Honor nohup (see heed-nohup.sh), also in child programs.
   if (process.env.THAW_NOHUP === '1') process.on('SIGHUP', () => undefined);
   const name = path.basename(starter.filename, '.cjs');
   const file = path.join(__dirname, `${name}.program.cjs`);
@@ -32,7 +32,7 @@ module.exports = function startProgram(starter, packages, flags) {
     use(folder);
     setInterval(use, hour, folder).unref();
   }
-  nameSources(file);
+  installSourceMap(file);
   let bundled;
   run(file, name, (wanted) => {
     if (isBuiltin(wanted)) return starter.require(wanted);
@@ -43,9 +43,9 @@ module.exports = function startProgram(starter, packages, flags) {
 };
 
 /**
- * What it exports.
+ * Runs a file and returns its exports.
  * @param {string} file
- * @param {string} user each program has its own part of the packages compiled
+ * @param {string} user the calling program; each has its own code cache for the packages
  * @param {(name: string) => unknown} ownRequire
  */
 function run(file, user, ownRequire = createRequire(file)) {
@@ -54,13 +54,16 @@ function run(file, user, ownRequire = createRequire(file)) {
   const cachedData = codeOf(codeFile);
   const source = wrap(readFileSync(file, 'utf8'));
   const script = new Script(source, { filename: file, columnOffset: -wrapper[0].length, cachedData });
-  if (!cachedData || script.cachedDataRejected) keepCode(script, codeFile);
+  if (!cachedData || script.cachedDataRejected) saveCodeCache(script, codeFile);
   const program = { exports: {} };
   script.runInThisContext().call(program.exports, program.exports, ownRequire, program, file, path.dirname(file));
   return program.exports;
 }
 
-/** Beside the programs of a checkout. An installed package is left as it is, so what was compiled of it lies in the cache folder. */
+/**
+ * Returns the code cache's path: next to the programs in a checkout, or in the cache folder for an installed package,
+ * which is never modified.
+ */
 function codeFileOf(folder, name) {
   if (path.basename(path.resolve(folder, '../..')) !== 'dist') return path.join(folder, name);
   const { THAW_CACHE, XDG_CACHE_HOME } = process.env;
@@ -87,7 +90,7 @@ function codeOf(file) {
 }
 
 /** @param {Script} script @param {string} file */
-function keepCode(script, file) {
+function saveCodeCache(script, file) {
   const keep = () => {
     const unfinished = `${file}.${process.pid}`;
     try {
@@ -95,11 +98,11 @@ function keepCode(script, file) {
       writeFileSync(unfinished, script.createCachedData());
       renameSync(unfinished, file);
     } catch {
-      // a folder that may only be read: every start compiles
+      // read-only folder: compile on every start
     }
   };
-  // A thread may end without a word, and a command soon.
-  for (const milliseconds of keptAfter) setTimeout(keep, milliseconds).unref();
+  // Save on timers and on exit: a thread may end without an exit event, and a command may end before the timers.
+  for (const milliseconds of saveDelays) setTimeout(keep, milliseconds).unref();
   process.once('exit', keep);
 }
 
@@ -109,16 +112,16 @@ function use(folder) {
   try {
     utimesSync(folder, now, now);
   } catch {
-    // not ours to change, hence not ours to drop
+    // a folder that we cannot touch cannot be pruned by us either
   }
 }
 
 /**
- * In stack traces of defects in our own code; Node does so by itself only for what it has loaded by itself. Others are left
- * alone: libraries ask for the stacks of many errors that nobody will see, and reading the map takes a fifth of a second.
+ * Applies the source map to stack traces that originate in Thaw's code; Node does that only for files it loaded itself.
+ * Other traces are left alone, because libraries capture many unused stacks and loading the map takes 0.2 s.
  * @param {string} file
  */
-function nameSources(file) {
+function installSourceMap(file) {
   /** @type {SourceMap | undefined} */
   let map;
   /** @param {NodeJS.CallSite} frame */
@@ -129,8 +132,8 @@ function nameSources(file) {
     const found = map.findEntry(line - 1, column - 1);
     if (!('originalSource' in found)) return String(frame);
     const source = path.join(path.dirname(file), found.originalSource);
-    const place = `${source}:${found.originalLine + 1}:${found.originalColumn + 1}`;
-    return String(frame).replace(`${file}:${line}:${column}`, () => place);
+    const location = `${source}:${found.originalLine + 1}:${found.originalColumn + 1}`;
+    return String(frame).replace(`${file}:${line}:${column}`, () => location);
   };
   Error.prepareStackTrace = (error, frames) => {
     const lines = (name) => [String(error), ...frames.map((frame) => `    at ${name(frame)}`)].join('\n');

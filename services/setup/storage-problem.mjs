@@ -1,6 +1,5 @@
-// Explains a failed file operation to the user: which path, what was wrong with it, and which setting leads elsewhere.
-// It is for set-up and for every program, because a folder that cannot be written may be met anywhere. It changes
-// nothing.
+// Explains a failed file operation: the path, the cause and the setting that selects another location. Used by setup
+// and all programs. Has no side effects.
 
 import { accessSync, constants, existsSync, statfsSync } from 'node:fs';
 import os from 'node:os';
@@ -12,23 +11,23 @@ import { leadsOut } from './leads-out.mjs';
 const meanings = {
   ENOSPC: ['no space is left on the device', 'free some and run again'],
   EDQUOT: ['the disk quota is used up', 'free some space and run again'],
-  EACCES: ['permission denied', 'the user that runs thaw needs to be able to write there'],
-  EPERM: ['not permitted', 'the user that runs thaw needs to be able to write there'],
-  EROFS: ['the file system is read-only', 'a folder that can be written is needed'],
+  EACCES: ['permission denied', 'the user that runs thaw needs write access there'],
+  EPERM: ['not permitted', 'the user that runs thaw needs write access there'],
+  EROFS: ['the file system is read-only', 'use a writable folder'],
   ENOTDIR: ['a part of the path is a file, not a folder', 'a folder is needed there'],
-  ENOENT: ['the folder that it would be in is not there', 'make that one first'],
-  EISDIR: ['a folder is where a file should be', 'move it away'],
+  ENOENT: ['the parent folder does not exist', 'create it first'],
+  EISDIR: ['the path is a folder, not a file', 'move it away'],
   EIO: ['the device reports an input/output error', 'test the disk'],
   EMFILE: ['too many files are open', 'raise the limit (ulimit -n)'],
 };
-/** Code of an error that another folder does not mend. */
+/** The one error that another folder does not fix. */
 const ofProcess = 'EMFILE';
 const makesFolders = ['mkdir', 'mkdtemp'];
 
-/** Operations in words; others are named as the system calls them. */
+/** Descriptions of system calls. Others are shown by name. */
 const operations = {
-  mkdir: 'making a folder',
-  mkdtemp: 'making a temporary folder',
+  mkdir: 'creating a folder',
+  mkdtemp: 'creating a temporary folder',
   open: 'opening a file',
   scandir: 'reading a folder',
   rename: 'renaming a file',
@@ -37,16 +36,16 @@ const operations = {
 };
 /** Operations on an open file, whose errors name no path. */
 const onOpenFiles = ['write', 'writev', 'fsync', 'fdatasync', 'ftruncate', 'copyfile'];
-/** Operations whose errors have a program, a socket, or what is watched in `path`, and no file. */
+/** System calls whose error `path` is a program, socket or watch target instead of a file. */
 const notOfFiles = /^(spawn|connect|listen|bind|watch)\b/;
 
-/** Free bytes below which a device counts as full: nothing that Thaw writes is whole in less. */
+/** A device with fewer free bytes counts as full, because no output of Thaw would fit. */
 export const fullBytes = 64 * 1024;
 
 /**
- * Explains an error: `making a folder failed at /home/me/.cache: permission denied; …`. Null for an error that is not
+ * Explains an error: `creating a folder failed at /home/me/.cache: permission denied; …`. Null for an error that is not
  * about a file that cannot be written or opened.
- * @param {unknown} thrown @param {{ path?: string, doing?: string }} known what the caller knows better @param
+ * @param {unknown} thrown @param {{ path?: string, doing?: string }} known overrides from the caller @param
  * {NodeJS.ProcessEnv} env
  */
 export function storageProblem(thrown, known = {}, env = process.env) {
@@ -64,8 +63,7 @@ export function storageProblem(thrown, known = {}, env = process.env) {
 }
 
 /**
- * The code of an error. For a folder that cannot be made together with those above it Node says only that it is not
- * there.
+ * Returns the underlying error code. A failed recursive mkdir reports only ENOENT.
  * @param {NodeJS.ErrnoException} thrown
  */
 function codeOf({ code = '', syscall = '', path: file }) {
@@ -88,8 +86,8 @@ const temporarySetting = 'set TMPDIR to another folder';
 /** Matches temporary folders that Thaw makes with `mkdtemp`. */
 const temporaryFolder = /^thaw-.*-\w{6}(\/|$)/;
 
-/** Folders that Thaw writes into, and the setting that leads elsewhere for each. @param {NodeJS.ProcessEnv} env */
-function placesOf(env) {
+/** Lists the folders that Thaw writes to, each with the setting that moves it. @param {NodeJS.ProcessEnv} env */
+function writtenFolders(env) {
   return [
     { folder: cacheDirectory(env), setting: 'set THAW_CACHE or XDG_CACHE_HOME to another folder' },
     ...(env.THAW_OUT ? [{ folder: path.resolve(env.THAW_OUT), setting: 'choose another folder with --out' }] : []),
@@ -97,15 +95,15 @@ function placesOf(env) {
 }
 
 /**
- * The setting that leads elsewhere for a file; null where there is none.
+ * Returns the setting that moves a file elsewhere, or null.
  * @param {string} file @param {string} syscall @param {NodeJS.ProcessEnv} env
  */
 function settingOf(file, syscall, env) {
   if (syscall === 'mkdtemp') return temporarySetting;
-  // The folder that cannot be made may lie above the one in question.
+  // The failing folder may be an ancestor of the configured one.
   const isFor = ({ folder }) => isWithin(file, folder) || (syscall === 'mkdir' && isWithin(folder, file));
-  const place = placesOf(env).find(isFor);
-  if (place) return place.setting;
+  const match = writtenFolders(env).find(isFor);
+  if (match) return match.setting;
   return temporaryFolder.test(path.relative(os.tmpdir(), file)) ? temporarySetting : null;
 }
 
@@ -114,9 +112,9 @@ function isWithin(file, folder) {
   return !leadsOut(path.relative(folder, file));
 }
 
-/** The first full one of the folders that Thaw writes into; null where none is full. @param {NodeJS.ProcessEnv} env */
+/** The first full one of the folders that Thaw writes into; null if none is full. @param {NodeJS.ProcessEnv} env */
 function fullFolder(env) {
-  const folders = [...placesOf(env).map(({ folder }) => folder), os.tmpdir()];
+  const folders = [...writtenFolders(env).map(({ folder }) => folder), os.tmpdir()];
   return folders.find((folder) => isFull(nearestFolder(folder))) ?? null;
 }
 

@@ -22,7 +22,7 @@ export async function fetchWheel(pin, directory) {
   }
   if (!(await runs('python3', ['-m', 'pip', '--version']))) {
     throw new SetupError(
-      `fetching ${pin.package} needs python3 with pip, which was not found. Debian: apt-get install python3-pip; Fedora: dnf install python3-pip`,
+      `downloading ${pin.package} needs python3 with pip, which was not found. Debian: apt-get install python3-pip; Fedora: dnf install python3-pip`,
     );
   }
   const { platform, sha256 } = wheel;

@@ -1,7 +1,6 @@
-// Lists what the cache folder holds, entry by entry: kept stages, features of frozen layers, blobs and samples that
-// trainers fetched, digests and lengths of samples, near-duplicates that were found, what trainers have proved, and what set-up and examples
-// brought. Only what a job brings back by itself may be removed here; a command that uses it at that moment has a copy,
-// or gets it again.
+// Lists the entries of the cache folder: stages, frozen-layer features, blobs and samples that trainers downloaded,
+// sample digests and lengths, near-duplicate findings, determinism check results, and files installed by setup and
+// examples. Only entries that a job can recreate are removable; a command that is using one has a copy or recreates it.
 
 import { readdir, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -31,35 +30,32 @@ export interface CacheEntry extends Used {
    */
   readonly kind: string;
   readonly name: string;
-  /**
-   * Whether the entry may be removed: false for what set-up or an example brought, and for a blob that is being
-   * fetched.
-   */
+  /** False for files installed by setup or an example, and for a blob that is being downloaded. */
   readonly isRemovable: boolean;
 }
 
 export interface CacheContents {
   readonly entries: readonly CacheEntry[];
-  /** Removes these entries; those that are gone already count as removed. */
+  /** Removes these entries. Missing entries count as removed. */
   remove(going: readonly CacheEntry[]): Promise<void>;
 }
 
-/** Folder of what V8 has compiled from the programs of an installed package (start-program.cjs). */
+/** Folder of the V8 code cache of an installed package (start-program.cjs). */
 const compiledFolder = 'compiled';
 const blobFolder = 'blobs';
-/** Folders whose entries are a file each, of the kind that the folder is called. */
+/** Folders with one file per entry. The folder name is the entry's kind. */
 const fileFolders = [digestFolder, tarFolder, lengthFolder, splitCheckFolder, findingsFolder, compiledFolder];
 /**
- * Ending of a file that is being written, or was when its process died. A file that has not changed for longer than
- * this is of the second kind.
+ * Suffix of a partially written file. If the file is unchanged for `writtenMillisecondsMax`, its writer is presumed
+ * dead.
  */
 const partEnding = '.part';
 const writtenMillisecondsMax = 3_600_000;
 const readMillisecondsMax = 24 * 3_600_000;
-/** Ending of files by which the trainers of a host agree which one fetches a blob. They are empty. */
+/** Suffix of the empty lock files that decide which trainer on a host downloads a blob. */
 const lockEnding = '.lock';
 
-/** Lists the entries by kind, and within each the one used last first. `now`: as Date.now() gives it. */
+/** Lists the entries by kind, most recently used first. `now` is a Date.now() timestamp. */
 export async function readCache(cacheDirectory: string, now: number): Promise<CacheContents> {
   const folder = stageFolder(cacheDirectory);
   const kept = await listStages(folder);
@@ -94,7 +90,7 @@ export async function readCache(cacheDirectory: string, now: number): Promise<Ca
   };
 }
 
-/** The entries to remove for these limits. Set-up's parts and examples stay, however old and large they are. */
+/** Selects the entries to evict under these limits. Installed components and examples are never evicted. */
 export function toRemove({ entries }: CacheContents, limits: Limits): CacheEntry[] {
   return beyondLimits(
     entries.filter(({ isRemovable }) => isRemovable),
@@ -102,14 +98,14 @@ export function toRemove({ entries }: CacheContents, limits: Limits): CacheEntry
   );
 }
 
-/** Folders of what set-up, examples and sources brought. */
+/** Folders of installed components, examples and downloaded sources. */
 export const broughtFolders: ReadonlySet<string> = new Set([
   ...['engine', 'nats-server', 'ffmpeg', 'examples', 'sources', 'uploads', 'images', 'test-python'],
 ]);
 
-/** Everything that Thaw has put there. Other folders beside it are somebody else's. */
+/** Returns all entries that Thaw created, leaving out unrelated folders. */
 export function allOfThaw({ entries }: CacheContents): CacheEntry[] {
-  // The note of an upload that broke off stays: without it a part of a data set would count as all of it.
+  // Keep the marker of an interrupted upload: without it, a partial dataset would look complete.
   const isNote = ({ kind, name }: CacheEntry): boolean => kind === 'uploads' && name.endsWith('.begun');
   return entries.filter((entry) => !isNote(entry) && (kindsOfRuns.has(entry.kind) || broughtFolders.has(entry.kind)));
 }
@@ -117,7 +113,7 @@ export function allOfThaw({ entries }: CacheContents): CacheEntry[] {
 function stageEntry({ read, key, bytes, usedAt }: KeptStage): CacheEntry {
   if (read.kind !== 'read') return { kind: 'stage', name: `${key} (${read.reason})`, bytes, usedAt, isRemovable: true };
   const { job, stageName, record } = read.file.result;
-  const part = key === record.epochsKey ? ', for a longer one' : '';
+  const part = key === record.epochsKey ? ', for a longer stage' : '';
   return { kind: 'stage', name: `${job.name}, stage ${stageName}${part}`, bytes, usedAt, isRemovable: true };
 }
 
@@ -144,8 +140,8 @@ async function fileEntries(
 }
 
 /**
- * Entries of texts, as rows or taken out of lists. Trainers read them while their job runs, and every start marks them
- * as used.
+ * Lists tokenized sequences or texts extracted from tables. Trainers read these files throughout a job, and every start
+ * marks them as used.
  */
 async function textEntries(kind: string, cacheDirectory: string, now: number): ReturnType<typeof fileEntries> {
   const entries = await fileEntries({ kind, folder: path.join(cacheDirectory, kind) }, now);
@@ -155,10 +151,7 @@ async function textEntries(kind: string, cacheDirectory: string, now: number): R
   });
 }
 
-/**
- * One entry for all fetched samples, with its files: thousands lie there, and a job fetches again what it lacks of
- * them.
- */
+/** Returns a single entry for all downloaded samples: there are thousands, and a job downloads missing ones again. */
 async function sampleEntries(folder: string): Promise<(readonly [CacheEntry, string[]])[]> {
   const files = (await readdir(folder).catch(() => [])).map((name) => path.join(folder, name));
   const found = await Promise.all(files.map((file) => stat(file).catch(() => null)));
@@ -169,7 +162,7 @@ async function sampleEntries(folder: string): Promise<(readonly [CacheEntry, str
   return [[{ kind: 'samples', name: 'sent by coordinators', bytes, usedAt, isRemovable: true }, files]];
 }
 
-/** Kinds of what runs leave. */
+/** Kinds of entries that runs create. */
 const kindsOfRuns: ReadonlySet<string> = new Set([
   ...['stage', 'features', 'blob', 'samples', cutFolder, writtenFolder],
   ...fileFolders,
@@ -200,8 +193,8 @@ function lastUsedFirst(entries: CacheEntry[]): CacheEntry[] {
 }
 
 /**
- * The size of a file, or of a folder with everything below it; links are not followed. A file with two names, such as
- * the weights of a model from the web, takes its room once: `counted` holds the files that were counted already.
+ * Returns the recursive size of a file or folder without following symlinks. Hard-linked files, such as downloaded
+ * model weights, count once: `counted` contains the inodes already seen.
  */
 async function sizeOf(place: string, counted: Set<string>): Promise<{ bytes: number; changedAt: number }> {
   const own = await stat(place).catch(() => null);

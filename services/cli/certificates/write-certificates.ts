@@ -1,5 +1,5 @@
-// Writes the folder of `thaw certs`: makes what is not there yet, and leaves what is there alone. Keys can be read by
-// their owner only from the moment they are made.
+// Writes the folder of `thaw certs`: creates missing certificates and keeps existing ones. Private keys are created
+// with owner-only permissions.
 
 import { randomBytes } from 'node:crypto';
 import { access, mkdir, open, readFile, rename, rm } from 'node:fs/promises';
@@ -9,10 +9,10 @@ import { type Role, roles } from '@thaw/common/certificates/role.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 
 export interface CertificatesOptions {
-  /** Uid of the job that the roles are bound to; null: any job. */
+  /** UID of the job that the roles are bound to, or null for any job. */
   readonly job: string | null;
   readonly days: number;
-  /** Whether roles get new certificates also where they have some; the authority stays. */
+  /** Whether to replace existing role certificates. The certificate authority is kept. */
   readonly renew: boolean;
   readonly now: Date;
 }
@@ -26,7 +26,9 @@ const authorityDays = 3650;
 const secretMode = 0o600;
 const publicMode = 0o644;
 
-/** Writes the certificates. Throws StorageFailed, or SetupMissing where the folder has only a half of an authority. */
+/**
+ * Writes the certificates. Throws StorageFailed, or SetupMissing if only one of the CA's key and certificate exists.
+ */
 export async function writeCertificates(
   folder: string,
   { job, days, renew, now }: CertificatesOptions,
@@ -52,18 +54,18 @@ export async function writeCertificates(
   } catch (thrown) {
     if (thrown instanceof ThawError) throw thrown;
     const reason = thrown instanceof Error ? thrown.message : String(thrown);
-    throw new ThawError('StorageFailed', `${folder}: certificates could not be made: ${reason}`, { cause: thrown });
+    throw new ThawError('StorageFailed', `${folder}: cannot create certificates: ${reason}`, { cause: thrown });
   }
 }
 
-/** The folder's authority; null where there is none. */
+/** Returns the folder's certificate authority, or null if it has none. */
 async function readAuthority(folder: string): Promise<KeyPair | null> {
   const { cert, key } = certificateFiles(folder, 'ca');
   const [hasCert, hasKey] = [await exists(cert), await exists(key)];
   if (!hasCert && !hasKey) return null;
   if (hasCert && hasKey) return { cert: await readFile(cert, 'utf8'), key: await readFile(key, 'utf8') };
   const [there, missing] = hasCert ? [cert, key] : [key, cert];
-  const message = `found ${there}, but no ${missing}; expected both, to sign more, or neither, to begin anew`;
+  const message = `found ${there}, but no ${missing}; expected both to sign more certificates, or neither to start over`;
   throw new ThawError('SetupMissing', message);
 }
 

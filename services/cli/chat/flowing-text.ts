@@ -1,15 +1,15 @@
-// Breaks a text that comes in pieces into lines between its words, where a terminal would break it within them.
+// Word-wraps streamed text, so that the terminal does not break lines inside words.
 
 import { displayWidth } from '../view/display-width.ts';
 
 export interface FlowingText {
-  /** Takes the next piece, and returns what can be shown: a word waits until it is whole. */
+  /** Adds the next chunk and returns the text that is ready to print. An incomplete word is buffered. */
   add(piece: string): string;
-  /** Returns the rest, with which the last line ends. */
+  /** Flushes the buffer and ends the last line. */
   end(): string;
 }
 
-/** A word of so many columns is shown as it comes: some languages write no spaces. */
+/** Words of this width are printed without buffering, because some languages use no spaces. */
 const wordColumnsMax = 24;
 const tabColumns = 8;
 

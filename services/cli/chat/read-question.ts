@@ -1,11 +1,11 @@
-// Reads one question of a conversation from the terminal, with the usual keys for editing. Between questions the
-// terminal is as a shell leaves it, so that Ctrl-C is a signal and what is typed ahead waits.
+// Reads one chat message from the terminal, with line editing. Between messages the terminal leaves raw mode, so that
+// Ctrl-C sends a signal and type-ahead is buffered.
 
 import { createInterface } from 'node:readline';
 import { markPastes, writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
-/** Returns a function that asks for the next question; null where the user ends the conversation. */
+/** Returns a function that prompts for the next message. It resolves to null when the user ends the chat. */
 export function questionReader({ stdin, stderr }: Pick<World, 'stdin' | 'stderr'>): () => Promise<string | null> {
   const history: string[] = [];
   let typedAhead = '';
@@ -32,7 +32,7 @@ export function questionReader({ stdin, stderr }: Pick<World, 'stdin' | 'stderr'
           lines.length = 0;
           return prompt();
         }
-        // Lines that come at once are one question: they were typed ahead, or pasted where nothing says so.
+        // Lines that arrive together form one message: they were typed ahead, or pasted without bracketed paste.
         question = lines.join('\n').trim();
         setImmediate(() => reading.close());
       });
@@ -50,7 +50,7 @@ export function questionReader({ stdin, stderr }: Pick<World, 'stdin' | 'stderr'
         if (question === null) writeText(stderr, '\n');
         resolve(question);
       });
-      // The line ends of a pasted text send nothing.
+      // Enable bracketed paste, so that newlines in pasted text do not submit the message.
       markPastes(stderr, true);
       prompt();
       if (typedAhead) reading.write(typedAhead);

@@ -1,4 +1,4 @@
-// Holds a conversation with a chat model in the terminal. Ctrl-C ends an answer, and Ctrl-D the conversation.
+// Runs an interactive chat in the terminal. Ctrl-C stops a reply, and Ctrl-D ends the chat.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { answering, type Turn, withSystem } from '@thaw/common/modalities/texts/conversation.ts';
@@ -15,15 +15,15 @@ import { questionReader } from './read-question.ts';
 export interface TalkOptions extends Pick<TextRequest, 'tokens' | 'temperature' | 'topP' | 'seed'> {
   /** The model's name. */
   readonly name: string;
-  /** What the system says; absent for what it said in training. */
+  /** System prompt. Defaults to the one used in training. */
   readonly system?: string | undefined;
 }
 
 type Model = Pick<Inference, 'generate'>;
 
-/** Resolves when the user has ended the conversation. Throws what ends the model's process. */
+/** Resolves when the user ends the chat. Rethrows fatal errors of the inference process. */
 export async function talk(world: World, model: Model, { name, system, ...choice }: TalkOptions): Promise<void> {
-  remark(world, `${name} listens. Ctrl-C stops an answer, Ctrl-D ends; a line that ends in \\ goes on.`);
+  remark(world, `Chat with ${name}. Ctrl-C stops a reply, Ctrl-D exits; a trailing \\ continues the line.`);
   const nextQuestion = questionReader(world);
   let turns: readonly Turn[] = [];
   for (let { seed } = choice; ; seed++) {
@@ -35,7 +35,7 @@ export async function talk(world: World, model: Model, { name, system, ...choice
       const { text, forgotten } = await showAnswer(world, model, request);
       if (text.trim() !== '') turns = [...asked.slice(forgotten), { role: answering, content: text }];
     } catch (thrown) {
-      // A question that the model cannot take does not cost the conversation.
+      // A rejected message does not end the chat.
       if (!(thrown instanceof ThawError) || thrown.code !== 'DataInvalid') throw thrown;
       remark(world, thrown.message);
     }
@@ -43,7 +43,7 @@ export async function talk(world: World, model: Model, { name, system, ...choice
   }
 }
 
-/** Shows an answer as it comes. `forgotten`: how many of the earliest turns the model had no room for. */
+/** Streams a reply. `forgotten` is the number of oldest turns dropped to fit the context length. */
 async function showAnswer(world: World, model: Model, request: TextRequest) {
   const { stdout } = world;
   const flow = flowingText((stdout.isTTY && stdout.columns) || Number.POSITIVE_INFINITY);
@@ -53,16 +53,16 @@ async function showAnswer(world: World, model: Model, request: TextRequest) {
     if (notice.kind === 'written' && !stopping.signal.aborted) writeText(stdout, flow.add(notice.text));
     if (notice.kind !== 'turnsForgotten') return;
     forgotten = notice.turns;
-    remark(world, `the model sees ${notice.places} tokens, and forgets the first ${plural(forgotten, 'turn')}`);
+    remark(world, `the context length is ${notice.places} tokens; dropped the first ${plural(forgotten, 'turn')}`);
   };
-  // A model that still reads does not hear the first Ctrl-C, so the second one ends the program.
+  // The first Ctrl-C cannot interrupt prefill, so a second one exits the program.
   const stop = (): void => (stopping.signal.aborted ? process.exit(130) : stopping.abort());
   process.on('SIGINT', stop);
   try {
     const { text, tokens, isEnded } = await model.generate(request, tell, stopping.signal);
     const isStopped = stopping.signal.aborted;
     writeText(stdout, isStopped ? '\n' : flow.end());
-    const why = tokens === request.tokens ? '--tokens allows more' : 'the model sees no more';
+    const why = tokens === request.tokens ? 'increase --tokens for more' : 'reached the context length';
     if (!isEnded && !isStopped) remark(world, `cut off after ${plural(tokens, 'token')}: ${why}`);
     return { text, forgotten };
   } finally {

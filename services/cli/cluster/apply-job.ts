@@ -1,5 +1,5 @@
-// Gives the file of a job or a sweep to the cluster. What is sent is the job as Thaw has read it, not the file's text:
-// kubectl reads some words of YAML in another way.
+// Applies a job or sweep to the cluster. Sends the parsed object instead of the file's text, because kubectl parses
+// some YAML scalars differently.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -7,26 +7,26 @@ import type { ParsedJob } from '@thaw/common/job/parse.ts';
 import { type ClusterObject, endOfJob, type Named, readObject, sweepResource } from './cluster-job.ts';
 
 export interface ApplyOptions {
-  /** Number of trainers that replaces trainers.replicas of the file. */
+  /** Overrides trainers.replicas of the job file. */
   readonly trainers?: number | undefined;
-  /** Whether a job of that name that is over may be replaced; its result stays. */
+  /** Whether a finished job of the same name may be replaced. Its output is kept. */
   readonly overwrite: boolean;
 }
 
 const fieldManager = 'thaw';
 const appliedByKubectl = 'kubectl.kubernetes.io/last-applied-configuration';
 
-/** Applies the job. Returns it as the cluster has it. Throws OutputConflict and JobInvalid, and what kubectl says. */
+/** Applies the job and returns the cluster's object. Throws OutputConflict, JobInvalid and kubectl's errors. */
 export async function applyJob(
   named: Named,
   { given }: ParsedJob,
   { trainers, overwrite }: ApplyOptions,
 ): Promise<FineTuneJob> {
   const { kubectl, name } = named;
-  const results = `\`thaw results ${name}${kubectl.flags}\` fetches what it has left`;
-  const remedy = `${results}, --overwrite begins it anew and sets that aside`;
+  const results = `\`thaw results ${name}${kubectl.flags}\` downloads its output`;
+  const remedy = `${results}, --overwrite restarts the job and moves that output aside`;
   const held = await objectUnderWay<FineTuneJob>(named, overwrite, remedy);
-  // Somebody may have scaled the job since; a command that only shows it changes nothing.
+  // The job may have been scaled since; reattaching must not undo that.
   const replicas = trainers ?? held?.spec.trainers.replicas;
   const object = replicas === undefined ? given : withTrainers(given, replicas);
   return applyObject(named, object, held).catch((thrown: unknown) => {
@@ -35,8 +35,8 @@ export async function applyJob(
 }
 
 /**
- * The object of that name that is under way; null where there is none. One that is over is removed if `overwrite`
- * allows it, else this throws OutputConflict with the remedy.
+ * Returns the active object of that name, or null. A finished object is deleted if `overwrite` is set; otherwise this
+ * throws OutputConflict with the remedy.
  */
 export async function objectUnderWay<T extends ClusterObject>(
   named: Named,
@@ -44,25 +44,28 @@ export async function objectUnderWay<T extends ClusterObject>(
   remedy: string,
 ): Promise<T | null> {
   const { kubectl, name, resource } = named;
-  // This is the first question to the cluster, so that a login that needs an answer can ask for it.
+  // This is the first request to the cluster, so an interactive login can prompt here.
   const held = await readObject<T>(named);
   const end = held && endOfJob(held);
   if (!end) return held;
   const [what, cascade] = resource === sweepResource ? ['sweep', ['--cascade=foreground']] : ['job', []];
   if (!overwrite)
-    throw new ThawError('OutputConflict', `the cluster has a ${what} ${name} that is over (${end.reason}); ${remedy}`);
+    throw new ThawError(
+      'OutputConflict',
+      `${what} ${name} has already finished on the cluster (${end.reason}); ${remedy}`,
+    );
   await kubectl.run(['delete', resource, name, '--ignore-not-found', '--wait=true', ...cascade]);
   return null;
 }
 
-/** `held`: the object as the cluster has it; null where it is new. */
+/** `held` is the existing object on the cluster, or null for a new one. */
 export async function applyObject<T extends ClusterObject>(
   { kubectl }: Named,
   object: unknown,
   held: T | null,
 ): Promise<T> {
-  // What `kubectl apply` has made is applied in the same way, because the next `kubectl apply` needs the notes that it
-  // has left there.
+  // Use client-side apply for an object created by `kubectl apply`, because the next `kubectl apply` needs its
+  // last-applied-configuration annotation.
   const isByKubectl = held?.metadata.annotations?.[appliedByKubectl] !== undefined;
   const ownership = isByKubectl ? [] : ['--server-side', `--field-manager=${fieldManager}`, '--force-conflicts'];
   const args = ['apply', ...ownership, '--filename=-', '--output=json'];
@@ -74,10 +77,10 @@ function withTrainers(given: unknown, replicas: number): unknown {
   return { ...object, spec: { ...spec, trainers: { ...spec.trainers, replicas } } };
 }
 
-/** The error for a job that cannot be changed: one that is under way takes no other model, data or schedule. */
+/** Explains an immutable-field error: the model, data and schedule of a running job cannot be changed. */
 function otherJob(name: string, thrown: unknown): unknown {
   const error = toThawError(thrown);
   if (error.code !== 'JobInvalid' || !error.message.includes('cannot be changed')) return thrown;
-  const remedy = `a job ${name} with another file is under way; wait for it, cancel it, or give this one another name`;
+  const remedy = `job ${name} is running with a different job file; wait for it, cancel it, or rename this job`;
   return new ThawError('OutputConflict', `${error.message}; ${remedy}`, { cause: thrown });
 }

@@ -1,4 +1,4 @@
-// Finds a FineTuneJob on the cluster by its name or its job file, and reads it, or a sweep, as the API server keeps it.
+// Finds a FineTuneJob or FineTuneSweep on the cluster by name or by file, and reads it from the API server.
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -20,7 +20,7 @@ export const sweepResource = 'finetunesweeps.thaw.dev';
 const nameForm = /^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$/;
 const namesShownMax = 10;
 
-/** An object that trains: a job, or a sweep, whose trials are jobs. */
+/** A job, or a sweep whose trials are jobs. */
 export type ClusterObject = FineTuneJob | FineTuneSweep;
 
 export function isSweep(object: ClusterObject): object is FineTuneSweep {
@@ -34,8 +34,8 @@ export interface Named {
 }
 
 /**
- * Finds the name and the namespace of a job, or of the sweep in a file. `job`: as the user wrote it, a name or a file.
- * Throws SourceNotFound, or JobInvalid.
+ * Resolves the name and namespace of a job or sweep. `job` is the user's argument: a name or a file. Throws
+ * SourceNotFound or JobInvalid.
  */
 export async function nameOnCluster(world: World, job: string, place: ClusterPlace): Promise<Named> {
   const isFile = await stat(path.resolve(world.cwd, job)).then(
@@ -50,30 +50,30 @@ export async function nameOnCluster(world: World, job: string, place: ClusterPla
     return { name, resource: sweepResource, kubectl };
   }
   if (nameForm.test(job)) return { name: job, resource, kubectl: createKubectl(world, place) };
-  const message = `${job}: there is no such file; expected a job file, or the name of a FineTuneJob`;
+  const message = `${job}: no such file; expected a job file, or the name of a FineTuneJob`;
   throw new ThawError('SourceNotFound', message);
 }
 
 /**
- * The name and the namespace in a job file. Throws JobInvalid where the file names another namespace than the user, or
- * has no name.
+ * Reads the name and namespace from a job file. Throws JobInvalid if the name is invalid or the namespace conflicts
+ * with -n.
  */
 export function nameInFile(world: World, parsed: ParsedJob, place: ClusterPlace): Named {
   const { name, namespace } = parsed.job.metadata;
   if (!nameForm.test(name)) {
     const found = `${parsed.where(['metadata', 'name'])}: found "${name}"`;
-    const expected = 'at most 40 lower-case letters, digits and dashes, a letter first, as Kubernetes wants it';
+    const expected = 'a Kubernetes name: at most 40 lower-case letters, digits and dashes, starting with a letter';
     throw new ThawError('JobInvalid', `${found}; expected ${expected}`);
   }
   const asked = place.namespace ?? namespace;
   if (namespace !== undefined && asked !== namespace) {
     const where = parsed.where(['metadata', 'namespace']);
-    throw new ThawError('JobInvalid', `${where}: found ${namespace}, and -n ${asked}; expected one of them`);
+    throw new ThawError('JobInvalid', `${where}: ${namespace} conflicts with -n ${asked}; specify only one namespace`);
   }
   return { name, resource, kubectl: createKubectl(world, { ...place, namespace: asked }) };
 }
 
-/** The object; null where there is none. */
+/** Returns the object, or null if it does not exist. */
 export async function readObject<T extends ClusterObject>({ kubectl, name, resource: kind }: Named): Promise<T | null> {
   const text = await kubectl.run(['get', kind, name, '--ignore-not-found', '--output=json']);
   return text.trim() === '' ? null : (JSON.parse(text) as T);
@@ -81,27 +81,27 @@ export async function readObject<T extends ClusterObject>({ kubectl, name, resou
 
 export const readJob = readObject<FineTuneJob>;
 
-/** Throws NotRunning with the names of the objects that there are. */
+/** Throws NotRunning, listing the objects that exist. */
 export async function refuseMissing({ kubectl, name, resource: kind }: Named): Promise<never> {
   const names = (await kubectl.run(['get', kind, '--output=name'])).split('\n').map((line) => line.split('/').at(-1));
   const missing = `${kind === sweepResource ? sweepKind : jobKind} ${name}`;
-  throw new ThawError('NotRunning', `found no ${missing} there; ${thereIs(name, names.filter(isText))}`);
+  throw new ThawError('NotRunning', `${missing} not found; ${thereIs(name, names.filter(isText))}`);
 }
 
-/** Says which jobs there are instead, the most similar name first. `names`: those of all jobs. */
+/** Suggests the most similar of the existing `names`, or lists them. */
 export function thereIs(name: string, names: readonly string[]): string {
   const [near] = nearest(name, names);
-  if (near !== undefined) return `is ${near} meant?`;
-  if (names.length === 0) return 'there is none in this namespace (-n chooses another)';
+  if (near !== undefined) return `did you mean ${near}?`;
+  if (names.length === 0) return 'this namespace has none (select another with -n)';
   const more = names.length > namesShownMax ? `, and ${names.length - namesShownMax} more` : '';
-  return `there is: ${names.slice(0, namesShownMax).join(', ')}${more}`;
+  return `available: ${names.slice(0, namesShownMax).join(', ')}${more}`;
 }
 
 function isText(text: string | undefined): text is string {
   return text !== undefined && text !== '';
 }
 
-/** The condition that says how the job, or the sweep, ended; null as long as it has not. */
+/** Returns the terminal condition (Complete or Failed) of a job or sweep, or null while it is active. */
 export function endOfJob(job: Pick<Conditioned, 'status'>): Condition | null {
   const ends = (['Complete', 'Failed'] as const).map((type) => conditionOf(job, type));
   return ends.find((condition) => condition?.status === 'True') ?? null;

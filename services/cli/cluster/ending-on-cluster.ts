@@ -1,5 +1,5 @@
-// Says how a job on a cluster ended, as `thaw run` does: from the coordinator's last message, else from the
-// FineTuneJob, and from the files in the workspace.
+// Reports the outcome of a cluster job like a local `thaw run`. Uses the coordinator's last message or the FineTuneJob,
+// plus the files in the workspace.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { labels, resultFolder, workspaceFolder } from '@thaw/common/cluster/names.ts';
@@ -33,7 +33,7 @@ export async function endingOnCluster(
 ): Promise<RunEnding> {
   const { name, kubectl } = named;
   const { job, last } = heard;
-  // Nobody reported the last events, but they are in the workspace.
+  // The final events were not received, but the workspace stores them.
   const hasMore = last === null && job?.status?.startTime !== undefined;
   if (hasMore) {
     const events = await readFinalFile(world, named, applied, 'events').catch(() => '');
@@ -43,20 +43,20 @@ export async function endingOnCluster(
   const state = last?.state ?? (end ? jobFacts(job).state : 'Failed');
   const out = placeOfResult(applied);
   const logs = `${world.command} logs ${name} --kube${kubectl.flags}`;
-  const kept = `Kept: what it wrote, in ${out}; \`${logs}\` shows its logs. No model was written.`;
+  const kept = `The job's files are kept in ${out}; \`${logs}\` shows its logs. No model was written.`;
   if (state === 'Succeeded') return succeeded(world, named, { applied, weightsDigest: last?.weightsDigest ?? '' });
   if (state === 'Cancelled') return { kind: 'cancelled', kept };
   if (job === null && last === null) {
-    const message = `the FineTuneJob ${name} was deleted before it was over`;
+    const message = `the FineTuneJob ${name} was deleted before it finished`;
     return refused({ code: 'NotRunning', message }, kept);
   }
-  const { reason: code, message } = last ?? end ?? { reason: 'Internal', message: 'it ended without a reason' };
+  const { reason: code, message } = last ?? end ?? { reason: 'Internal', message: 'the job ended without a reason' };
   const shown = asTyped(atHome(message, parsed), world.command);
   const isBegun = last !== null || hasMore;
   return refused({ code, message: shown }, isBegun ? kept : notBegun(world, named, code, parsed));
 }
 
-/** Finds places in the copy of the job file that the coordinator reads, whose lines differ from the user's. */
+/** Matches locations in the coordinator's copy of the job file, whose line numbers differ from the user's file. */
 const placeThere = /\/job\/job\.yaml:\d+:\d+: ([\w.[\]]+)/g;
 
 function atHome(message: string, parsed: ParsedJob): string {
@@ -66,14 +66,14 @@ function atHome(message: string, parsed: ParsedJob): string {
 }
 
 function notBegun({ command }: World, { kubectl: { flags } }: Named, code: string, { fileName }: ParsedJob): string {
-  const again = `\`${command} run ${shellWord(fileName)} --kube --overwrite${flags}\` begins anew`;
+  const again = `\`${command} run ${shellWord(fileName)} --kube --overwrite${flags}\` restarts the job`;
   if (code !== 'SourceNotFound') return `Nothing was written; ${again}.`;
-  return `Nothing was written. \`${command} upload ${shellWord(fileName)}${flags}\` puts there what the job names; ${again}.`;
+  return `Nothing was written. \`${command} upload ${shellWord(fileName)}${flags}\` uploads the job's sources; ${again}.`;
 }
 
 /**
- * Reads a file that the job has left in its workspace: in the coordinator's pod as long as that answers, else in a pod
- * of our own. Throws SourceNotFound where there is no such file.
+ * Reads an output file from the workspace, through the coordinator's pod if it is still running, otherwise through a
+ * temporary pod. Throws SourceNotFound if the file is missing.
  */
 async function readFinalFile(
   world: World,
@@ -111,9 +111,9 @@ async function succeeded(
 
 export function leftEnding({ command }: World, { name, kubectl: { flags } }: Named): RunEnding {
   const next = [
-    { what: 'see', command: `${command} status ${name} --kube --watch${flags}` },
+    { what: 'watch', command: `${command} status ${name} --kube --watch${flags}` },
     { what: 'stop', command: `${command} cancel ${name} --kube${flags}` },
-    { what: 'fetch', command: `${command} results ${name}${flags}` },
+    { what: 'download', command: `${command} results ${name}${flags}` },
   ];
   return { kind: 'left', name, next };
 }

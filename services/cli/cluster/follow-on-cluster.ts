@@ -1,6 +1,6 @@
-// Shows a job on a cluster until it is over: what its coordinator says, over a forwarded port, and as long as none
-// answers, what the FineTuneJob's conditions say. A coordinator's pod may be replaced at any moment; the next one
-// repeats what happened, and the view leaves out what it has shown.
+// Follows a cluster job until it finishes. Shows the coordinator's updates over a forwarded port, or the FineTuneJob's
+// conditions while no coordinator is reachable. A replacement coordinator replays past events, and the view skips those
+// already shown.
 
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -21,13 +21,13 @@ import { readPods } from './pod-logs.ts';
 import { type WatchedObject, watchObject } from './watch-object.ts';
 
 export interface Heard {
-  /** The newest state of the job; null when it was deleted. */
+  /** The latest state of the job, or null if it was deleted. */
   readonly job: FineTuneJob | null;
-  /** The status with which the coordinator ended the job; null where it was not heard to the end. */
+  /** The coordinator's final status, or null if the stream ended early. */
   readonly last: JobStatus__Output | null;
 }
 
-/** How long to wait before a coordinator is looked for again, at first and when there has been none for a while. */
+/** Initial and maximum backoff between attempts to reach a coordinator. */
 const againMilliseconds = 1000;
 const againMillisecondsMax = 5000;
 
@@ -56,7 +56,7 @@ export async function followOnCluster(
   void warnOfTrouble(watched, view, () => !isFollowed);
   try {
     while (!stopping.asked) {
-      // This is asked first, because the coordinator of a job that is over still answers for a while.
+      // Check this first, because the coordinator of a finished job stays reachable for a while.
       const isOver = watched.now === null || endOfJob(watched.now) !== null;
       const hearing = isForbidden ? 'broken' : hear(named.kubectl, first, { show, stopped });
       const heard = await Promise.race([hearing, stopped]);
@@ -79,7 +79,7 @@ export async function followOnCluster(
   }
 }
 
-/** Warns of trouble on the cluster: a coordinator that waits for trainers does not know why none comes. */
+/** Warns about cluster problems, because the coordinator cannot know why its trainers do not start. */
 async function warnOfTrouble(watched: WatchedObject<FineTuneJob>, view: RunView, isOver: () => boolean): Promise<void> {
   for (let warned = ''; !isOver(); await watched.changed()) {
     const trouble = watched.now ? troubleWords(watched.now) : '';
@@ -89,8 +89,8 @@ async function warnOfTrouble(watched: WatchedObject<FineTuneJob>, view: RunView,
 }
 
 /**
- * Shows what one coordinator says, as long as it answers; returns at once where there is none. The result is an error
- * where the user may not ask it.
+ * Streams the updates of one coordinator until it disconnects; returns immediately if none is running. Returns an error
+ * if access is denied.
  */
 async function hear(
   kubectl: Kubectl,
@@ -100,7 +100,7 @@ async function hear(
   const pod = await coordinatorPod(kubectl, job).catch(() => null);
   if (pod === null) return 'broken';
   const forwarded = await forwardPort(kubectl, pod, ports.view).catch(toThawError);
-  // A missing right does not come by waiting; a pod that is gone is replaced.
+  // Retrying does not fix a missing permission, but a deleted pod is replaced.
   if (forwarded instanceof ThawError) return forwarded.code === 'AccessDenied' ? forwarded : 'broken';
   const jobs = connectJobs(forwarded.address);
   const hearing = hearJob(jobs, show);
@@ -111,7 +111,7 @@ async function hear(
   });
 }
 
-/** Name of the coordinator's running pod; null where there is none. */
+/** Returns the name of the running coordinator pod, or null. */
 export async function coordinatorPod(kubectl: Kubectl, { metadata }: FineTuneJob): Promise<string | null> {
   const pods = await readPods(kubectl, `${labels.uid}=${metadata.uid},${labels.role}=coordinator`);
   const running = pods.find(({ metadata: pod, status }) => status?.phase === 'Running' && !pod.deletionTimestamp);
@@ -126,14 +126,11 @@ interface Forwarded {
 
 const announced = /^Forwarding from (127\.0\.0\.1:\d+) ->/;
 
-/**
- * Forwards a port of this machine to one of a pod, as long as kubectl runs. Throws what kubectl says, also that the pod
- * is gone.
- */
+/** Forwards a local port to a pod while kubectl runs. Throws kubectl's errors, including for a deleted pod. */
 async function forwardPort(kubectl: Kubectl, pod: string, port: number): Promise<Forwarded> {
   const running = kubectl.start(['port-forward', `pod/${pod}`, `:${port}`, '--address=127.0.0.1']);
   const address = await new Promise<string | ThawError | null>((resolve) => {
-    // All other lines are read too, so that kubectl never waits for a reader.
+    // Drain all other lines too, so that kubectl never blocks on a full pipe.
     createInterface({ input: running.output }).on('line', (line) => {
       const [, found] = announced.exec(line) ?? [];
       if (found !== undefined) resolve(found);
@@ -141,5 +138,5 @@ async function forwardPort(kubectl: Kubectl, pod: string, port: number): Promise
     void running.ended.then(resolve);
   });
   if (typeof address === 'string') return { address, stop: () => running.stop() };
-  throw address ?? new Error('kubectl port-forward ended by itself');
+  throw address ?? new Error('kubectl port-forward exited unexpectedly');
 }

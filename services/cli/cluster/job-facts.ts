@@ -1,5 +1,5 @@
-// Describes a FineTuneJob or a FineTuneSweep with the names that `thaw status --json` has for a run on this machine, so
-// that a program reads both alike. Facts that only a coordinator knows are left out.
+// Describes a FineTuneJob or FineTuneSweep with the same keys as `thaw status --json` uses for a local run. Omits
+// fields that only the coordinator knows.
 
 import { conditionOf, type FineTuneJob, type JobProgressStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
@@ -42,7 +42,7 @@ export function sweepFacts(sweep: FineTuneSweep): StatusFacts {
   };
 }
 
-/** What a job and a sweep have in common. */
+/** Returns the fields shared by jobs and sweeps. */
 function ownFacts(object: ClusterObject) {
   const { name, namespace } = object.metadata;
   const end = endOfJob(object);
@@ -58,12 +58,12 @@ function ownFacts(object: ClusterObject) {
   };
 }
 
-/** The claim as kubectl names it, and the folder in it. */
+/** Returns the output location as pvc/CLAIM/FOLDER. */
 export function placeOfResult(job: FineTuneJob): string {
   return `pvc/${claimOf(job)}/${resultFolder(job.metadata.namespace, job.metadata.name)}`;
 }
 
-/** Where a browser shows the job, to users who may forward a port. */
+/** Returns the port-forward command and URL of the job's live page. */
 export function pageOfJob({ flags }: Pick<Kubectl, 'flags'>, { metadata }: FineTuneJob): Required<PagePlace> {
   const deployment = `deploy/${roleName(metadata, 'coordinator')}`;
   return {
@@ -102,7 +102,7 @@ function resultOf({ status }: ClusterObject): Pick<StatusFacts, 'weightsDigest' 
   return { weightsDigest: result.weightsDigest, test };
 }
 
-/** A metric's name without its set: testMacroF1 is macroF1 of the test set. */
+/** Strips the split prefix from a metric name: testMacroF1 becomes macroF1. */
 function withoutSet(name: string): string {
   const rest = name.slice('test'.length);
   return `${rest.charAt(0).toLowerCase()}${rest.slice(1)}`;

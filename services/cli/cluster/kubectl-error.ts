@@ -1,5 +1,5 @@
-// Turns kubectl's complaints into one sentence with a remedy. Its own words stay in the sentence: people who administer
-// the cluster know them.
+// Converts kubectl errors to ThawErrors with a remedy. The original text is kept, because cluster administrators
+// recognize it.
 
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -7,26 +7,26 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 interface Complaint {
   readonly said: RegExp;
   readonly code: ErrorCode;
-  /** What to do; empty where kubectl itself says it. */
+  /** Empty if kubectl's own message contains the remedy. */
   readonly remedy: string;
 }
 
-/** Known complaints. The first that fits counts. */
+/** Known errors. The first match wins. */
 const complaints: readonly Complaint[] = [
   {
     said: /no matches for kind "FineTuneJob"|doesn't have a resource type "finetunejobs/,
     code: 'SetupMissing',
-    remedy: 'the cluster does not know Thaw yet; `thaw k8s install` installs it',
+    remedy: 'Thaw is not installed on the cluster; run `thaw k8s install`',
   },
   {
     said: /no matches for kind "FineTuneSweep"|doesn't have a resource type "finetunesweeps/,
     code: 'SetupMissing',
-    remedy: 'the cluster knows no sweeps yet; `thaw k8s install` installs a Thaw that does',
+    remedy: 'the cluster has no FineTuneSweep CRD; upgrade Thaw with `thaw k8s install`',
   },
   {
     said: /\(Forbidden\)|is forbidden/,
     code: 'AccessDenied',
-    remedy: 'ask who administers the cluster for that right',
+    remedy: 'ask your cluster administrator for this permission',
   },
   {
     said: /Unauthorized|asked for the client to provide credentials|must be logged in/,
@@ -36,19 +36,19 @@ const complaints: readonly Complaint[] = [
   {
     said: /getting credentials|executable \S+ (not found|failed)/,
     code: 'AccessDenied',
-    remedy: 'the login of this context failed; `kubectl get pods` has to work first',
+    remedy: 'authentication failed for this context; make sure that `kubectl get pods` works',
   },
   {
     said: /context "?[^"]*"? does not exist|no context exists/,
     code: 'ClusterFailed',
-    remedy: '`kubectl config get-contexts` lists those that there are',
+    remedy: '`kubectl config get-contexts` lists the available contexts',
   },
   {
     said: /connection to the server .* was refused|Unable to connect to the server|dial tcp|i\/o timeout|no configuration has been provided/,
     code: 'ClusterFailed',
-    remedy: 'the cluster cannot be reached; `kubectl config current-context` says which one is meant',
+    remedy: 'the cluster is unreachable; check `kubectl config current-context`',
   },
-  { said: /namespaces? "[^"]*" not found/, code: 'ClusterFailed', remedy: '`kubectl create namespace` makes one' },
+  { said: /namespaces? "[^"]*" not found/, code: 'ClusterFailed', remedy: 'create it with `kubectl create namespace`' },
   { said: /\(Invalid\)|is invalid:|strict decoding error|ValidationError/, code: 'JobInvalid', remedy: '' },
 ];
 
@@ -56,8 +56,8 @@ const prefixes = /^(error: |Error from server( \(\w+\))?: |error when \w+ "[^"]*
 const linesShownMax = 5;
 
 /**
- * The error for a failed call. `how`: exit code or signal, for a call that wrote nothing. Where the API server has
- * refused the call, `data.reason` is its word for why, such as NotFound.
+ * Builds the error for a failed call. `how` is the exit code or signal, used if stderr is empty. If the API server
+ * rejected the call, `data.reason` contains its reason, such as NotFound.
  */
 export function kubectlError(stderr: string, how: string): ThawError {
   const lines = stderr.split('\n').filter((line) => isNews(line));
@@ -66,15 +66,12 @@ export function kubectlError(stderr: string, how: string): ThawError {
     .map((line) => line.replace(prefixes, '').trim())
     .join('\n');
   const { code, remedy } = complaints.find(({ said }) => said.test(stderr)) ?? { code: 'ClusterFailed', remedy: '' };
-  const message = `kubectl: ${words || `ended with ${how}`}${remedy === '' ? '' : `; ${remedy}`}`;
+  const message = `kubectl: ${words || `exited with ${how}`}${remedy === '' ? '' : `; ${remedy}`}`;
   const [, reason] = /^Error from server \((\w+)\)/m.exec(stderr) ?? [];
   return new ThawError(code, message, { data: { reason } });
 }
 
-/**
- * Whether a line says something of its own: log lines of kubectl's client repeat what its last line says, and warnings
- * end nothing.
- */
+/** Filters out warnings and kubectl's client log lines, which only repeat its final error. */
 function isNews(line: string): boolean {
   return line.trim() !== '' && !/^[EIW]\d{4} |^Warning: /.test(line);
 }

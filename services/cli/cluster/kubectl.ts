@@ -1,5 +1,5 @@
-// Runs the user's own kubectl, which brings every way of logging in, proxies and contexts. What a user typed is an
-// argument of its own, never part of a shell's line. Nothing that is started here outlives the command.
+// Runs the user's kubectl, which supports all of their authentication methods, proxies and contexts. User input is
+// passed as separate arguments, never through a shell. No child process outlives the command.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
@@ -9,41 +9,39 @@ import type { World } from '../world.ts';
 import { kubectlError } from './kubectl-error.ts';
 
 export interface ClusterPlace {
-  /** Namespace to use; absent: that of the context. */
+  /** Defaults to the context's namespace. */
   readonly namespace?: string | undefined;
-  /** Context to use; absent: the current one. */
+  /** Defaults to the current context. */
   readonly context?: string | undefined;
 }
 
 export interface Kubectl {
-  /** Flags that choose the same place, for commands that Thaw suggests: ` -n team`. */
+  /** Flags that select the same namespace and context, for suggested commands: ` -n team`. */
   readonly flags: string;
-  /** Runs kubectl. Returns what it prints. Throws AccessDenied, ClusterFailed, JobInvalid or SetupMissing. */
+  /** Runs kubectl and returns its stdout. Throws AccessDenied, ClusterFailed, JobInvalid or SetupMissing. */
   run(args: readonly string[], options?: CallOptions): Promise<string>;
-  /** Starts a kubectl that goes on until it is stopped. */
+  /** Starts a kubectl process that runs until it is stopped. */
   start(args: readonly string[]): Started;
-  /** Stops all calls. Afterwards only those start that clean up: the user has asked to stop. */
+  /** Stops all calls when the user interrupts. Only cleanup calls may start afterwards. */
   close(): void;
 }
 
 export interface CallOptions {
   /** Text for kubectl's stdin. */
   readonly input?: string;
-  /** Whether the call cleans up, so that a second Ctrl-C does not reach it. */
+  /** Marks a cleanup call, which is shielded from a second Ctrl-C. */
   readonly isLast?: boolean;
 }
 
 export interface Started {
   readonly input: Writable;
   readonly output: Readable;
-  /** Resolves with null after a good end or `stop`, else with the reason why it ended. */
+  /** Resolves to null after a successful exit or `stop`, otherwise to the error. */
   readonly ended: Promise<ThawError | null>;
   stop(): void;
 }
 
-/**
- * After this long kubectl's stderr is shown while it comes: a login that asks for something does so there, and waits.
- */
+/** After this delay, kubectl's stderr is passed through, because an interactive login prompts there and waits. */
 const quietMilliseconds = 2000;
 const errorCharactersMax = 64 * 1024;
 
@@ -58,15 +56,15 @@ export function createKubectl(world: Pick<World, 'env' | 'stderr'>, place: Clust
   const started = new Set<Started>();
   let isClosed = false;
   const requireOpen = (): void => {
-    if (isClosed) throw new ThawError('Cancelled', 'the user has asked to stop');
+    if (isClosed) throw new ThawError('Cancelled', 'interrupted by the user');
   };
   return {
     flags: `${namespace === undefined ? '' : ` -n ${shellWord(namespace)}`}${context === undefined ? '' : ` --context ${shellWord(context)}`}`,
     async run(args, { input, isLast = false } = {}) {
       if (!isLast) requireOpen();
-      // Where Thaw gives no input, a login may read from the terminal.
+      // Without input from Thaw, an interactive login may read from the terminal.
       const stdin = input === undefined ? (isLast ? 'ignore' : 'inherit') : 'pipe';
-      // In a session of its own a process gets no signals of the terminal.
+      // A process in its own session receives no terminal signals.
       const detached = isLast || world.env.THAW_NOHUP === '1';
       const child = startIn(args, { stdio: [stdin, 'pipe', 'pipe'], detached });
       const printed: Buffer[] = [];
@@ -117,7 +115,7 @@ interface StartOptions {
   readonly detached: boolean;
 }
 
-/** Waits for the end of a process. `asking`: gets its stderr when it takes its time. */
+/** Waits for a process to exit. `asking` receives its stderr if the process is slow. */
 function endOf(child: ChildProcess, asking: NodeJS.WriteStream | null): Promise<ThawError | null> {
   let said = '';
   let isShown = false;
@@ -143,6 +141,6 @@ function endOf(child: ChildProcess, asking: NodeJS.WriteStream | null): Promise<
 
 function notStarted(cause: NodeJS.ErrnoException): ThawError {
   const found = cause.code === 'ENOENT' ? 'kubectl was not found' : `kubectl cannot be started: ${cause.message}`;
-  const remedy = 'expected it in PATH; kubernetes.io/docs/tasks/tools says how to install it';
+  const remedy = 'expected it in PATH; to install it, see kubernetes.io/docs/tasks/tools';
   return new ThawError('SetupMissing', `${found}; ${remedy}`, { cause });
 }

@@ -1,5 +1,5 @@
-// Prints the logs of the pods of a job or a sweep, merged by time. Those of a job are in the workspace once its pods
-// are gone.
+// Prints the pod logs of a job or sweep, merged by time. After a job's pods are deleted, its logs are read from the
+// workspace.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import os from 'node:os';
@@ -20,7 +20,7 @@ import { followPodLogs, isAskedFor, type LoggedPod, podsOf, readPodLogs } from '
 import { watchObject } from './watch-object.ts';
 import { withWorkspace } from './workspace/with-workspace.ts';
 
-/** How often new pods are looked for, and how long lines wait so that those of several pods come in order. */
+/** Polling interval for new pods, and the time that lines are buffered to sort them across pods. */
 const podsMilliseconds = 3000;
 const linesMilliseconds = 300;
 
@@ -37,7 +37,7 @@ export async function printPodLogs(
     await unlessStopped(world, (stopping) => followPods(named, found, { trainer, stopping }, print), kubectl.close);
   } else if (pods.length > 0) print(await readPodLogs(kubectl, ofTrainer(pods, trainer)));
   else if (found && isSweep(found)) {
-    const next = `\`${world.command} logs ${named.name}-1 --kube${kubectl.flags}\` shows what the first one has left`;
+    const next = `\`${world.command} logs ${named.name}-1 --kube${kubectl.flags}\` shows the stored logs of the first trial`;
     throw new ThawError('SourceNotFound', `no trial of ${named.name} has pods now; ${next}`);
   } else print(await keptLogs(world, named, found ? claimOf(found) : defaultClaim, trainer));
 }
@@ -47,7 +47,7 @@ function ofTrainer(pods: readonly LoggedPod[], trainer: string | undefined): rea
   const found = pods.filter((one) => isAskedFor(one, trainer));
   if (found.length > 0) return found;
   const there = pods.map(({ process }) => process).join(', ');
-  throw new ThawError('SourceNotFound', `found no pod of ${trainer}; there is: ${there}`);
+  throw new ThawError('SourceNotFound', `found no pod for ${trainer}; available: ${there}`);
 }
 
 async function followPods(

@@ -1,5 +1,5 @@
-// Reads logs of the pods of a job or a sweep through `kubectl logs`, each line with its time. Pods may come, end and
-// start again while they are followed.
+// Reads timestamped pod logs of a job or sweep through `kubectl logs`. Pods may appear, exit and restart while they are
+// followed.
 
 import { createInterface } from 'node:readline';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
@@ -14,9 +14,9 @@ import type { Kubectl } from './kubectl.ts';
 export interface LoggedPod {
   readonly pod: string;
   readonly container: string;
-  /** Name of the process that marks its lines: coordinator, nats-server, trainer-x8z2q. */
+  /** Process name that prefixes the pod's lines: coordinator, nats-server, trainer-x8z2q. */
   readonly process: string;
-  /** Whether an earlier container of the pod has a log too. */
+  /** Whether the container has restarted and has a previous log. */
   readonly hasEarlier: boolean;
 }
 
@@ -26,7 +26,7 @@ export async function readPods(kubectl: Kubectl, selector: string): Promise<read
 }
 
 /**
- * Pods of a job, or of the trials of a sweep that are under way, each process with the number of its trial:
+ * Returns the pods of a job, or of a sweep's running trials. Trial processes are prefixed with the trial number:
  * `3/trainer-x8z2q`.
  */
 export async function podsOf(kubectl: Kubectl, object: ClusterObject): Promise<LoggedPod[]> {
@@ -51,21 +51,18 @@ function trialsUnderWay({ status }: FineTuneSweep): number[] {
   return trials.filter(({ number, state }) => state === 'running' || number === winner).map(({ number }) => number);
 }
 
-/**
- * Name of a pod's process: as on one machine, where there is only one such process; trainers keep what Kubernetes adds
- * to their names.
- */
+/** Returns a pod's process name: the same as in a local run, except that trainers keep the pod name's suffix. */
 function processOf(role: string, name: string): string {
   if (role === 'broker') return 'nats-server';
   return role === 'trainer' ? `trainer-${name.split('-').at(-1)}` : role;
 }
 
-/** Whether the user has asked for this pod: by its name, or its process, or for a sweep by the number of its trial. */
+/** Whether the user selected this pod by pod name, process name or trial number. */
 export function isAskedFor({ pod, process }: LoggedPod, asked: string | undefined): boolean {
   return asked === undefined || asked === pod || isOf(process, asked);
 }
 
-/** All lines of the pods, by time. A container that has not started yet has none. */
+/** Returns all log lines sorted by time. A container that has not started has none. */
 export async function readPodLogs(kubectl: Kubectl, pods: readonly LoggedPod[]): Promise<TimedLine[]> {
   const texts = pods.flatMap((pod) =>
     [...(pod.hasEarlier ? [['--previous']] : []), []].map(async (flags) => {
@@ -77,11 +74,11 @@ export async function readPodLogs(kubectl: Kubectl, pods: readonly LoggedPod[]):
 }
 
 export interface FollowedPods {
-  /** Starts to read pods that are new, and those that have started again. */
+  /** Starts following new and restarted pods. */
   take(pods: readonly LoggedPod[]): void;
-  /** Resolves once everything has come that the pods have written so far. */
+  /** Resolves once all lines written so far have been received. */
   catchUp(pods: readonly LoggedPod[]): Promise<void>;
-  /** Lines that have come since the last call, by time. */
+  /** Returns the lines received since the last call, sorted by time. */
   lines(): TimedLine[];
 }
 
@@ -134,8 +131,8 @@ function logsOf({ pod, container }: LoggedPod): string[] {
 }
 
 /**
- * Reads a line. kubectl puts the time in front of every line; Thaw's own lines have their own too. Returns null for
- * what no process has written: where a container is gone, the node says so without a time.
+ * Parses a line. kubectl prefixes a timestamp, and Thaw's lines also contain their own. Returns null for lines without
+ * a timestamp, such as the node's notice that a container is gone.
  */
 function timedLine(text: string, { pod, process }: LoggedPod): TimedLine | null {
   const space = text.indexOf(' ');

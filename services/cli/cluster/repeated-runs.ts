@@ -1,4 +1,4 @@
-// Finds and begins the runs of a job that repeats on a cluster.
+// Finds and starts the runs of a recurring job on a cluster.
 
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/common/cluster/names.ts';
@@ -9,7 +9,7 @@ import { untilObject } from './watch-object.ts';
 
 export interface RepeatedRun {
   readonly named: Named;
-  /** The run's object; null where it has been deleted. */
+  /** The run's object, or null if it was deleted. */
   readonly found: FineTuneJob | null;
 }
 
@@ -19,7 +19,7 @@ export async function lastRunOf(named: Named, { status }: FineTuneJob): Promise<
   return name === undefined ? null : { named: { ...named, name }, found: await readJob({ ...named, name }) };
 }
 
-/** The run that is under way, which is begun if there is none. Throws JobInvalid where none can begin. */
+/** Returns the active run, starting one if necessary. Throws JobInvalid if no run can start. */
 export async function runNow(named: Named, job: FineTuneJob): Promise<{ named: Named; found: FineTuneJob }> {
   const { kubectl, name, resource } = named;
   const { isUnderWay = false, lastRun: before } = job.status?.repeat ?? {};
@@ -29,11 +29,11 @@ export async function runNow(named: Named, job: FineTuneJob): Promise<{ named: N
   const hasRun = ({ status }: FineTuneJob): boolean => isUnderWay || status?.repeat?.lastRun !== before;
   const now = await untilObject(named, job, (one) => hasRun(one) || hindranceOf(one) !== null);
   const run = hasRun(now) ? await lastRunOf(named, now) : null;
-  if (!run) throw new ThawError('JobInvalid', `${name} begins no run: ${hindranceOf(now)}`);
+  if (!run) throw new ThawError('JobInvalid', `${name} cannot start a run: ${hindranceOf(now)}`);
   return { named: run.named, found: run.found ?? (await refuseMissing(run.named)) };
 }
 
-/** Why no run begins, in words; null where nothing is known to be in the way. */
+/** Explains why no run can start, or returns null if nothing is known to block it. */
 function hindranceOf(job: FineTuneJob): string | null {
   const { reason, message = '', observedGeneration } = endOfJob(job) ?? conditionOf(job, 'Running') ?? {};
   const isKnown = observedGeneration === job.metadata.generation;

@@ -1,5 +1,5 @@
-// Implements `thaw run JOB --kube`: the cluster trains, and this shows it like a run on this machine. Ending the view
-// does not end the job.
+// Implements `thaw run JOB --kube`: trains on the cluster and shows progress like a local run. Closing the view does
+// not stop the job.
 
 import path from 'node:path';
 import { type FineTuneJob, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
@@ -30,7 +30,7 @@ export async function trainOnCluster(
   try {
     const parsed = parseJobFile(await readJobText(path.resolve(world.cwd, job)), job, fieldsOf(options));
     const named = nameInFile(world, parsed, options);
-    // This call refuses sources that no workspace can have.
+    // Rejects sources that cannot exist in a workspace.
     fileSources(parsed);
     const begun = applyJob(named, parsed, options).then((found) =>
       isRepeating(found) ? runNow(named, found) : { named, found },
@@ -41,13 +41,13 @@ export async function trainOnCluster(
     const { code, message } = typedError(world, thrown);
     return code === 'Cancelled'
       ? { kind: 'cancelled', kept: message }
-      : refused({ code, message }, 'Nothing was begun.');
+      : refused({ code, message }, 'Nothing was started.');
   } finally {
     stopping.release();
   }
 }
 
-/** What was thrown, with the commands that it suggests as they can be typed here. */
+/** Rewrites the commands suggested in an error to match how Thaw was invoked. */
 function typedError({ command }: World, thrown: unknown): Pick<ThawError, 'code' | 'message'> {
   const { code, message } = toThawError(thrown);
   return { code, message: asTyped(message, command) };
@@ -56,7 +56,7 @@ function typedError({ command }: World, thrown: unknown): Pick<ThawError, 'code'
 /** Throws Cancelled once the user asks to stop. */
 async function refusedBySignal({ name, kubectl }: Named, { requested }: Stopping): Promise<never> {
   const signal = await requested;
-  const how = `\`thaw status ${name} --kube${kubectl.flags}\` says whether the cluster has taken the job`;
+  const how = `\`thaw status ${name} --kube${kubectl.flags}\` shows whether the cluster accepted the job`;
   throw new ThawError('Cancelled', `${signal}; ${how}`);
 }
 
@@ -72,7 +72,7 @@ async function followed(world: World, named: Named, begun: Begun): Promise<RunEn
     const heard = await followOnCluster(named, begun.applied, begun);
     return begun.stopping.asked ? leftEnding(world, named) : await endingOnCluster(world, named, { ...begun, heard });
   } catch (thrown) {
-    const how = `\`${world.command} status ${named.name} --kube${named.kubectl.flags}\` says how far it is`;
+    const how = `\`${world.command} status ${named.name} --kube${named.kubectl.flags}\` shows its progress`;
     return refused(typedError(world, thrown), `The job is on the cluster; ${how}.`);
   }
 }

@@ -1,6 +1,5 @@
-// Starts a job that waits for its files. One that waits for a hub asks it only now and then, and coordinators of
-// earlier versions up to five minutes apart. A command that has just brought the files ends that wait: it
-// deletes the coordinator's pod, and the next one begins at once.
+// Wakes a job that is waiting for its files. A waiting coordinator polls the hub infrequently (older versions up to
+// five minutes apart), so after an upload this deletes its pod. The replacement starts immediately.
 
 import { conditionOf } from '@thaw/common/cluster/fine-tune-job.ts';
 import { labels } from '@thaw/common/cluster/names.ts';
@@ -9,7 +8,7 @@ import { type Named, readJob } from './cluster-job.ts';
 
 const notUploaded: ErrorCode = 'NotUploaded';
 
-/** Returns whether there was such a job, so that it begins. Without the right for that it begins a little later. */
+/** Returns whether a waiting job was woken. Without permission to delete pods, the job starts at its next poll. */
 export async function wakeJob(named: Named): Promise<boolean> {
   try {
     const job = await readJob(named);

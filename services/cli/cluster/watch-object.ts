@@ -1,5 +1,5 @@
-// Keeps the newest state of a FineTuneJob or a FineTuneSweep, by `kubectl get --watch`: the API server ends a watch now
-// and then, and it is opened again.
+// Tracks a FineTuneJob or FineTuneSweep with `kubectl get --watch`, reopening the watch whenever the API server closes
+// it.
 
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -30,7 +30,7 @@ export function watchObject<T extends ClusterObject>(named: Named, first: T): Wa
   let running: Started | null = null;
   let waiting: (() => void)[] = [];
   const take = (found: T | null): void => {
-    // An object with another uid has the same name and is another one.
+    // A different UID means that the object was deleted and recreated.
     now = found?.metadata.uid === first.metadata.uid ? found : null;
     for (const resolve of waiting) resolve();
     waiting = [];
@@ -48,7 +48,7 @@ export function watchObject<T extends ClusterObject>(named: Named, first: T): Wa
     while (now !== null) {
       await watch();
       if (signal.aborted) return;
-      // An object that was deleted meanwhile cannot be watched; a cluster that is away is asked again later.
+      // The object may have been deleted in the meantime. An unreachable cluster is retried later.
       await readObject<T>(named).then(take, (thrown: unknown) => {
         if (toThawError(thrown).code === 'Cancelled') throw thrown;
       });

@@ -1,4 +1,4 @@
-// Says which networks are compared for a job, and which fields make the job one of each of them.
+// Selects the models to compare for a job, with the `--set` overrides that switch the job to each.
 
 import path from 'node:path';
 import { isWithin, type ParsedJob } from '@thaw/common/job/parse.ts';
@@ -12,9 +12,9 @@ import { stringify } from 'yaml';
 import { asSource } from '../arguments/options.ts';
 
 export interface Candidate {
-  /** The source as the job has to name it. */
+  /** The source as it would appear in the job file. */
   readonly source: string;
-  /** The values of `--set` with which `thaw run` trains the job on this network. */
+  /** The `--set` values with which `thaw run` trains the job on this model. */
   readonly set: readonly string[];
 }
 
@@ -50,19 +50,19 @@ export function usualComparison(task: TaskName): UsualComparison {
 }
 
 export interface CandidateWishes {
-  /** The sources that were typed; without any, the job's own network and the usual ones are compared. */
+  /** Sources from the command line. If empty, the job's model is compared with the defaults. */
   readonly typed: readonly string[];
-  /** The values of `--set` that were typed, which hold for every network. */
+  /** The user's `--set` values, which apply to every model. */
   readonly set: readonly string[];
   readonly cwd: string;
 }
 
-/** Fields of `model.input` that say how much of a sample is seen, whichever network sees it. */
+/** Fields of `model.input` that control how much of a sample is read and apply to any model. */
 const ofSamples: ReadonlySet<string> = new Set(['frames', 'framesPerSecond', 'tokens']);
 
 /**
- * The networks to compare, each once. What the job says of its own network, such as its cut or its preprocessing,
- * holds for no other.
+ * Returns the distinct models to compare. Model-specific settings, such as the cut or preprocessing, apply only to the
+ * job's own model.
  */
 export function candidatesFor({ job, given, fileName }: ParsedJob, { typed, set, cwd }: CandidateWishes): Candidate[] {
   const folder = path.dirname(path.resolve(cwd, fileName));
@@ -85,7 +85,7 @@ export function candidatesFor({ job, given, fileName }: ParsedJob, { typed, set,
 
 const oneLine = { collectionStyle: 'flow', flowCollectionPadding: false, lineWidth: 0 } as const;
 
-/** A source as the job in `folder` names it. `from`: where its path begins, if it is a relative one. */
+/** Rewrites a source relative to the job's `folder`. Relative input paths are resolved against `from`. */
 function fromJob(source: string, { from, folder }: { readonly from: string; readonly folder: string }): string {
   if (!source.startsWith('file:')) return sourceOfPage(source);
   const file = source.slice('file:'.length);

@@ -1,5 +1,5 @@
-// Compares networks on a job's data: takes the samples that may decide, opens every network, and judges the frozen
-// features of one after the other on the same folds.
+// Compares pretrained models on a job's data, excluding the test set. Evaluates each model's frozen features with a
+// linear probe on the same cross-validation folds.
 
 import path from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -34,11 +34,11 @@ export interface CompareWishes extends Pick<Seeing, 'processesMax' | 'ending'> {
   readonly sources: readonly string[];
   readonly set: readonly string[];
   readonly folds: number;
-  /** Most samples; absent for the usual number of their kind. */
+  /** Maximum number of samples. The default depends on the modality. */
   readonly samplesMax?: number | undefined;
 }
 
-/** Compares the networks. `job`: the job file as it was typed. Throws a ThawError that says what is wrong, and where. */
+/** Compares the models. `job` is the job file's path as typed. Throws a ThawError with the location of the problem. */
 export async function compareNetworks(world: World, job: string, wishes: CompareWishes): Promise<Comparison> {
   const text = await readJobText(path.resolve(world.cwd, job));
   const parsed = parseJobFile(text, job, wishes.set);
@@ -72,7 +72,7 @@ function requireMetric({ job: { spec }, where }: ParsedJob): ComparedMetric {
   const metric = comparedMetric(spec);
   if (metric !== null) return metric;
   const known = taskNames.filter((task) => comparedMetric({ ...spec, task }) !== null).join(', ');
-  const expected = `expected one of ${known}; a sweep over model.source compares networks on any task`;
+  const expected = `expected one of ${known}; a sweep over model.source compares models on any task`;
   throw new ThawError('NotSupported', `${where(['spec', 'task'])}: found ${spec.task}; ${expected}`);
 }
 
@@ -106,10 +106,10 @@ async function measure(world: World, { source, take }: OpenedCandidate, how: Mea
   const badSamples = foldOf.size - seen.samples.length;
   const found = badWords(seen, { badSamples, noun: modalityOf(job.task).noun });
   if (new Set(seen.samples.map(({ fold }) => fold)).size < folds) {
-    const expected = 'expected some that can in each fold; `thaw data check` lists them';
+    const expected = 'expected readable samples in every fold; `thaw data check` lists the bad ones';
     throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${expected}`);
   }
-  if (badSamples > 0) warn(`${found}; they are left out, and \`thaw data check\` lists them`);
+  if (badSamples > 0) warn(`${found}; they are skipped, and \`thaw data check\` lists them`);
   const pause = async (): Promise<void> => {
     await turn();
     ending.throwIfAborted();

@@ -1,5 +1,5 @@
-// Shows a comparison of networks: a table with the best one first, what may be concluded from it, and the command that
-// goes on. Only that command may be wider than the terminal, because it is copied whole.
+// Formats a model comparison: a ranked table, a recommendation and the command to run next. Only the command may exceed
+// the terminal width, so that it can be copied.
 
 import { metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
 import type { TaskName } from '@thaw/common/task-names.ts';
@@ -16,12 +16,12 @@ export interface Comparison extends Ranking {
   readonly task: TaskName;
   readonly metric: ComparedMetric;
   readonly folds: number;
-  /** How many samples the networks were compared on, and how many there are outside of the test set. */
+  /** Number of samples used, and number available outside the test set. */
   readonly samples: number;
   readonly available: number;
-  /** How many groups stayed whole; null where each sample is by itself. */
+  /** Number of groups kept within one fold each, or null if samples are not grouped. */
   readonly groups: number | null;
-  /** The command that trains the job on the recommended network. */
+  /** The command that trains the job on the recommended model. */
   readonly command: string;
 }
 
@@ -37,7 +37,7 @@ export function comparisonText(comparison: Comparison, columns: number): string 
     sampleSeconds < 1 ? sampleSeconds.toFixed(4) : shortText(sampleSeconds),
     bytesText(floatBytes * parameters),
   ]);
-  const headings = ['', 'network', metricTitle(metric), '±', `s/${modalityOf(task).noun}`, 'size'];
+  const headings = ['', 'model', metricTitle(metric), '±', `s/${modalityOf(task).noun}`, 'size'];
   const sections = [
     samplesWords(comparison).flatMap((text) => wrapText(text, columns)),
     table([headings, ...rows], { columns, elided: [1] }),
@@ -50,26 +50,24 @@ export function comparisonText(comparison: Comparison, columns: number): string 
 function samplesWords({ name, task, folds, samples, available, groups }: Comparison): string[] {
   const all = plural(available, modalityOf(task).noun);
   const taken = samples < available ? `${samples} of the ${all}` : `the ${all}`;
-  const whole = groups === null ? '' : `, which keep ${groups} groups whole`;
-  const more = samples < available ? '; --samples takes more' : '';
+  const whole = groups === null ? '' : `, keeping each of ${groups} groups in one fold`;
+  const more = samples < available ? '; --samples uses more' : '';
   return [`${plainText(name)}: ${taken} outside of the test set${more}`, `${folds} folds${whole}`];
 }
 
 function legend(networks: readonly RankedNetwork[]): string {
-  const spread = '± deviation over the folds';
+  const spread = '± standard deviation over folds';
   if (networks.length === 1) return spread;
   const hasAlike = networks.slice(1).some(({ isLikeBest }) => isLikeBest);
-  return hasAlike
-    ? `* best; = cannot be told from the best; ${spread}`
-    : `* best, by more than chance explains; ${spread}`;
+  return hasAlike ? `* best; = not significantly worse; ${spread}` : `* best by a significant margin; ${spread}`;
 }
 
-const caveat = 'The networks were frozen, under a linear head; thawing may change the order.';
+const caveat = 'These are linear probes on frozen models; fine-tuning may change the ranking.';
 
 function adviceWords({ networks, recommended }: Comparison): string {
   const best = networks[0] as RankedNetwork;
   const chosen = networks.find(({ source }) => source === recommended) ?? best;
-  if (chosen === best) return networks.length === 1 ? 'Go on with it:' : 'Go on with the best:';
+  if (chosen === best) return networks.length === 1 ? 'Train this model:' : 'Train the best model:';
   const times = Number((best.sampleSeconds / chosen.sampleSeconds).toPrecision(2));
-  return `Go on with ${plainText(recommended)}, which is about as good as the best and ${times} times as quick:`;
+  return `Train ${plainText(recommended)}, which is about as good as the best and ${times} times as fast:`;
 }

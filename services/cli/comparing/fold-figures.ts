@@ -1,4 +1,4 @@
-// Judges a network's frozen features by the quick head: one figure for each fold.
+// Scores a model's frozen features with a linear probe: one metric value per fold.
 
 import { sparseOfMap } from '@thaw/common/evaluation/sparse-counts.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
@@ -11,7 +11,7 @@ export type ComparedMetric = 'accuracy' | 'balancedAccuracy' | 'macroF1' | 'mae'
 
 export interface SeenSample {
   readonly features: Float32Array;
-  /** The place of the sample's class, or its number. */
+  /** The class index or regression target. */
   readonly label: number;
   /** The sample's fold, from 1. */
   readonly fold: number;
@@ -19,12 +19,12 @@ export interface SeenSample {
 
 export interface Judging {
   readonly metric: ComparedMetric;
-  /** How many classes there are; 0 where labels are numbers. */
+  /** Number of classes; 0 for regression. */
   readonly classes: number;
   readonly folds: number;
 }
 
-/** The figure that a job's networks are compared by; null for a task that the quick head cannot learn. */
+/** Returns the metric for comparing models, or null if a linear probe does not support the task. */
 export function comparedMetric({ task, output: { metric } }: Pick<JobSpec, 'task' | 'output'>): ComparedMetric | null {
   const { labels } = objectiveOf(task);
   if (labels === 'numbers') return 'mae';
@@ -32,7 +32,7 @@ export function comparedMetric({ task, output: { metric } }: Pick<JobSpec, 'task
   return metric === 'balancedAccuracy' || metric === 'macroF1' ? metric : 'accuracy';
 }
 
-/** The figure of each fold, which has a sample at least. `pause`: as heldOutAnswers() has it. */
+/** Returns the metric of each fold. Folds must not be empty. For `pause`, see heldOutAnswers(). */
 export async function foldFigures(
   samples: readonly SeenSample[],
   { metric, classes, folds }: Judging,
@@ -61,7 +61,7 @@ export async function foldFigures(
   });
 }
 
-/** Scores of classes as they would be if the head had learned from as many samples of each. */
+/** Rescales class scores as if the head had been fitted on balanced classes. */
 function asIfBalanced(scores: Float64Array, sizes: Float64Array): Float64Array {
   return scores.map((score, label) => (sizes[label] ? score / sizes[label] : Number.NEGATIVE_INFINITY));
 }

@@ -1,13 +1,13 @@
-// The linear algebra of a ridge regression, in float64. A matrix is a list of its rows.
+// Float64 linear algebra for ridge regression. A matrix is an array of rows.
 
 export type Matrix = readonly Float64Array[];
 
-/** The product of each row of `a` with each row of `b`: a·bᵀ. */
+/** Computes a·bᵀ. */
 export function products(a: Matrix, b: Matrix): Float64Array[] {
   return a.map((row) => Float64Array.from(b, (other) => dot(row, other, row.length)));
 }
 
-/** The product of each two rows of a matrix, a·aᵀ, in half of the time of products(). */
+/** Computes the Gram matrix a·aᵀ, using symmetry to halve the work. */
 export function gram(a: Matrix): Float64Array[] {
   const result = a.map(() => new Float64Array(a.length));
   for (const [i, row] of a.entries()) {
@@ -29,8 +29,8 @@ export function transposed(a: Matrix): Float64Array[] {
 }
 
 /**
- * Solves (system + penalty·I)·x = b for each row b of `right`, by Cholesky's factors. `system` is symmetric and has no
- * negative eigenvalue, and `penalty` is above 0.
+ * Solves (system + penalty·I)·x = b for each row b of `right` by Cholesky decomposition. `system` must be symmetric
+ * positive semidefinite, and `penalty` positive.
  */
 export function solved(system: Matrix, penalty: number, right: Matrix): Float64Array[] {
   const lower: Float64Array[] = [];
@@ -53,7 +53,7 @@ export function solved(system: Matrix, penalty: number, right: Matrix): Float64A
   });
 }
 
-/** Solves lower·x = b in place, for as many places of b as the triangle has rows. */
+/** Solves lower·x = b in place by forward substitution, for the first `lower.length` elements of b. */
 function substitute(lower: Matrix, b: Float64Array): void {
   for (let i = 0; i < lower.length; i++) {
     const row = lower[i] as Float64Array;
@@ -61,7 +61,7 @@ function substitute(lower: Matrix, b: Float64Array): void {
   }
 }
 
-/** The sum of the first `length` products. Four sums are kept, so that no addition waits for the one before it. */
+/** Dot product of the first `length` elements. Four accumulators let the additions run in parallel. */
 function dot(a: Float64Array, b: Float64Array, length: number): number {
   let first = 0;
   let second = 0;

@@ -1,5 +1,5 @@
-// Opens the job with each of the networks that are compared, before the first one computes: a mistake in the last name
-// is told in seconds, and before the weights of the others are fetched.
+// Prepares the job with every candidate model before any computation, so that a mistyped name is reported within
+// seconds and before weights are downloaded.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
@@ -12,21 +12,21 @@ import type { World } from '../world.ts';
 import type { Candidate } from './candidates.ts';
 
 export interface OpenedCandidate extends Candidate {
-  /** Gives the job with this network, once. */
+  /** Returns the job prepared with this model. Call it once. */
   take(): Promise<PreparedJob>;
 }
 
-/** Fields that leave a job one frozen pass over samples as they are, whatever it would train and vary. */
+/** Overrides that reduce any job to one frozen pass without augmentation. */
 const frozenPass = [
   'train.schedule={stages: [{name: head, trainable: [head/**], epochs: 1, microBatch: 2}]}',
   'data.augment=[]',
   'data.views=1',
 ];
 
-/** Most parameters that wait in memory for their turn; networks beyond them are read again then. */
+/** Maximum number of parameters kept in memory. Further models are reloaded when their turn comes. */
 const heldParametersMax = 250e6;
 
-/** Opens them in an order that finds mistakes soonest. Throws what preparing a job throws, with the network's name. */
+/** Opens the candidates in the order that finds errors soonest. Errors are prefixed with the model's name. */
 export async function openCandidates(
   world: World,
   job: string,
@@ -42,7 +42,7 @@ export async function openCandidates(
       ofNetwork(candidate.source, () => prepareFile(world, job, { set: [...candidate.set, ...frozenPass] }));
     const held = [await prepare()];
     for (const prepared of held) {
-      requireLocalData(job, prepared, 'networks are compared');
+      requireLocalData(job, prepared, 'models are compared');
       parameters += parametersOf(prepared.graph.layers);
     }
     if (parameters > heldParametersMax) held.pop();
@@ -51,7 +51,7 @@ export async function openCandidates(
   return opened;
 }
 
-/** Makes errors begin with the network, in place of the field that the user has not typed. */
+/** Prefixes errors with the model's source instead of a field that the user never typed. */
 export async function ofNetwork<T>(source: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
@@ -60,7 +60,7 @@ export async function ofNetwork<T>(source: string, work: () => Promise<T>): Prom
     const said = thrown.message.replaceAll(/^--set model=.*?: (?=spec\.)/gm, '').replace(/^spec\.model\.source: /, '');
     const message = said.startsWith(source) ? said : `${source}: ${said}`;
     const [, name] = /^file:(\w[\w.-]*\/\w[\w.-]*) does not exist/.exec(message) ?? [];
-    const remedy = name === undefined ? '' : `; a network of the hub is named hf:${name}`;
+    const remedy = name === undefined ? '' : `; for a model on the hub, write hf:${name}`;
     throw new ThawError(thrown.code, message + remedy, { data: thrown.data, cause: thrown });
   }
 }

@@ -1,23 +1,23 @@
-// The head by which networks are compared: a ridge regression on standardised features. It is solved and not trained, so
-// it has no rate and no epochs that would suit one network better than another, and the scale of a feature changes
-// nothing. Each sample is answered by a head that has learned from the other folds.
+// Linear probe for comparing models: ridge regression on standardized features. The closed-form solution has no
+// learning rate or epoch count that could favor one model, and it is invariant to feature scale. Each sample is
+// predicted by a head fitted on the other folds.
 
 import { gram, type Matrix, products, solved, transposed } from './matrix.ts';
 
 export interface HeadSample {
   readonly features: Float32Array;
-  /** What the head should answer: a 1 at the place of the sample's class, or its number. */
+  /** The one-hot class label or the regression target. */
   readonly targets: Float64Array;
   readonly fold: number;
 }
 
-/** Penalties of the weights' squares, for features whose squares add up to 1 in a sample. */
+/** L2 penalties, for features scaled to a mean squared norm of 1 per sample. */
 const penalties = [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30] as const;
 const firstPenalty = penalties.indexOf(0.3);
 
 /**
- * Answers each sample, [samples, targets]. All folds have one penalty, which is lowered or raised while the squared
- * error of these answers falls. `pause` is awaited between pieces of the work, and may throw to end it.
+ * Returns out-of-fold predictions, [samples, targets]. All folds share one penalty, which is lowered or raised while
+ * the squared error falls. `pause` is awaited between chunks of work and may throw to abort.
  */
 export async function heldOutAnswers(samples: readonly HeadSample[], pause: () => Promise<void>): Promise<Matrix> {
   const folds = await foldProblems(samples, pause);
@@ -44,18 +44,21 @@ export async function heldOutAnswers(samples: readonly HeadSample[], pause: () =
   return best.answers;
 }
 
-/** The equations of the head that answers one fold. Its answers are held·x + means, where system·x = right. */
+/** The linear system for one held-out fold. Its predictions are held·x + means, where system·x = right. */
 interface FoldProblem {
   readonly system: Matrix;
   readonly right: Matrix;
   readonly held: Matrix;
-  /** The places of the fold's samples among all. */
+  /** Indices of the fold's samples. */
   readonly places: readonly number[];
-  /** The mean of each target over the samples that the head learns from. */
+  /** The mean of each target over the training folds. */
   readonly means: readonly number[];
 }
 
-/** Poses the equations with an unknown for each sample or for each feature, whichever are fewer. Both answer alike. */
+/**
+ * Builds the dual (one unknown per sample) or primal (one per feature) problem, whichever is smaller. Both give the
+ * same predictions.
+ */
 async function foldProblems(samples: readonly HeadSample[], pause: () => Promise<void>): Promise<FoldProblem[]> {
   const rows = standardised(samples.map(({ features }) => features));
   const at = (places: readonly number[], of: Matrix = rows): Matrix => places.map((place) => of[place] as Float64Array);
@@ -84,8 +87,8 @@ async function foldProblems(samples: readonly HeadSample[], pause: () => Promise
 }
 
 /**
- * Gives each feature the mean 0 and the same deviation, which needs no labels. Features that never change are left
- * out, and a constant one is added for the bias.
+ * Scales each feature to zero mean and equal variance, without using labels. Drops constant features and appends a bias
+ * column.
  */
 function standardised(rows: readonly Float32Array[]): Matrix {
   const varying = transposed(rows.map((row) => Float64Array.from(row))).filter((column) =>

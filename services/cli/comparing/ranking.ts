@@ -1,43 +1,43 @@
-// Orders networks by their figures, says which of them the folds cannot tell from the best, and recommends one. Pure.
+// Ranks models by their metric, marks those that do not differ significantly from the best, and recommends one. Pure.
 
 import { isLess } from '@thaw/common/results/metric-text.ts';
 import { spreadOf } from '@thaw/common/sweep/tested-figures.ts';
 
 export interface MeasuredNetwork {
   readonly source: string;
-  /** The figure of each fold. All networks have the same folds. */
+  /** The metric of each fold. All models use the same folds. */
   readonly figures: readonly number[];
-  /** What the frozen layers take for a sample, without reading it. */
+  /** Forward-pass time per sample, excluding data loading. */
   readonly sampleSeconds: number;
-  /** The size of the network without a head. */
+  /** Parameter count of the backbone. */
   readonly parameters: number;
   /** How many samples were not in the feature cache. */
   readonly computed: number;
-  /** How many samples could not be read, and are in no figure. */
+  /** Number of unreadable samples, which are excluded from the metrics. */
   readonly badSamples: number;
 }
 
 export interface RankedNetwork extends MeasuredNetwork {
   readonly mean: number;
-  /** The standard deviation of the folds' figures. */
+  /** Standard deviation of the metric over the folds. */
   readonly deviation: number;
-  /** Whether chance could explain what lies between this network and the best one. */
+  /** Whether the difference from the best model is not statistically significant. */
   readonly isLikeBest: boolean;
 }
 
 export interface Ranking {
-  /** The networks, the best one first. */
+  /** The models, best first. */
   readonly networks: readonly RankedNetwork[];
-  /** The source of the network to go on with. */
+  /** The source of the recommended model. */
   readonly recommended: string;
 }
 
-/** How many times as quick as the best network another one has to be before it is preferred. */
+/** Minimum speedup over the best model for another one to be recommended. */
 const quickerMin = 1.5;
 
 /**
- * Ranks at least one network. A quicker one than the best is recommended if it is like it, and within one standard
- * error of it, because few samples make even poor networks look like the best.
+ * Ranks one or more models. A faster model is recommended only if it is not significantly worse and also within one
+ * standard error of the best, because the t-test has little power on few samples.
  */
 export function ranked(measured: readonly MeasuredNetwork[], metric: string): Ranking {
   const sign = isLess(metric) ? -1 : 1;
@@ -54,10 +54,10 @@ export function ranked(measured: readonly MeasuredNetwork[], metric: string): Ra
   return { networks, recommended: quickest.source };
 }
 
-/** The values that Student's t exceeds in size in 5 % of all cases, from one degree of freedom on. */
+/** Two-sided 5% critical values of Student's t, starting at one degree of freedom. */
 const criticalValues = [12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262];
 
-/** Whether a paired t-test over the folds tells two networks apart. */
+/** Whether a paired t-test over the folds finds a significant difference. */
 function differ(figures: readonly number[], others: readonly number[]): boolean {
   const { mean, deviation } = spreadOf(figures.map((figure, fold) => figure - (others[fold] as number)));
   const freedom = figures.length - 1;

@@ -1,5 +1,5 @@
-// Takes the samples of a comparison through one network. They are divided among as many processes as the machine has
-// room for, each of which computes as a trainer of the job would.
+// Extracts one model's features for a comparison. Samples are split across as many processes as fit on the machine,
+// each computing like a trainer of the job.
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
@@ -15,12 +15,12 @@ import type { World } from '../world.ts';
 import type { SeenSample } from './fold-figures.ts';
 
 export interface Seeing {
-  /** The fold of each sample that is compared on, by its id. */
+  /** Maps the id of each compared sample to its fold. */
   readonly foldOf: ReadonlyMap<string, number>;
-  /** Most processes; absent where the machine decides. */
+  /** Maximum number of processes. The default depends on CPU cores and memory. */
   readonly processesMax?: number | undefined;
   readonly progress: (done: number, total: number) => void;
-  /** Ends the processes at once. */
+  /** Kills the processes. */
   readonly ending: AbortSignal;
 }
 
@@ -33,17 +33,17 @@ export interface SeenSamples {
   readonly sampleSeconds: number;
 }
 
-/** Fewest blocks that are worth a process, which has to load and compile the network first. */
+/** Minimum number of blocks per process, to amortize loading and compiling the model. */
 const processBlocksMin = 4;
 
-/** Computes or reads the features. Throws what a trainer throws, and NonFinite. */
+/** Computes the features or reads them from the cache. Throws trainer errors and NonFinite. */
 export async function seeSamples(
   { env, cacheDirectory }: Pick<World, 'env' | 'cacheDirectory'>,
   prepared: PreparedJob,
   { foldOf, processesMax = placesFor(prepared), progress, ending }: Seeing,
 ): Promise<SeenSamples> {
   const { graph, weights, dataRoot } = prepared;
-  // The features of earlier layers are large, and most of these networks are never trained.
+  // Do not cache earlier layers: their features are large, and most of these models are never trained.
   const { trainers } = prepared.job;
   const job = { ...prepared.job, trainers: { ...trainers, cache: { ...trainers.cache, alsoFor: [] } } };
   const wanted = (['train', 'validation'] as const).flatMap((set) => {
@@ -73,7 +73,7 @@ export async function seeSamples(
   const samples = wanted.flatMap(({ id, label, fold }, place) => {
     const features = rows[place];
     if (features?.every(Number.isFinite) === false) {
-      throw new ThawError('NonFinite', `${id}: found features that are no numbers; expected finite ones`);
+      throw new ThawError('NonFinite', `${id}: the features contain NaN or infinity; expected finite values`);
     }
     return features ? [{ features, label, fold }] : [];
   });
@@ -85,14 +85,14 @@ export async function seeSamples(
   };
 }
 
-/** How many processes the machine has processors and memory for; one where a graphics card computes. */
+/** Returns how many processes fit in the machine's CPU cores and memory; one on a GPU. */
 function placesFor(prepared: PreparedJob): number {
   if (prepared.job.trainers.gpus > 0) return 1;
   const needs = trainerNeeds(prepared);
   return placesIn(availableMemory(), needs, Math.floor(usableProcessors() / needs.processors));
 }
 
-/** Divides samples into parts of whole blocks, so that only the last block of all is padded. */
+/** Splits samples at block boundaries, so that only the very last block is padded. */
 function partsOf<T>(samples: readonly T[], blockSize: number, partsMax: number): T[][] {
   const blocks = Math.ceil(samples.length / blockSize);
   const count = Math.max(1, Math.min(partsMax, Math.floor(blocks / processBlocksMin)));

@@ -1,6 +1,6 @@
-// Gathers the contents of a debug bundle: everything that a run says about itself, as text, without secrets, and a list
-// of what could not be had and why. It works for a run in any state: what is missing is named, never fatal. It reads no
-// file that a link leads to from the output folder, and of a long one only its end.
+// Collects a debug bundle: a run's diagnostics as text with secrets redacted, plus a list of unavailable items and the
+// reasons. Works for a run in any state; missing items are never fatal. Symlinks in the output folder are not followed,
+// and only the tail of a long file is read.
 
 import { constants } from 'node:fs';
 import { open, readdir, realpath } from 'node:fs/promises';
@@ -13,11 +13,11 @@ import { versions } from '../version.ts';
 import type { World } from '../world.ts';
 import { type Redact, secretValues, withoutSecrets } from './without-secrets.ts';
 
-/** How many bytes of a log are taken, from its end. */
+/** Number of bytes included from the end of each log. */
 export const logBytesMax = 4 * 2 ** 20;
 export const eventsBytesMax = 16 * 2 ** 20;
 const otherBytesMax = 2 ** 20;
-/** How many logs are taken. Processes that were started again have logs of their own only under another name. */
+/** Maximum number of logs. A restarted process has a separate log only if its name changed. */
 export const logFilesMax = 100;
 const metricsMilliseconds = 2000;
 
@@ -35,7 +35,7 @@ interface Missing {
 interface Gathering {
   readonly world: World;
   readonly run: FoundRun;
-  /** The output folder's real path, with no link in it. */
+  /** The output folder's real path, with symlinks resolved. */
   readonly root: string;
   readonly redact: Redact;
   readonly files: Map<string, string>;
@@ -77,11 +77,14 @@ async function add({ files, missing, redact }: Gathering, name: string, read: ()
   }
 }
 
-/** The end of a file of the output folder, from a whole line on. Throws where a link leads to it, or it is no file. */
+/**
+ * Reads the tail of a file in the output folder, starting at a line boundary. Throws for symlinks and non-regular
+ * files.
+ */
 async function tailOf({ root, run }: Gathering, file: string, bytesMax: number): Promise<string> {
   const inside = path.join(root, path.relative(run.out, file));
   if ((await realpath(inside)) !== inside)
-    throw new Error(`${inside} is a link, or lies behind one; it is not followed`);
+    throw new Error(`${inside} is a symlink or is inside one; symlinks are not followed`);
   const handle = await open(inside, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   try {
     const found = await handle.stat();
@@ -107,7 +110,7 @@ async function statusText({ run }: Gathering): Promise<string> {
 
 const membershipKinds = /"kind":"(generationStarted|trainer\w+|trainersScaled|training\w+|job\w+)"/;
 
-/** The events that say which trainers came, went and trained, and why. */
+/** Selects the events about trainers joining, leaving and training. */
 function membership(events: string): string {
   const lines = events.split('\n').filter((line) => membershipKinds.test(line));
   return lines.map((line) => `${line}\n`).join('');
@@ -119,13 +122,14 @@ async function addLogs(gathering: Gathering, folder: string): Promise<void> {
     return [];
   });
   const left = names.sort().slice(logFilesMax);
-  if (left.length > 0) gathering.missing.push({ file: 'logs', why: `${left.length} more than ${logFilesMax} files` });
+  if (left.length > 0)
+    gathering.missing.push({ file: 'logs', why: `skipped ${left.length} beyond the limit of ${logFilesMax} files` });
   for (const name of names.slice(0, logFilesMax)) {
     await add(gathering, `logs/${name}`, () => tailOf(gathering, path.join(folder, name), logBytesMax));
   }
 }
 
-/** Adds the metrics of processes that are alive: their addresses stand in their logs. */
+/** Adds the metrics of running processes, using the addresses in their logs. */
 async function addMetrics(gathering: Gathering): Promise<void> {
   const logs = [...gathering.files].filter(([name]) => name.startsWith('logs/') && name.endsWith('.jsonl'));
   await Promise.all(
@@ -133,21 +137,21 @@ async function addMetrics(gathering: Gathering): Promise<void> {
       const process = path.basename(name, '.jsonl');
       const address = [...text.matchAll(/"metricsAddress":"([^"]+)"/g)].at(-1)?.[1];
       return add(gathering, `metrics/${process}.txt`, async () => {
-        if (address === undefined) throw new Error('its log names no address');
+        if (address === undefined) throw new Error('the log contains no metrics address');
         return metricsAt(address);
       });
     }),
   );
 }
 
-/** The metrics at an address. Another program may have come to listen there. */
+/** Scrapes the metrics at an address, which another program may be using by now. */
 async function metricsAt(address: string): Promise<string> {
   const signal = AbortSignal.timeout(metricsMilliseconds);
   const response = await fetch(`http://${address}/metrics`, { signal }).catch((error: unknown) => {
-    throw new Error(`nobody serves them at ${address}: ${error instanceof Error ? error.message : error}`);
+    throw new Error(`no metrics server at ${address}: ${error instanceof Error ? error.message : error}`);
   });
   const text = await response.text();
-  if (!/^# HELP thaw_/m.test(text)) throw new Error(`${address} serves something else`);
+  if (!/^# HELP thaw_/m.test(text)) throw new Error(`${address} does not serve Thaw metrics`);
   return text;
 }
 

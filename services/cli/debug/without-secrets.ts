@@ -1,15 +1,15 @@
-// Removes from a text what must not leave the machine: credentials in URLs and signed queries, values of fields and
-// variables that are named like a secret, authorization headers, private keys, and secrets that are known by value. Too
-// much is removed rather than too little; no secret is ever shown in part.
+// Redacts secrets from text: credentials in URLs and signed queries, values of fields and variables with secret-like
+// names, authorization headers, private keys and known secret values. Errs toward removing too much, and never shows
+// part of a secret.
 
 const removed = '[removed]';
 
-/** Last words of names that hold a secret: `runToken`, `AWS_SECRET_ACCESS_KEY`, `db-password`. */
+/** Suffixes of names that hold a secret: `runToken`, `AWS_SECRET_ACCESS_KEY`, `db-password`. */
 const secretNames =
   'token|secret|password|passwd|passphrase|credentials?|authorization|cookie|api[_-]?key|access[_-]?key(?:[_-]?id)?|private[_-]?key';
 const queryNames = `${secretNames}|sig|signature|x-amz-(?:signature|credential|security-token)|key`;
 
-/** Makes a pattern in which NAMES stands for names of secrets. */
+/** Builds a pattern, replacing NAMES with the secret names. */
 function pattern(source: string): RegExp {
   return new RegExp(source.replace('NAMES', secretNames), 'gis');
 }
@@ -30,12 +30,12 @@ const rules: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-/** Characters of the shortest known value that is removed; a shorter one would take harmless words with it. */
+/** Minimum length of a known value to redact. Shorter values would match harmless words. */
 const knownCharactersMin = 8;
 
 export type Redact = (text: string) => string;
 
-/** Makes a function that removes secrets. `known`: values that are secrets wherever they stand. */
+/** Creates a redaction function. `known` values are redacted wherever they occur. */
 export function withoutSecrets(known: readonly string[]): Redact {
   const values = known.filter((value) => value.length >= knownCharactersMin).sort((a, b) => b.length - a.length);
   return (text) => {

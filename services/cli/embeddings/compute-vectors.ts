@@ -1,5 +1,5 @@
-// Takes samples through a network in several processes. Each process takes the next part when it has room, and parts are
-// handed on in their order, so that memory holds only a few of them however many samples there are.
+// Computes embeddings in several processes. Each process takes the next chunk of samples when it is free, and chunks
+// are delivered in order, so memory use does not grow with the number of samples.
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { floatsOf } from '@thaw/common/model/stages/partition.ts';
@@ -17,26 +17,26 @@ import type { VectorNetwork } from './vector-network.ts';
 export interface Computing {
   readonly network: VectorNetwork;
   readonly engine: EngineChoice;
-  /** Most processes; absent where the machine decides. */
+  /** Maximum number of processes. The default depends on CPU cores and memory. */
   readonly processesMax?: number | undefined;
-  /** Whether each sample is computed alone, which is sooner for a few of them and gives other last digits. */
+  /** Whether to compute samples one at a time. This is faster for a few samples but changes the last digits. */
   readonly isSoon?: boolean;
-  /** Ends the processes at once. */
+  /** Kills the processes. */
   readonly ending: AbortSignal;
 }
 
 export type TakePart = (samples: readonly NamedFile[], embedded: readonly Embedded[]) => Promise<void>;
 
-/** Texts in a part. They are computed by their lengths, and the last block of each length is padded. */
+/** Texts per chunk. Texts are bucketed by length, and the last block of each bucket is padded. */
 const partTexts = 512;
-/** Fewest samples that are worth a process, in blocks: it has to load and compile the network first. */
+/** Minimum number of blocks per process, to amortize loading and compiling the model. */
 const processBlocksMin = 4;
-/** Parts that a process has at a time: it reads one while it computes another. */
+/** Chunks in flight per process: one is read while another is computed. */
 const partsAtOnce = 2;
-/** How many outputs of the largest layer a block holds at a time, as a sum of two does. */
+/** Number of activations of the largest layer that are live at once, as in a residual addition. */
 const outputsAtOnce = 3;
 
-/** Calls `take` with one part after the other. Throws what a process or `take` throws. */
+/** Calls `take` with each chunk in order. Rethrows errors from the processes and from `take`. */
 export async function computeVectors(
   world: World,
   samples: readonly NamedFile[],
@@ -66,7 +66,10 @@ export async function computeVectors(
   }
 }
 
-/** Returns a loop that computes parts until none is left. Any number of them may run; `take` gets the parts in order. */
+/**
+ * Returns a worker loop that computes chunks until none is left. Any number of loops may run; `take` receives the
+ * chunks in order.
+ */
 export function inOrder(
   samples: readonly NamedFile[],
   partSize: number,
@@ -85,7 +88,7 @@ export function inOrder(
   };
 }
 
-/** How many processes the machine has processors and memory for. A block of clips may take gigabytes. */
+/** Returns how many processes fit in the machine's CPU cores and memory. A block of clips may take gigabytes. */
 function placesFor({ graph }: VectorNetwork): number {
   const largest = graph.layers.reduce((most, layer) => Math.max(most, floatsOf(layer)), 0);
   const blockBytes = outputsAtOnce * blockSizeOf(graph) * largest * Float32Array.BYTES_PER_ELEMENT;

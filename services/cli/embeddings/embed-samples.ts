@@ -1,8 +1,10 @@
-// Writes the vectors of samples to a file. Samples that cannot be read are listed and counted, and make the exit status
-// 1; the others are written all the same.
+// Writes the embeddings of samples to a file. Unreadable samples are reported and set the exit status to 1; the rest
+// are still written.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
+import { clips } from '@thaw/common/modalities/clips/clips.ts';
+import type { Modality } from '@thaw/common/modalities/modality.ts';
 import { systemClock } from '@thaw/common/system/clock.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
@@ -38,7 +40,7 @@ export async function embedSamples(work: Work, model: string, names: readonly st
   const samples = eachOnce(files);
   const notes = sampleNotes(world);
   for (const { name, reason } of unreadable) notes.refuse(name, reason);
-  const nothing = new ThawError('DataInvalid', `found no ${modality.noun} that can be read, so ${out} is not written`);
+  const nothing = new ThawError('DataInvalid', `found no readable ${modality.noun}, so ${out} was not written`);
   if (samples.length === 0) throw nothing;
   const file = path.resolve(world.cwd, out);
   const about: About = {
@@ -47,7 +49,7 @@ export async function embedSamples(work: Work, model: string, names: readonly st
     set: [...set],
     commit: network.commit,
     digest: network.digest,
-    samples: modality.noun as About['samples'],
+    samples: sampleKindOf(modality),
     width: network.width,
     folder: path.relative(path.dirname(file), world.cwd) || '.',
   };
@@ -61,7 +63,7 @@ export async function embedSamples(work: Work, model: string, names: readonly st
     await writer.finish();
     notes.end(samples.length + unreadable.length);
     const ids = isNpy(out) ? `, their ids in ${plainText(besideNpy(out).ids)}` : '';
-    const numbers = `${plural(written, 'vector')} of ${plural(network.width, 'number')}`;
+    const numbers = `${plural(written, 'embedding')} of dimension ${network.width}`;
     writeText(
       world.stdout,
       `${numbers} in ${plainText(out)}${written === 1 ? ids.replace('their ids', 'its id') : ids}\n`,
@@ -77,7 +79,7 @@ export async function embedSamples(work: Work, model: string, names: readonly st
   }
 }
 
-/** The samples without those that were named twice. Throws DataInvalid where two have one id. */
+/** Removes duplicate samples. Throws DataInvalid if two different samples share an id. */
 function eachOnce(files: readonly NamedFile[]): NamedFile[] {
   const byId = new Map<string, NamedFile>();
   for (const sample of files) {
@@ -85,10 +87,16 @@ function eachOnce(files: readonly NamedFile[]): NamedFile[] {
     byId.set(sample.name, other);
     if (other.file === sample.file && other.piece?.offset === sample.piece?.offset) continue;
     const expected =
-      'expected an id of its own for each: change the ids or the names of the lists, or embed them apart';
+      'expected unique ids: change the ids or the names of the CSV/JSONL files, or embed them separately';
     throw new ThawError('DataInvalid', `found two samples with the id "${sample.name}"; ${expected}`);
   }
   return [...byId.values()];
+}
+
+/** Returns the stored name of a modality, which is part of the file format. */
+function sampleKindOf(modality: Modality): About['samples'] {
+  if (modality.standsInLists) return 'text';
+  return modality === clips ? 'clip' : 'picture';
 }
 
 interface Writing {
@@ -97,7 +105,7 @@ interface Writing {
   readonly notes: ReturnType<typeof sampleNotes>;
 }
 
-/** Returns how many vectors were written, and how many of them the cache had. */
+/** Returns how many embeddings were written, and how many of them came from the cache. */
 async function writeAll(work: Work, samples: readonly NamedFile[], { computing, writer, notes }: Writing) {
   const modality = modalityOf(computing.network.task);
   const progress = progressLine(work.world.stderr, systemClock);

@@ -1,5 +1,5 @@
-// Finds the vector of each query of `thaw nearest`. A sample of the set has its stored one; any other goes through the
-// network that made the set, which has to be unchanged.
+// Finds the embedding of each `thaw nearest` query. A sample in the embedding set uses its stored embedding. Other
+// samples are embedded with the set's model, which must be unchanged.
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
@@ -23,15 +23,15 @@ import { type SampleNotes, sampleNotes } from './sample-notes.ts';
 import { openVectorNetwork, type VectorNetwork } from './vector-network.ts';
 import type { About, Entry, VectorSet } from './vector-set.ts';
 
-/** A set as a user named it. */
+/** An embedding set with the file name that the user gave. */
 export interface NamedSet extends VectorSet {
   readonly name: string;
-  /** The absolute folder in which the paths of its network and its samples start. */
+  /** Absolute base folder for the paths of the model and the samples. */
   readonly folder: string;
 }
 
 export interface QueryOptions {
-  /** The network, where it is no longer at the place that the set names. */
+  /** The model's current location, if it has moved since the set was written. */
   readonly model?: string;
   readonly engine: EngineChoice;
 }
@@ -43,10 +43,10 @@ export interface FoundQuery extends Query {
   readonly entry: LocatedEntry;
 }
 
-/** A query before it has a vector: a row of the set, or a sample for the network. */
+/** A query without its embedding yet: a row of the set, or a sample to embed. */
 type Asked = { readonly entry: LocatedEntry; readonly row: number } | NamedFile;
 
-/** So few samples are computed one by one, which is sooner than a whole block. */
+/** Up to this many samples are computed one by one, which is faster than a padded block. */
 const fewSamplesMax = 8;
 
 export function modalityOfSet({ samples }: About): Modality {
@@ -57,7 +57,7 @@ export function located(entry: Entry, folder: string): LocatedEntry {
   return typeof entry.text === 'string' ? entry : { ...entry, file: path.resolve(folder, entry.file ?? entry.id) };
 }
 
-/** The queries that can be read, in their order; the others are listed. Throws where the network is another one. */
+/** Returns the readable queries in order and reports the rest. Throws if the model has changed. */
 export async function findQueries(work: Work, set: NamedSet, names: readonly string[], options: QueryOptions) {
   const notes = sampleNotes(work.world);
   const { asked, refused } = await listQueries(work, set, { names, notes });
@@ -90,7 +90,7 @@ interface Typed {
   readonly notes: SampleNotes;
 }
 
-/** Tells what each name is: a file or folder, else an id of the set, else a text if the set has texts. */
+/** Resolves each name as a file or folder, then as an id in the set, then as literal text if the set contains texts. */
 async function listQueries(work: Work, set: NamedSet, { names, notes }: Typed) {
   const { cwd } = work.world;
   const modality = modalityOfSet(set.about);
@@ -110,7 +110,7 @@ async function listQueries(work: Work, set: NamedSet, { names, notes }: Typed) {
       continue;
     }
     if (modality.standsInLists && [pictures, clips].some((other) => isFileOf(other, name))) {
-      refuse(name, `is no text; the texts of ${set.name} are found by a text`);
+      refuse(name, `is not a text; ${set.name} contains texts and needs a text query`);
       continue;
     }
     const { files, unreadable } = await listSamples(work, [name], { of: modality });
@@ -137,7 +137,7 @@ function typedText({ scratch }: Work, text: string): Promise<NamedFile> {
   return scratchSample(scratch, text, Buffer.from(text));
 }
 
-/** Whether a name that is no file was meant as one, or as a line of a list, and not as a text. */
+/** Whether a name that matches no file looks like a file or FILE:LINE instead of literal text. */
 function looksLikeFile(name: string): boolean {
   const extension = path.extname(name.replace(/:\d+$/, '')).toLowerCase();
   return !/\s/.test(name) && (anySample.extensions.has(extension) || listExtensions.has(extension));
@@ -147,19 +147,19 @@ async function whatIsMeant({ world }: Work, { about }: NamedSet, name: string): 
   const isText = about.samples !== 'text' && path.extname(name) === '' && !name.includes(path.sep);
   const folder = name.slice(0, name.lastIndexOf(path.sep) + 1);
   const meant = await meantFile(path.resolve(world.cwd, name), folder);
-  return meant || (isText ? `; its ${about.samples}s are found by a ${about.samples}, not by words` : '');
+  return meant || (isText ? `; ${modalityOfSet(about).noun} embeddings cannot be searched by text` : '');
 }
 
 function idKey(id: string): string {
   return JSON.stringify([id]);
 }
 
-/** Equal for two entries of one sample: the same place in a file, or the same text under the same id. */
+/** Identifies a sample by file and offset, or by id and text. */
 function keyOf({ id, text, file, offset }: LocatedEntry): string {
   return JSON.stringify(typeof text === 'string' ? [id, text] : [file, offset ?? -1]);
 }
 
-/** The rows of the set that have one of the keys, by their ids or by their places. */
+/** Finds the rows that match one of the keys, by id or by file location. */
 async function membersOf(set: NamedSet, keys: ReadonlySet<string>): Promise<Map<string, Asked>> {
   const members = new Map<string, Asked>();
   let row = 0;
@@ -173,26 +173,28 @@ async function membersOf(set: NamedSet, keys: ReadonlySet<string>): Promise<Map<
   return members;
 }
 
-/** Opens the network that made the set. Throws SourceNotFound where it is gone, and ModelInvalid where it differs. */
+/** Opens the model that produced the set. Throws SourceNotFound if it is missing and ModelInvalid if it has changed. */
 async function networkOfSet({ world }: Work, set: NamedSet, given: string | undefined): Promise<VectorNetwork> {
   const { model, set: fields, commit, digest, samples } = set.about;
   const wishes = { folder: set.folder, set: fields, areClips: async () => samples === 'clip' };
   const ofRecord = async (): Promise<VectorNetwork> => {
-    // The hub's branch may have moved on, so the commit is asked for first; some mirrors know branches alone.
+    // Try the recorded commit first, because the branch may have moved. Some mirrors only support branches.
     const atCommit = commit && (await openVectorNetwork(world, model, { ...wishes, commit }).catch(() => null));
     return atCommit || openVectorNetwork(world, model, wishes);
   };
   const opening = given === undefined ? ofRecord() : openVectorNetwork(world, given, { ...wishes, folder: world.cwd });
   const network = await opening.catch((cause: unknown) => {
     if (given !== undefined || !(cause instanceof ThawError) || cause.code !== 'SourceNotFound') throw cause;
-    const found = `the network that made it cannot be opened from ${set.folder}: ${cause.message.replace(/; expected .*/, '')}`;
-    throw new ThawError('SourceNotFound', `${set.name}: ${found}; --model names it where it is now`, { cause });
+    const found = `cannot open its model from ${set.folder}: ${cause.message.replace(/; expected .*/, '')}`;
+    throw new ThawError('SourceNotFound', `${set.name}: ${found}; pass the model's current location with --model`, {
+      cause,
+    });
   });
   if (network.digest === digest) return network;
   const found =
     given === undefined
-      ? `${set.name}: found that ${model} has changed since it made these vectors`
-      : `--model: found that ${given} is another network than ${model}, which made ${set.name}`;
-  const remedy = 'embed the set again, or name the network as it was with --model';
-  throw new ThawError('ModelInvalid', `${found}; vectors of two networks cannot be compared: ${remedy}`);
+      ? `${set.name}: ${model} has changed since these embeddings were computed`
+      : `--model: ${given} differs from ${model}, which produced ${set.name}`;
+  const remedy = 'embed the samples again, or pass the original model with --model';
+  throw new ThawError('ModelInvalid', `${found}; embeddings from different models cannot be compared: ${remedy}`);
 }

@@ -1,4 +1,5 @@
-// Lists the samples that `thaw embed` and `thaw nearest` were given, and makes the entries by which a set knows them.
+// Lists the samples passed to `thaw embed` and `thaw nearest`, and builds the entries that identify them in an
+// embedding set.
 
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -19,16 +20,16 @@ import { sayFetching } from '../view/download-progress.ts';
 import type { World } from '../world.ts';
 import type { Entry, EntryField } from './vector-set.ts';
 
-/** A command under way. */
+/** Context of a running command. */
 export interface Work {
   readonly world: World;
-  /** A folder that is removed at the end, for texts of lists and what stdin holds. */
+  /** Temporary folder for texts extracted from tables and for stdin. */
   readonly scratch: string;
   /** Aborted at Ctrl-C. */
   readonly ending: AbortSignal;
 }
 
-/** Does the work of a command. Returns false after Ctrl-C. */
+/** Runs a command with a temporary folder. Returns false after Ctrl-C. */
 export async function withScratch(world: World, work: (work: Work) => Promise<void>): Promise<boolean> {
   const scratch = mkdtempSync(path.join(tmpdir(), 'thaw-vectors-'));
   const ending = new AbortController();
@@ -45,7 +46,10 @@ interface Listing {
   readonly columns?: ColumnNames | undefined;
 }
 
-/** Lists samples as `thaw predict` does, and those of `example:NAME`. Throws DataInvalid for a list that cannot be read. */
+/**
+ * Lists samples like `thaw predict`, and also supports `example:NAME`. Throws DataInvalid for an unreadable CSV/JSONL
+ * file.
+ */
 export async function listSamples(
   { world, scratch }: Work,
   names: readonly string[],
@@ -68,7 +72,7 @@ export function isExample(name: string): boolean {
   return name.startsWith('example:');
 }
 
-/** Makes an example data set. It is listed from within, so that its ids say nothing of the cache folder. */
+/** Prepares an example dataset. Paths are relative to it, so that ids do not contain the cache folder. */
 async function examplePlace(world: World, name: string): Promise<{ readonly cwd: string; readonly given: string }> {
   const { exampleData } = await import('@thaw/datasets/examples/example-data.ts');
   const { cacheDirectory } = world;
@@ -81,17 +85,17 @@ async function examplePlace(world: World, name: string): Promise<{ readonly cwd:
     : { cwd: path.dirname(place), given: path.basename(place) };
 }
 
-/** Writes a sample that has no file of its own to one, because samples are read from files. */
+/** Writes an in-memory sample to a temporary file, because samples are read from files. */
 export async function scratchSample(scratch: string, name: string, bytes: Uint8Array): Promise<NamedFile> {
   const file = path.join(mkdtempSync(path.join(scratch, 'given-')), 'sample');
   await writeFile(file, bytes);
   return { name, file };
 }
 
-/** Whether the names stand for clips and no pictures. */
+/** Whether the names refer to clips and not to any images. */
 export async function areClips(work: Work, names: readonly string[]): Promise<boolean> {
   const given = names.filter((name) => name !== fromStdin);
-  const of = { noun: 'picture or clip', extensions: new Set([...pictures.extensions, ...clips.extensions]) };
+  const of = { noun: 'image or clip', extensions: new Set([...pictures.extensions, ...clips.extensions]) };
   const { files } = await listSamples(work, given, { of });
   return files.some(({ name }) => isFileOf(clips, name)) && !files.some(({ name }) => isFileOf(pictures, name));
 }
@@ -102,7 +106,7 @@ export function placedEntry({ world, scratch }: Work, { name, file, piece }: Nam
   return isOwn ? { id: name } : { id: name, file: shownPath(world, file), ...piece };
 }
 
-/** The entry of a sample that could be read. A text without a file of its own is kept in it. */
+/** Builds the entry of a readable sample. A text without its own file is stored in the entry. */
 export async function entryOf(work: Work, sample: NamedFile, modality: Modality): Promise<Entry> {
   const entry = placedEntry(work, sample);
   if (!hasOwnText(work, sample, modality)) return entry;
@@ -110,7 +114,7 @@ export async function entryOf(work: Work, sample: NamedFile, modality: Modality)
   return { ...entry, text: readText(bytes) };
 }
 
-/** The fields that the entry of any of the samples has. */
+/** Returns the union of the fields of the samples' entries. */
 export function entryFields(work: Work, samples: readonly NamedFile[], modality: Modality): EntryField[] {
   const fields = new Set<string>(['id']);
   for (const sample of samples) {

@@ -1,19 +1,18 @@
-// Finds the rows of a set whose vectors have the largest cosine with those of some queries. It compares every row, in one
-// pass over the set, so the answer is exact.
+// Exact nearest-neighbor search by cosine similarity, in a single pass over all embeddings.
 
 export interface Query {
   readonly vector: Float32Array;
-  /** The query's own row, which is left out; absent where it is not of the set. */
+  /** The query's own row, which is excluded. Absent if the query is not in the set. */
   readonly row?: number | undefined;
 }
 
 export interface Near {
   readonly row: number;
-  /** The cosine, from -1 to 1; 0 where a vector has zeros alone. */
+  /** Cosine similarity from -1 to 1; 0 if either vector is all zeros. */
   readonly similarity: number;
 }
 
-/** The `top` nearest rows for each query: the nearest first, and of equally near ones the earlier. */
+/** Returns the `top` nearest rows for each query, nearest first. Ties go to the earlier row. */
 export async function nearestRows(
   parts: AsyncIterable<Float32Array> | Iterable<Float32Array>,
   queries: readonly Query[],
@@ -47,7 +46,7 @@ function lengthOf(vector: Float32Array): number {
   return Math.sqrt(dot(vector, vector, 0));
 }
 
-/** The product of a vector with the one that begins at `start` in `others`. Four sums keep the processor busy. */
+/** Dot product with the vector at offset `start` in `others`. Four accumulators keep the CPU pipeline full. */
 function dot(vector: Float32Array, others: Float32Array, start: number): number {
   let a = 0;
   let b = 0;

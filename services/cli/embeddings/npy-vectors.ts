@@ -1,6 +1,6 @@
-// Vectors as NAME.npy, a plain matrix of float32 that every reader of NumPy's format takes. Beside it lie NAME.ids.jsonl,
-// with an entry for each row, and NAME.about.json. The record has the digests of the other two, so that files of two runs
-// are never read together. https://numpy.org/doc/stable/reference/generated/numpy.lib.format.html
+// Stores embeddings as NAME.npy, a plain float32 matrix, with two sidecar files: NAME.ids.jsonl has one entry per row,
+// and NAME.about.json has the metadata. The metadata includes digests of the other two files, so files from different
+// runs cannot be mixed. https://numpy.org/doc/stable/reference/generated/numpy.lib.format.html
 
 import { createHash } from 'node:crypto';
 import { closeSync, createReadStream, fsyncSync, openSync, rmSync, writeFileSync, writeSync } from 'node:fs';
@@ -19,14 +19,14 @@ import {
   type VectorWriter,
 } from './vector-set.ts';
 
-/** Bytes before the first number. They have room for any shape, which is known only at the end. */
+/** Header size. It fits any shape, because the row count is known only at the end. */
 const headerBytes = 128;
 /** Bytes of vectors or of entries that are read at a time. */
 const partBytes = 4 * 2 ** 20;
 
 const contentsSchema = z.object({ count: z.int().nonnegative(), vectorsSha256: z.string(), idsSha256: z.string() });
 
-/** The files that belong beside a matrix. */
+/** Returns the names of the sidecar files. */
 export function besideNpy(file: string): { readonly ids: string; readonly about: string } {
   const stem = file.slice(0, -'.npy'.length);
   return { ids: `${stem}.ids.jsonl`, about: `${stem}.about.json` };
@@ -46,7 +46,7 @@ export function npyWriter(file: string, about: About): VectorWriter {
     async finish() {
       writeSync(matrix.descriptor, headerOf(count, about.width), 0, headerBytes, 0);
       const contents = { count, vectorsSha256: matrix.end(), idsSha256: ids.end() };
-      await writeJsonWhole(beside.about, { ...about, ...contents }, 'writing the vectors');
+      await writeJsonWhole(beside.about, { ...about, ...contents }, 'writing the embeddings');
       await Promise.all([putInPlace(ids.temporary, beside.ids), putInPlace(matrix.temporary, file)]);
     },
     discard() {
@@ -56,7 +56,7 @@ export function npyWriter(file: string, about: About): VectorWriter {
   };
 }
 
-/** A file under a temporary name. `end` closes it and returns the digest of what was added. */
+/** Opens an append-only temporary file. `end` closes it and returns the digest of the appended bytes. */
 function growingFile(file: string) {
   const temporary = temporaryName(file);
   const descriptor = openSync(temporary, 'wx');
@@ -91,18 +91,18 @@ function headerOf(count: number, width: number): Buffer {
   return Buffer.from(`${(start + fields).padEnd(headerBytes - 1)}\n`, 'latin1');
 }
 
-/** Opens the vectors. `shown`: the file's name in messages. Throws DataInvalid or VersionUnknown. */
+/** Opens the embeddings. `shown` is the file name for messages. Throws DataInvalid or VersionUnknown. */
 export async function openNpy(file: string, shown: string): Promise<VectorSet> {
   const names = besideNpy(shown);
   const said = await readFile(besideNpy(file).about, 'utf8')
     .then((text) => JSON.parse(text) as unknown)
     .catch((cause: NodeJS.ErrnoException) => {
-      if (cause.code !== 'ENOENT') throw notAsWritten(names.about, `what cannot be read (${cause.message})`, cause);
-      throw notAsWritten(shown, `no ${path.basename(names.about)} beside it, which names its network`, cause);
+      if (cause.code !== 'ENOENT') throw notAsWritten(names.about, `unreadable content (${cause.message})`, cause);
+      throw notAsWritten(shown, `no metadata file ${path.basename(names.about)} next to it`, cause);
     });
   const about = parseAbout(said, names.about);
   const contents = contentsSchema.safeParse(said).data;
-  if (!contents) throw notAsWritten(names.about, 'no count or no digests of the files beside it');
+  if (!contents) throw notAsWritten(names.about, 'no row count or file digests');
   const { count, vectorsSha256, idsSha256 } = contents;
   const rowBytes = about.width * Float32Array.BYTES_PER_ELEMENT;
   const { header, size } = await withFile(file, async (handle) => ({
@@ -110,7 +110,10 @@ export async function openNpy(file: string, shown: string): Promise<VectorSet> {
     size: (await handle.stat()).size,
   }));
   if (!header.equals(headerOf(count, about.width)) || size !== headerBytes + count * rowBytes) {
-    throw notAsWritten(shown, `${size} bytes that are not the ${count} x ${about.width} float32 of ${names.about}`);
+    throw notAsWritten(
+      shown,
+      `${size} bytes that do not match the ${count} x ${about.width} float32 matrix in ${names.about}`,
+    );
   }
   const readRows = (handle: FileHandle, row: number, into: Float32Array): Promise<Float32Array> =>
     readAt(handle, headerBytes + row * rowBytes, into);
@@ -130,7 +133,8 @@ export async function openNpy(file: string, shown: string): Promise<VectorSet> {
       } finally {
         await handle.close();
       }
-      if (hash.digest('hex') !== vectorsSha256) throw notAsWritten(shown, `other vectors than ${names.about} names`);
+      if (hash.digest('hex') !== vectorsSha256)
+        throw notAsWritten(shown, `embeddings that do not match the digest in ${names.about}`);
     },
     vectorsAt: (rows) =>
       withFile(file, (handle) => Promise.all(rows.map((row) => readRows(handle, row, new Float32Array(about.width))))),
@@ -157,10 +161,10 @@ async function* readEntries(file: string, { shown, record, sha256 }: ExpectedIds
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
     const found =
-      code === 'ENOENT' ? 'no such file' : code ? `that it cannot be read (${message})` : 'a line without an id';
+      code === 'ENOENT' ? 'no such file' : code ? `an unreadable file (${message})` : 'a line without an id';
     throw notAsWritten(shown, found, cause);
   }
-  if (hash.digest('hex') !== sha256) throw notAsWritten(shown, `other ids than ${record} names`);
+  if (hash.digest('hex') !== sha256) throw notAsWritten(shown, `ids that do not match the digest in ${record}`);
 }
 
 async function withFile<T>(file: string, work: (handle: FileHandle) => Promise<T>): Promise<T> {

@@ -1,5 +1,5 @@
-// Vectors as one Parquet file: a column `id`, a column `vector` of lists of float32, and the other fields of entries
-// where a sample has them. The record of the network is JSON in the file's metadata, under the key `thaw`.
+// Stores embeddings as one Parquet file with an `id` column, a `vector` column of float32 lists, and any other entry
+// fields in use. The model's metadata is JSON under the file's metadata key `thaw`.
 
 import { closeSync, fsyncSync, openSync, rmSync } from 'node:fs';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -18,7 +18,7 @@ import {
 } from './vector-set.ts';
 
 const recordKey = 'thaw';
-/** Numbers and characters at which a group of rows is full. Writers and readers hold one group at a time. */
+/** Row group size, counted in floats and characters. Writers and readers hold one group at a time. */
 const groupSizeMax = 2 ** 19;
 
 const text = { type: 'BYTE_ARRAY', converted_type: 'UTF8' } as const;
@@ -35,7 +35,7 @@ const vectorColumn: readonly SchemaElement[] = [
   { name: 'element', repetition_type: 'REQUIRED', type: 'FLOAT' },
 ];
 
-/** Begins the file. `fields`: those that any entry has. */
+/** Starts the file. `fields` is the union of all entries' fields. */
 export function parquetWriter(file: string, about: About, fields: readonly EntryField[]): VectorWriter {
   const temporary = temporaryName(file);
   const ofEntries = fields.map((name) => ({ name, ...entryColumns[name] }));
@@ -49,7 +49,7 @@ export function parquetWriter(file: string, about: About, fields: readonly Entry
   const writeGroup = (): void => {
     const columns = fields.map((name) => ({ name, data: group.map(({ entry }) => stored(entry[name])) }));
     const data = group.map(({ vector }) => Array.from(vector));
-    // Compression, a dictionary and statistics gain nothing on such numbers.
+    // Compression, dictionary encoding and statistics do not help with dense floats.
     const vectors = { name: 'vector', data, codec: 'UNCOMPRESSED', encoding: 'PLAIN', statistics: false } as const;
     if (group.length > 0) void writer.write({ columnData: [...columns, vectors], rowGroupSize: group.length });
     [group, size] = [[], 0];
@@ -78,20 +78,20 @@ function stored(value: Entry[EntryField]): string | bigint | null {
   return typeof value === 'number' ? BigInt(value) : (value ?? null);
 }
 
-/** Opens the vectors. `shown`: the file's name in messages. Throws DataInvalid or VersionUnknown. */
+/** Opens the embeddings. `shown` is the file name for messages. Throws DataInvalid or VersionUnknown. */
 export async function openParquet(place: string, shown: string): Promise<VectorSet> {
   const reading = async <T>(work: () => Promise<T>): Promise<T> => {
     try {
       return await work();
     } catch (cause) {
       if (cause instanceof ThawError) throw cause;
-      throw notAsWritten(shown, `what cannot be read (${(cause as Error).message.replaceAll(/\s+/g, ' ')})`, cause);
+      throw notAsWritten(shown, `unreadable content (${(cause as Error).message.replaceAll(/\s+/g, ' ')})`, cause);
     }
   };
   const file = await reading(() => asyncBufferFromFile(place));
   const metadata = await reading(() => parquetMetadataAsync(file));
   const { value } = metadata.key_value_metadata?.find(({ key }) => key === recordKey) ?? {};
-  if (value === undefined) throw notAsWritten(shown, 'no record of the network that made its vectors');
+  if (value === undefined) throw notAsWritten(shown, 'no metadata about the model that produced the embeddings');
   const about = await reading(async () => parseAbout(JSON.parse(value), shown));
   const { width } = about;
   const fields = Object.keys(entryColumns).filter((field) => metadata.schema.some(({ name }) => name === field));
@@ -111,7 +111,8 @@ export async function openParquet(place: string, shown: string): Promise<VectorS
       const rows = await parquetReadObjects({ file, metadata, columns: ['vector'], ...group });
       const vectors = new Float32Array(rows.length * width);
       for (const [row, { vector }] of rows.entries()) {
-        if (vector?.length !== width) throw notAsWritten(shown, `no ${width} numbers in row ${group.rowStart + row}`);
+        if (vector?.length !== width)
+          throw notAsWritten(shown, `no embedding of dimension ${width} in row ${group.rowStart + row}`);
         vectors.set(vector, row * width);
       }
       return vectors;

@@ -1,5 +1,5 @@
-// Opens a pretrained network for its vectors. A network for pictures or clips gets the cut and the pooling that a job
-// would give it; one for texts gets those of sentence-transformers.
+// Opens a pretrained model for embedding. Image and video models use the same cut and pooling as in a job; text models
+// follow sentence-transformers.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { saidOfSamples } from '@thaw/common/job/cross-checks.ts';
@@ -23,29 +23,29 @@ import { writeText } from '../view/write-text.ts';
 import type { World } from '../world.ts';
 
 export interface OpenedNetwork extends Omit<VectorModel, 'engine' | 'cacheDirectory'> {
-  /** The commit of a network of the hub. */
+  /** The commit of a hub model. */
   readonly commit?: string | undefined;
 }
 
 export interface NetworkWishes {
-  /** The folder in which relative paths start. */
+  /** Base folder for relative paths. */
   readonly folder: string;
   /** The values of `--set`. */
   readonly set: readonly string[];
-  /** The commit to take of a network of the hub. */
+  /** The commit to use for a hub model. */
   readonly commit?: string | undefined;
-  /** Says whether the samples are clips; it is asked where the network is one for pictures, which can see both. */
+  /** Returns whether the samples are clips. Called only for image models, which accept both images and clips. */
   readonly areClips: () => Promise<boolean>;
 }
 
 type SampleTask = 'imageClassification' | 'videoClassification' | 'textClassification';
 
-/** Tokens of the shortest rows. Longer texts get rows that are twice as long, and so on. */
+/** Sequence length of the shortest bucket. Each further bucket doubles it. */
 const shortRowTokens = 16;
-/** The name of the job that stands in for the command line, in messages. */
+/** Placeholder file name of the job built from the command line. */
 const noFile = 'command';
 
-/** Opens the network. Throws what opening a job's model throws, with fields named as `--set` takes them. */
+/** Opens the model. Errors name fields in the form that `--set` takes. */
 export async function openPretrainedVectors(
   world: World,
   named: string,
@@ -88,19 +88,19 @@ async function openNetwork(world: World, name: string, wishes: NetworkWishes): P
   return { ...network, task, loss: plainCrossEntropy, commit: source.pretrained?.commit };
 }
 
-/** The task whose fields `--set` names, as far as that is known before the network is open. */
+/** Guesses the task from the `--set` fields before the model is opened. */
 function likelyTask(set: readonly string[]): SampleTask {
   const fields = set.map(setField).map(({ path, value }) => JSON.stringify([path, value]));
   if (fields.some((field) => field.includes('"tokens"'))) return 'textClassification';
   return fields.some((field) => /"frames(PerSecond)?"/.test(field)) ? 'videoClassification' : 'imageClassification';
 }
 
-/** A job with this network and the fields of `--set`, which are checked as those of any job. */
+/** Builds a job spec from the model and the `--set` fields, validated like any job. */
 function specOf(source: string, task: SampleTask, set: readonly string[]): JobSpec {
   for (const { path, text } of set.map(setField)) {
     if (['input', 'cut', 'weights'].some((field) => isWithin(path, ['spec', 'model', field]))) continue;
     const expected = 'expected one of model.input, model.cut or model.weights, such as model.input.size=128';
-    throw new ThawError('JobInvalid', `${text}: found a field that does not change a vector; ${expected}`);
+    throw new ThawError('JobInvalid', `${text}: this field does not affect embeddings; ${expected}`);
   }
   return parseJobFile(JSON.stringify({ task, model: { source }, data: 'samples' }), noFile, set).job.spec;
 }
@@ -122,7 +122,7 @@ function forPictures(opened: ModelSource, spec: JobSpec): Cut {
   const inputShape = modality.inputShape(settings);
   const source = forSamples(opened, { cut, sampleShape: inputShape });
   const trunk = replaceHead(source.graph, { cut, head: [], inputShape });
-  // The layer after the pooling takes the name of a head's output, so that the pooling has the name that it has in a job.
+  // The flatten layer takes the head's output name, so that the pooling layer has the same name as in a job.
   const head = [{ kind: 'globalAveragePooling' }, { kind: 'flatten' }] as const;
   const isMap = outputShapeOf(trunk).length >= 3;
   const graph = isMap ? replaceHead(source.graph, { cut, head, inputShape }) : trunk;
@@ -134,8 +134,8 @@ function forPictures(opened: ModelSource, spec: JobSpec): Cut {
 async function forTexts(source: ModelSource, { model }: JobSpec, options: SentenceOptions): Promise<Cut> {
   const { graph: whole, weights, tokenizer } = source;
   if (!tokenizer) {
-    const found = `found a network that takes ${inputShapeOf(whole)} numbers, and no tokenizer`;
-    throw new ThawError('NotSupported', `${model.source}: ${found}; expected one for pictures, clips or texts`);
+    const found = `found a model with ${inputShapeOf(whole)} numeric inputs and no tokenizer`;
+    throw new ThawError('NotSupported', `${model.source}: ${found}; expected an image, video or text model`);
   }
   const { tokensMax: usualMax, ...steps } = await sentenceModules(model.source, options);
   const { tokens: wantedMax = usualMax } = (model.input ?? {}) as { readonly tokens?: number };

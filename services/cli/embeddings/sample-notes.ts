@@ -1,4 +1,4 @@
-// Tells the user of samples that get no vector, and of texts that are longer than the network sees.
+// Reports unreadable samples and texts that were truncated to the model's maximum length.
 
 import { plural } from '@thaw/common/text/number-text.ts';
 import type { Embedded } from '@thaw/trainer/inference/messages.ts';
@@ -11,15 +11,15 @@ import type { World } from '../world.ts';
 export type EmbeddedSample = Extract<Embedded, { readonly kind: 'embedded' }> & { readonly sample: NamedFile };
 
 export interface SampleNotes {
-  /** Lists a sample that cannot be read. The reason goes on after its name. */
+  /** Reports an unreadable sample. The reason is printed after its name. */
   refuse(name: string, reason: string): void;
-  /** The samples that have a vector; the others are listed. */
+  /** Returns the samples that have an embedding and reports the rest. */
   readable(samples: readonly NamedFile[], embedded: readonly Embedded[]): EmbeddedSample[];
-  /** Says the counts, and makes the exit status 1 if one of `total` samples could not be read. */
+  /** Prints the counts and sets the exit status to 1 if any of the `total` samples was unreadable. */
   end(total: number): void;
 }
 
-/** Most cells of a name in the note on long texts: a typed text is its own name. */
+/** Maximum display width of a name in the truncation note. A literal text is its own name. */
 const nameWidthMax = 60;
 
 export function sampleNotes(world: World): SampleNotes {
@@ -43,12 +43,13 @@ export function sampleNotes(world: World): SampleNotes {
         if (one.cut) {
           cutTexts += 1;
           const name = elideEnd(plainText(sample.name), nameWidthMax);
-          firstCut ||= `${name} has ${one.cut.tokens} tokens, more than the model sees: the first ${one.cut.read} were read`;
+          firstCut ||= `${name} has ${one.cut.tokens} tokens and was truncated to the first ${one.cut.read}`;
         }
         return [{ ...one, sample }];
       }),
     end(total) {
-      const more = cutTexts > 1 ? `; so ${cutTexts === 2 ? 'is' : 'are'} ${plural(cutTexts - 1, 'more text')}` : '';
+      const more =
+        cutTexts > 1 ? `; ${plural(cutTexts - 1, 'more text')} ${cutTexts === 2 ? 'was' : 'were'} truncated` : '';
       if (cutTexts > 0) writeText(world.stderr, `${firstCut}${more}\n`);
       if (refused === 0) return;
       writeText(world.stderr, `${refused} of ${total} could not be read\n`);

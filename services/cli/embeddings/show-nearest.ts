@@ -1,4 +1,5 @@
-// Searches a set for the samples nearest to some queries, and shows them in the terminal, as JSON, or on a page.
+// Finds the nearest neighbors of queries in an embedding set and shows them in the terminal, as JSON or on an HTML
+// page.
 
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -35,9 +36,9 @@ interface Answer {
   readonly nearest: readonly { readonly entry: LocatedEntry; readonly similarity: number }[];
 }
 
-/** Most samples on a page, which carries their thumbnails with it. */
+/** Maximum number of samples on a page, which embeds their thumbnails. */
 const pageSamplesMax = 2000;
-/** Most characters of a text on a page. */
+/** Maximum number of characters of a text on a page. */
 const quotedCharactersMax = 2000;
 
 export async function showNearest(work: Work, name: string, names: readonly string[], options: NearestOptions) {
@@ -62,14 +63,14 @@ export async function showNearest(work: Work, name: string, names: readonly stri
   if (options.page !== undefined) await writePage(work, options.page, { set, answers });
 }
 
-/** Refuses a place for the page that has something else, such as a query whose name was taken for the option's value. */
+/** Refuses to overwrite an unrelated file, such as a query that was mistaken for the value of --page. */
 async function requirePage(cwd: string, page: string): Promise<void> {
   if (!/\.html?$/i.test(page))
     throw new ThawError('NotSupported', `--page: found ${page}; expected a name that ends in .html`);
   const there = await readFile(path.resolve(cwd, page), 'utf8').catch(() => null);
   if (there === null || there.includes('<main class="nearest">')) return;
-  const found = `found ${page}, which \`thaw nearest\` has not written`;
-  throw new ThawError('OutputConflict', `--page: ${found}; expected a new name, or remove it first`);
+  const found = `${page} exists and was not written by \`thaw nearest\``;
+  throw new ThawError('OutputConflict', `--page: ${found}; choose another name, or remove the file first`);
 }
 
 async function entriesAt(set: NamedSet, rows: ReadonlySet<number>): Promise<Map<number, LocatedEntry>> {
@@ -90,7 +91,7 @@ function jsonOf({ query, nearest }: Answer): string {
   });
 }
 
-/** A query and a line for each of its nearest samples. Texts are shortened at their ends, and ids at their starts. */
+/** Formats a query with one line per neighbor. Texts are truncated at the end, and ids at the start. */
 function linesOf({ query, nearest }: Answer, columns: number): string {
   const oneLine = (text: string): string =>
     plainText(text.slice(0, quotedCharactersMax).trim().replaceAll(/\s+/g, ' '));
@@ -106,7 +107,7 @@ function linesOf({ query, nearest }: Answer, columns: number): string {
   const title = query.text
     ? elideEnd(oneLine(query.text === query.id ? query.id : `${query.id}: ${query.text}`), columns)
     : elideStart(plainText(query.id), columns);
-  return [title, ...(lines.length > 0 ? lines : ['  the set has no other sample'])].join('\n');
+  return [title, ...(lines.length > 0 ? lines : ['  the file contains no other sample'])].join('\n');
 }
 
 interface Searched {
@@ -131,16 +132,17 @@ async function writePage({ world, ending }: Work, page: string, { set, answers }
     queries.push({ query: await show(query), nearest: shown });
     room -= shown.length + 1;
   }
-  const { model, samples: noun } = set.about;
+  const { model } = set.about;
+  const { noun } = modalityOfSet(set.about);
   const html = nearestPage({ name: set.name, model, noun, count: set.count, queries, asked: answers.length });
   await writeFileWhole(path.resolve(world.cwd, page), html, 'writing the page');
   const part = queries.length < answers.length ? `, with the first ${queries.length} of ${answers.length} queries` : '';
   const [lost] = [...thumbnails.keys()].filter(({ file }) => typeof file === 'string' && !existsSync(file));
   if (lost) {
-    const remedy = `paths begin at the folder of ${set.name}, which has to move with its samples`;
+    const remedy = `paths are relative to the folder of ${set.name}, so move that file together with its samples`;
     writeText(world.stderr, `${plainText(`warning: the page lacks samples such as ${lost.file}; ${remedy}`)}\n`);
   }
-  writeText(world.stderr, `the page is ${plainText(page)}${part}\n`);
+  writeText(world.stderr, `wrote ${plainText(page)}${part}\n`);
 }
 
 async function thumbnailOf({ text, file, offset, bytes }: LocatedEntry, { about }: NamedSet): Promise<Thumbnail> {

@@ -1,4 +1,4 @@
-// Chooses the format of a file of vectors by its name, and sees to it that no other file is replaced by one.
+// Selects the format of an embeddings file by its extension and prevents overwriting unrelated files.
 
 import { constants, existsSync } from 'node:fs';
 import { access, readFile, stat } from 'node:fs/promises';
@@ -10,7 +10,7 @@ import { meantFile } from '../arguments/similar-file.ts';
 import { besideNpy, npyWriter, openNpy } from './npy-vectors.ts';
 import type { About, EntryField, VectorSet, VectorWriter } from './vector-set.ts';
 
-const doing = 'writing the vectors';
+const doing = 'writing the embeddings';
 
 export function isNpy(name: string): boolean {
   return /\.npy$/i.test(name);
@@ -20,10 +20,10 @@ function isParquet(name: string): boolean {
   return /\.parquet$/i.test(name);
 }
 
-/** Opens the vectors that a user named. Throws SourceNotFound, DataInvalid or VersionUnknown. */
+/** Opens an embeddings file. Throws SourceNotFound, DataInvalid or VersionUnknown. */
 export async function openVectorSet(cwd: string, name: string): Promise<VectorSet> {
   const file = path.resolve(cwd, name);
-  const expected = 'expected a .npy or .parquet file of `thaw embed`';
+  const expected = 'expected a .npy or .parquet file written by `thaw embed`';
   const found = await access(file, constants.R_OK)
     .then(() => stat(file))
     .catch(async (cause: NodeJS.ErrnoException) => {
@@ -39,7 +39,7 @@ export async function openVectorSet(cwd: string, name: string): Promise<VectorSe
 }
 
 /**
- * Checks the place for new vectors before anything is computed. Earlier vectors may be replaced. Throws NotSupported,
+ * Validates the output path before any computation. Existing embeddings may be overwritten. Throws NotSupported,
  * OutputConflict or StorageFailed.
  */
 export async function requirePlace(cwd: string, name: string): Promise<void> {
@@ -49,8 +49,8 @@ export async function requirePlace(cwd: string, name: string): Promise<void> {
   const names = isNpy(name) ? [name, ...Object.values(besideNpy(name))] : [name];
   const there = names.find((one) => existsSync(path.resolve(cwd, one)));
   if (there !== undefined && !(await areVectors(cwd, name))) {
-    const found = `found ${there}, which \`thaw embed\` has not written`;
-    throw new ThawError('OutputConflict', `--out: ${found}; expected a new name, or remove it first`);
+    const found = `${there} exists and was not written by \`thaw embed\``;
+    throw new ThawError('OutputConflict', `--out: ${found}; choose another name, or remove the file first`);
   }
   let folder = path.dirname(path.resolve(cwd, name));
   while (!existsSync(folder)) folder = path.dirname(folder);
@@ -59,7 +59,7 @@ export async function requirePlace(cwd: string, name: string): Promise<void> {
   });
 }
 
-/** Whether a place has vectors of Thaw. Files beside a record count also where they are damaged. */
+/** Whether the path contains Thaw embeddings. Damaged files count too if their metadata sidecar exists. */
 function areVectors(cwd: string, name: string): Promise<boolean> {
   const asking = isNpy(name)
     ? readFile(besideNpy(path.resolve(cwd, name)).about, 'utf8').then((text) => text.includes('"vectorsSha256"'))
@@ -67,7 +67,10 @@ function areVectors(cwd: string, name: string): Promise<boolean> {
   return asking.catch(() => false);
 }
 
-/** Begins a file of vectors. `fields`: those that any entry has. It and the writer throw StorageFailed. */
+/**
+ * Starts an embeddings file. `fields` is the union of all entries' fields. This function and the writer throw
+ * StorageFailed.
+ */
 export async function vectorWriter(file: string, about: About, fields: readonly EntryField[]): Promise<VectorWriter> {
   const fail = (thrown: unknown): never => {
     throw storageFailed(thrown, file, doing);

@@ -1,6 +1,5 @@
-// Opens the network whose vectors are wanted: a finished result up to its classifier, or a pretrained network by its
-// source. Its digest covers everything that decides what a vector means, so that vectors of two networks are never
-// compared.
+// Opens an embedding model: a trained model without its classifier, or a pretrained model. Its digest covers everything
+// that affects the embeddings, so that embeddings from different models are never compared.
 
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -22,21 +21,21 @@ import type { World } from '../world.ts';
 import { type NetworkWishes, type OpenedNetwork, openPretrainedVectors } from './pretrained-vectors.ts';
 
 export interface VectorNetwork extends OpenedNetwork {
-  /** How many numbers a vector has. */
+  /** The embedding dimension. */
   readonly width: number;
   readonly digest: Digest;
-  /** The names of columns that a result's lists had; absent where they had the usual ones. */
+  /** Custom column names used in training; absent for the defaults. */
   readonly columns?: ColumnNames | undefined;
 }
 
-/** Opens a network. `model`: as it was typed. Throws a ThawError that names it. */
+/** Opens the model named on the command line. Errors include that name. */
 export async function openVectorNetwork(world: World, model: string, wishes: NetworkWishes): Promise<VectorNetwork> {
   const source = asSource(model);
   const place = source.startsWith('file:') ? path.resolve(wishes.folder, source.slice('file:'.length)) : null;
   if (place !== null && !existsSync(place)) {
     const ofHub = /^\w[\w.-]*\/\w[\w.-]*$/.test(model) && !existsSync(path.dirname(place)) && !model.startsWith('out/');
-    const remedy = ofHub ? `; a network of the hub is named hf:${model}` : await meantFile(place);
-    const expected = 'expected the output folder of a finished run, or a network such as hf:timm/resnet18.a1_in1k';
+    const remedy = ofHub ? `; for a model on the hub, write hf:${model}` : await meantFile(place);
+    const expected = 'expected the output folder of a finished run, or a model such as hf:timm/resnet18.a1_in1k';
     throw new ThawError('SourceNotFound', `${model}: does not exist; ${expected}${remedy}`);
   }
   const isResult = place !== null && [resultFiles(place).report, resultFiles(place).jobMark].some(existsSync);
@@ -60,18 +59,18 @@ async function openResultVectors(
   { model, out, set: [field] }: NamedResult,
 ): Promise<OpenedNetwork & Pick<VectorNetwork, 'columns'>> {
   if (field !== undefined) {
-    const found = `found a finished result, ${model}, which reads samples as it was trained`;
-    throw new ThawError('NotSupported', `--set ${field}: ${found}; expected no --set, or a pretrained network`);
+    const found = `${model} is a trained model, whose preprocessing is fixed`;
+    throw new ThawError('NotSupported', `--set ${field}: ${found}; remove --set, or use a pretrained model`);
   }
   const result = await openResult(out, world);
   const { task, graph, weights, preprocessing, loss, columns } = result;
   const { answers, labels, grid } = objectiveOf(task);
   if (answers.areTexts || labels === 'answers' || modalityOf(task).windows || readsPairs(result)) {
-    const found = `found a model of ${task}${readsPairs(result) ? ' for pairs of texts' : ''}`;
-    const expected = 'expected one that judges a single picture, clip or text, or the network that it was trained from';
+    const found = `found a model for ${task}${readsPairs(result) ? ' on text pairs' : ''}`;
+    const expected = 'expected one that predicts labels for a single image, clip or text, or the pretrained base model';
     throw new ThawError('NotSupported', `${model}: ${found}; ${expected}`);
   }
-  // A head that answers at each place has no vector of the whole sample, so the features below it are averaged.
+  // A dense prediction head has no per-sample embedding, so its input features are mean-pooled.
   const layer = grid ? headInput(graph) : classifierInput(graph);
   return { task, graph, weights, preprocessing, loss, columns, place: { layer, pooling: 'mean', isNormalised: false } };
 }

@@ -1,37 +1,37 @@
-// What a file of vectors holds, whatever its format: a record of the network that made them, and for each vector an entry
-// that names its sample. Both are written and read in parts, so that a set may be larger than memory.
+// Format-independent contents of an embeddings file: metadata about the model, and one entry per embedding that
+// identifies its sample. Files are written and read in chunks, so they may be larger than memory.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { z } from 'zod';
 
-/** Version of the record, of the entries and of the files' layout. */
+/** Version of the metadata, the entries and the file layout. */
 export const vectorsVersion = 1;
 
 const aboutSchema = z.object({
   version: z.literal(vectorsVersion),
-  /** The network as it was typed, with the values of `--set` and its commit on the hub. */
+  /** The model as given on the command line, with the `--set` values and its hub commit. */
   model: z.string(),
   set: z.array(z.string()),
   commit: z
     .string()
     .regex(/^[0-9a-f]{40}$/)
     .optional(),
-  /** The digest of everything that decides what a vector means. */
+  /** Digest of everything that affects the embeddings. */
   digest: z.string(),
   samples: z.enum(['picture', 'clip', 'text']),
   width: z.int().positive(),
-  /** The folder in which the paths of the network and of samples start, seen from the folder of the vectors. */
+  /** Base folder of the model and sample paths, relative to the folder of the embeddings file. */
   folder: z.string(),
 });
 export type About = Readonly<z.infer<typeof aboutSchema>>;
 
 export const entrySchema = z.object({
   id: z.string(),
-  /** The text itself, where it stood in a list. */
+  /** The text itself, if it came from a table. */
   text: z.string().nullish(),
-  /** The sample's file, where the id is not its path. */
+  /** The sample's file, if the id is not its path. */
   file: z.string().nullish(),
-  /** The part of that file that the sample is, as in a tar. */
+  /** The sample's byte range in that file, such as a tar archive. */
   offset: z.int().nonnegative().nullish(),
   bytes: z.int().nonnegative().nullish(),
 });
@@ -41,7 +41,7 @@ export type EntryField = keyof Entry;
 export interface VectorWriter {
   /** Adds samples. `vectors`: one for each entry. */
   add(entries: readonly Entry[], vectors: readonly Float32Array[]): void;
-  /** Gives the files their names; until then they have temporary ones. */
+  /** Renames the temporary files to their final names. */
   finish(): Promise<void>;
   /** Removes what was written, unless it is finished. */
   discard(): void;
@@ -50,26 +50,32 @@ export interface VectorWriter {
 export interface VectorSet {
   readonly about: About;
   readonly count: number;
-  /** All entries in their order, some at a time. Throws DataInvalid. */
+  /** Yields all entries in order, in chunks. Throws DataInvalid. */
   entries(): AsyncIterable<readonly Entry[]>;
-  /** All vectors in their order, some at a time as [rows, width]. A part is valid until the next. Throws DataInvalid. */
+  /**
+   * Yields all embeddings in order, in [rows, width] chunks. A chunk is valid until the next one is read. Throws
+   * DataInvalid.
+   */
   vectors(): AsyncIterable<Float32Array>;
-  /** The vectors of some rows, which are given in rising order. */
+  /** Returns the embeddings of the given rows, which must be in ascending order. */
   vectorsAt(rows: readonly number[]): Promise<Float32Array[]>;
 }
 
-/** Checks a record that was read of `file`. Throws VersionUnknown or DataInvalid. */
+/** Validates metadata read from `file`. Throws VersionUnknown or DataInvalid. */
 export function parseAbout(value: unknown, file: string): About {
   const { version } = z.object({ version: z.number() }).safeParse(value).data ?? { version: vectorsVersion };
   if (version !== vectorsVersion) {
-    throw new ThawError('VersionUnknown', `${file} has version ${version}; this Thaw knows version ${vectorsVersion}`);
+    throw new ThawError(
+      'VersionUnknown',
+      `${file} has version ${version}; this version of Thaw supports version ${vectorsVersion}`,
+    );
   }
   const { data, error } = aboutSchema.safeParse(value);
   if (data) return data;
-  throw notAsWritten(file, `no valid "${error.issues[0]?.path.join('.') || 'version'}" in the record of its network`);
+  throw notAsWritten(file, `no valid "${error.issues[0]?.path.join('.') || 'version'}" in the metadata`);
 }
 
 export function notAsWritten(file: string, found: string, cause?: unknown): ThawError {
-  const expected = 'expected the file as `thaw embed` writes it: run that again';
+  const expected = 'expected unmodified output of `thaw embed`: run it again';
   return new ThawError('DataInvalid', `${file}: found ${found}; ${expected}`, { cause });
 }

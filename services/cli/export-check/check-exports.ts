@@ -1,5 +1,6 @@
-// Checks the exports of a result that writes texts: each is asked held-out questions in its own program, and compared
-// with Thaw. The programs run one after the other and before Thaw's own engine, so that one model is computed at a time.
+// Verifies the exports of a text generation model: runs held-out prompts in each export's runtime and compares the
+// output with Thaw's. The runtimes run one after another and before Thaw's engine, so that only one model is loaded at
+// a time.
 
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -29,22 +30,22 @@ import { compareAnswer, compareQuestion, type Reading } from './compare-answers.
 import type { Asking, ExportProgram, ProgramAnswer } from './export-program.ts';
 import { exportPrograms } from './programs.ts';
 
-/** Most tokens of an answer that are compared, and how many of the likeliest ones at each of its places. */
+/** Maximum number of generated tokens to compare, and number of top tokens compared at each position. */
 const [answerTokensMax, listed] = [32, 8];
-/** How many questions are asked after an export was written, when nobody has asked for a check. */
+/** Number of prompts in the automatic check after an export. */
 export const questionsAfterWriting = 5;
 
 export interface CheckOptions {
-  /** The formats that are checked, as far as the result has them; all where absent. */
+  /** Formats to check, if they were exported. Defaults to all. */
   readonly formats?: readonly Format[] | undefined;
-  /** Most questions that are asked. */
+  /** Maximum number of prompts. */
   readonly questions: number;
   readonly engine?: EngineChoice;
-  /** Called with what is done next. */
+  /** Called with a description of the next step. */
   readonly tell: (what: string) => void;
 }
 
-/** The programs that open the exports of a result. `out`: absolute. */
+/** Returns the runtimes for the exports in the output folder `out` (an absolute path). */
 export function programsOf(out: string, formats?: readonly Format[]): ExportProgram[] {
   const files = resultFiles(out);
   if (!existsSync(files.questions)) return [];
@@ -58,7 +59,7 @@ export async function checkExports(world: World, out: string, options: CheckOpti
   const files = resultFiles(out);
   const format = { schema: storedQuestionsSchema, version: storedQuestionsVersion };
   const questions = (await readVersionedFile(files.questions, format)).questions.slice(0, options.questions);
-  // llama.cpp keeps its last place free.
+  // llama.cpp reserves the last position of the context.
   const most = textPlaces(await readGraph(files.graph)) - 1;
   const places = Math.min(most, Math.max(...questions.map(({ tokens }) => tokens.length)) + answerTokensMax);
   const asked = questions.map(({ turns, text }) => ({ asked: turns ?? text, tokensMax: answerTokensMax }));
@@ -73,7 +74,7 @@ export async function checkExports(world: World, out: string, options: CheckOpti
       said.push(await ask(program, { files, questions: asked, places, listed, env: world.env, signal }));
     }
     if (said.every((one) => 'outcome' in one)) return said;
-    options.tell('comparing the answers with those of Thaw');
+    options.tell("comparing the outputs with Thaw's");
     return await compareAll(world, await openResult(out, world), { said, questions, signal, engine: options.engine });
   } catch (thrown) {
     signal.throwIfAborted();
@@ -115,7 +116,7 @@ async function compareAll(world: World, result: Result, comparing: Comparing): P
   const reading = await readingOf(result.preprocessing as Required<TextSettings>);
   signal.throwIfAborted();
   const work: Parameters<typeof withInference<ExportCheck[]>>[2] = async ({ likeliest }) => {
-    // Programs that agree with Thaw agree with each other, and Thaw reads their answer once.
+    // Runtimes that match Thaw generate the same tokens, so Thaw scores each sequence only once.
     const known = new Map<string, readonly Likeliest[]>();
     const own: Own = async ({ question, answer }) => {
       const key = `${question} ${answer}`;

@@ -1,41 +1,45 @@
-// Finds the first place at which a program differs from Thaw, and what is at fault. Pure.
+// Finds the first position at which a runtime differs from Thaw, and the cause. Pure.
 //
-// Two programs round otherwise, so that of two tokens that are nearly as likely each may take another one. Tokens alone
-// would raise false alarms then, and miss weights that are wrong but still choose the same. So Thaw reads the program's
-// answer, and the probabilities of the likeliest tokens are compared at every place, also behind a tie.
+// Runtimes round differently, so they may break a near tie differently. Comparing only tokens would raise false alarms
+// there, and would miss wrong weights that still select the same tokens. Thaw therefore scores the runtime's output
+// with teacher forcing, and the top log-probabilities are compared at every position, including after a tie.
 
 import type { Difference } from '@thaw/common/results/export-check.ts';
 import type { HeldOutQuestion } from '@thaw/common/results/held-out-questions.ts';
 import type { Likeliest } from '@thaw/trainer/generation/likeliest-tokens.ts';
 import type { ProgramAnswer } from './export-program.ts';
 
-/** Most that rounding may change the logarithm of a probability: two hundredths of the probability. */
+/** Rounding tolerance for a log-probability: about 2% of the probability. */
 const roundingMax = 0.02;
 
 export interface Reading {
-  /** Turns tokens into text, without special ones. */
+  /** Decodes tokens, skipping special tokens. */
   decode(tokens: readonly number[]): string;
-  /** The tokens at which Thaw ends an answer. */
+  /** Thaw's stop tokens. */
   readonly ends: readonly number[];
 }
 
 type Found = Omit<Difference, 'question'>;
 
-/** The first difference in what the network is given; null where there is none. */
+/** Returns the first difference in the prompt tokens, or null. */
 export function compareQuestion(own: HeldOutQuestion, other: ProgramAnswer, reading: Reading): Found | null {
   const place = firstDifference(own.tokens, other.question);
   if (place === null) return null;
   const [found = null, expected = null] = [other.question[place], own.tokens[place]];
   const tokens = `found ${shown(found, reading)}; expected ${shown(expected, reading)}`;
-  const said = { place: place + 1, found, expected, message: `token ${place + 1} of the question: ${tokens}` };
-  // A program may leave the token that begins a text to its tokenizer, and not write it.
+  const said = { place: place + 1, found, expected, message: `token ${place + 1} of the prompt: ${tokens}` };
+  // A runtime may omit the BOS token from the rendered text and let its tokenizer add it.
   const begin = /^<[^<>\s]+>/.exec(own.text)?.[0] ?? '';
   const isLeft = other.question[0] === own.tokens[0] && !other.text.startsWith(begin);
   const text = isLeft ? begin + other.text : other.text;
   const sign = firstDifference(own.text, text);
-  if (sign === null) return { ...said, fault: 'tokenizer', message: `${said.message}, of the same text` };
+  if (sign === null) return { ...said, fault: 'tokenizer', message: `${said.message}, although the text is identical` };
   const near = (whole: string): string => JSON.stringify(whole.slice(Math.max(0, sign - 20), sign + 20));
-  return { ...said, fault: 'template', message: `${said.message}; it writes ${near(text)} for ${near(own.text)}` };
+  return {
+    ...said,
+    fault: 'template',
+    message: `${said.message}; the template renders ${near(text)} instead of ${near(own.text)}`,
+  };
 }
 
 export interface ComparedAnswer {
@@ -44,7 +48,7 @@ export interface ComparedAnswer {
   readonly difference: Found | null;
 }
 
-/** `own`: what Thaw finds likeliest at each place of the program's answer. */
+/** `own` contains Thaw's top tokens at each position of the runtime's output. */
 export function compareAnswer(own: readonly Likeliest[], other: ProgramAnswer, reading: Reading): ComparedAnswer {
   const places = other.answer.map((found, place) => {
     const here = own[place] ?? [];
@@ -64,7 +68,7 @@ export function compareAnswer(own: readonly Likeliest[], other: ProgramAnswer, r
     found === expected
       ? `found ${shown(found, reading)} as expected, but log-probabilities ${apart.toPrecision(2)} apart; expected at most ${roundingMax}`
       : `found ${shown(found, reading)}; expected ${shown(expected, reading)}`;
-  const message = `token ${place} of the answer: ${how}`;
+  const message = `token ${place} of the output: ${how}`;
   return { ties, largestDifference, difference: { fault: 'weights', place, found, expected, message } };
 }
 
@@ -72,16 +76,19 @@ function compareEnd({ answer, isEnded }: ProgramAnswer, reading: Reading): Found
   const end = answer.findIndex((token) => reading.ends.includes(token));
   const last = answer.at(-1) ?? null;
   if (end >= 0 && (end < answer.length - 1 || isEnded === false)) {
-    const message = `token ${end + 1} of the answer: it goes on behind ${shown(answer[end] ?? null, reading)}; expected the end`;
+    const message = `token ${end + 1} of the output: generation continues after ${shown(answer[end] ?? null, reading)}; expected it to stop`;
     return { fault: 'ends', place: end + 2, found: answer[end + 1] ?? null, expected: null, message };
   }
-  // llama.cpp ends at some special tokens by their names, whatever a file says.
+  // llama.cpp stops at certain special tokens by name, regardless of the file's metadata.
   if (!isEnded || last === null || end >= 0 || reading.decode([last]) === '') return null;
-  const message = `token ${answer.length} of the answer: it ends at ${shown(last, reading)}; expected more`;
+  const message = `token ${answer.length} of the output: generation stops at ${shown(last, reading)}; expected more tokens`;
   return { fault: 'ends', place: answer.length, found: null, expected: last, message };
 }
 
-/** The largest difference between two lists. A token that one of them lacks is at most as likely there as its last. */
+/**
+ * Returns the largest log-probability difference between two top-k lists. A token missing from a list is at most as
+ * likely as that list's last entry.
+ */
 function distance(one: Likeliest, other: Likeliest): number {
   const beyond = (from: Likeliest, to: Likeliest): number[] =>
     from.map(([token, value]) => value - ((to.find(([id]) => id === token) ?? to.at(-1))?.[1] ?? value));

@@ -1,5 +1,5 @@
-// What a program that opens an export is asked, and what it has to say. It applies the export's template and tokenizer
-// by its own code, as it does for its users: it never gets tokens from Thaw.
+// Interface to a third-party runtime that loads an export. The runtime applies the exported chat template and tokenizer
+// itself, as it would for its users; it never receives tokens from Thaw.
 
 import type { Format } from '@thaw/common/results/formats.ts';
 import type { HeldOutQuestion } from '@thaw/common/results/held-out-questions.ts';
@@ -9,13 +9,13 @@ import type { Likeliest } from '@thaw/trainer/generation/likeliest-tokens.ts';
 export interface ExportProgram {
   readonly format: Format;
   readonly name: string;
-  /** What has to be there, as the end of "found no …". */
+  /** The runtime's prerequisite, phrased to complete "found no …". */
   readonly needs: string;
-  /** The files that a result has with this export. */
+  /** Returns the files of this export. */
   files(files: ResultFiles): readonly string[];
   /**
-   * Answers the questions, always with the likeliest token. Returns null where the program is missing. Throws
-   * ExportDiffers where it does not answer, and OutOfMemory.
+   * Generates with greedy decoding. Returns null if the runtime is not installed. Throws ExportDiffers if it fails, or
+   * OutOfMemory.
    */
   ask(asking: Asking): Promise<readonly ProgramAnswer[] | null>;
 }
@@ -23,32 +23,32 @@ export interface ExportProgram {
 export interface Asking {
   readonly files: ResultFiles;
   readonly questions: readonly AskedQuestion[];
-  /** How many tokens question and answer have together at most. */
+  /** Context length: maximum number of prompt and output tokens combined. */
   readonly places: number;
-  /** How many of the likeliest tokens are wanted at each place. */
+  /** Number of top tokens to return per position. */
   readonly listed: number;
-  /** An empty folder that only this user reads, which is removed afterwards. */
+  /** An empty private folder, removed afterwards. */
   readonly folder: string;
   readonly env: NodeJS.ProcessEnv;
   readonly signal: AbortSignal;
 }
 
 export interface AskedQuestion {
-  /** A conversation, or the beginning of a text. */
+  /** A conversation or a text prompt. */
   readonly asked: NonNullable<HeldOutQuestion['turns']> | string;
-  /** Most tokens of the answer. Where the program's question has more tokens than Thaw's, fewer may have a place. */
+  /** Maximum number of new tokens. Fewer may fit if the runtime's prompt has more tokens than Thaw's. */
   readonly tokensMax: number;
 }
 
 export interface ProgramAnswer {
-  /** What the program's template has written of the conversation, or the beginning of the text. */
+  /** The conversation as rendered by the runtime's template, or the text prompt. */
   readonly text: string;
-  /** The tokens that the network got. */
+  /** The prompt tokens. */
   readonly question: readonly number[];
-  /** The tokens that it wrote, with the one that ends them. */
+  /** The generated tokens, including the stop token. */
   readonly answer: readonly number[];
-  /** One list for each token of the answer; an empty one where the program does not tell. */
+  /** Top tokens for each generated position; empty if the runtime does not report them. */
   readonly likeliest: readonly Likeliest[];
-  /** Whether the program took the last token for the end; null where it does not tell. */
+  /** Whether the runtime treated the last token as a stop token; null if unknown. */
   readonly isEnded: boolean | null;
 }

@@ -1,4 +1,4 @@
-// Asks a GGUF file through llama.cpp's server. It listens on a socket in a private folder, and on no network.
+// Runs a GGUF file in llama.cpp's server, which listens only on a Unix socket in a private folder.
 
 import { request } from 'node:http';
 import path from 'node:path';
@@ -12,11 +12,11 @@ import { refusalOf, withOutsideProcess } from './outside-process.ts';
 
 const pollMilliseconds = 50;
 /**
- * llama.cpp logs from a thread that it does not wait for when it ends. On a busy machine its reason for refusing a file
- * is therefore lost now and then, and it is started again to say it.
+ * llama.cpp does not flush its logging thread on exit, so on a busy machine its reason for rejecting a file is
+ * sometimes lost. The server is then restarted to capture it.
  */
 const startsMax = 4;
-/** Keys, values and attention in 32 bits on the processor, so that what differs is not the program's own rounding. */
+/** Use a float32 KV cache and attention on the CPU, so that differences do not come from llama.cpp's rounding. */
 const exactly = ['--cache-type-k', 'f32', '--cache-type-v', 'f32', '--flash-attn', 'off', '--device', 'none'];
 
 export const llamaCpp: ExportProgram = {
@@ -28,10 +28,10 @@ export const llamaCpp: ExportProgram = {
 };
 
 async function askServer(asking: Asking, start: number): Promise<ProgramAnswer[] | null> {
-  // A server that has failed leaves its socket behind, where no other one can listen.
+  // A failed server leaves a stale socket, so each attempt needs its own.
   const socket = path.join(asking.folder, `llama${start}.sock`);
   const model = ['--model', asking.files.gguf, '--ctx-size', `${asking.places}`, '--parallel', '1', '--jinja'];
-  // The user's own settings could name another template or model, or ask for a key.
+  // The user's LLAMA_* variables could select another template or model, or require an API key.
   const env = Object.fromEntries(Object.entries(asking.env).filter(([name]) => !name.startsWith('LLAMA_')));
   // Several threads wait for each other at every layer, which takes very long on a busy machine.
   const command = ['llama-server', ...model, ...exactly, '--threads', '1', '--host', socket, '--offline'] as const;
@@ -40,7 +40,7 @@ async function askServer(asking: Asking, start: number): Promise<ProgramAnswer[]
     return await withOutsideProcess(command, { ...asking, env }, async (child) => {
       if (!(await becomesReady(child, socket))) {
         isReasonLost = child.exit?.code === 1 && !refusalOf(child);
-        throw new Error('the server has ended');
+        throw new Error('the server exited');
       }
       const answers: ProgramAnswer[] = [];
       for (const question of asking.questions) answers.push(await answerOf(socket, question, asking));
@@ -60,7 +60,7 @@ async function becomesReady(child: Child, socket: string): Promise<boolean> {
   return true;
 }
 
-/** Takes the steps that the server takes for a chat completion one by one, because only then it tells the tokens. */
+/** Runs the steps of a chat completion separately, because only then does the server report the tokens. */
 async function answerOf(socket: string, { asked, tokensMax }: AskedQuestion, asking: Asking): Promise<ProgramAnswer> {
   const { prompt: text } =
     typeof asked === 'string'
@@ -98,8 +98,8 @@ async function nextToken(socket: string, prompt: readonly number[], listed: numb
     const [{ top_logprobs: likeliest }] = said.completion_probabilities;
     return { token: said.tokens[0], likeliest, isEnd: said.stop_type === 'eos' };
   }
-  // For a token that is a part of a character the server lists nothing, or fails. Where it is made to write a letter
-  // instead, it still lists what the network finds likeliest.
+  // For a token that is a partial UTF-8 character, the server returns no probabilities or fails. When forced to
+  // generate a letter instead, it still returns the model's top tokens.
   const forced = completion.parse(await call(socket, '/completion', { ...greedy, grammar: 'root ::= "a"' }));
   const [{ top_logprobs: likeliest }] = forced.completion_probabilities;
   return { token: likeliest[0][0], likeliest, isEnd: false };

@@ -1,28 +1,28 @@
-// Runs a program that is not Thaw's for the time of some work. It ends with the work, and also when Thaw is killed.
+// Runs an external program for the duration of a callback. The program also exits if Thaw is killed.
 
 import { withoutSourceSecrets } from '@thaw/common/environment/without-source-secrets.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Child, describeExit, startChild } from '../processes/child.ts';
 import type { Asking } from './export-program.ts';
 
-/** The exit code by which the shell says that it finds no such program, and a script that its library is missing. */
+/** The shell's exit code for "command not found". The check scripts also use it for a missing library. */
 export const missingCode = 127;
 
-/** The shell becomes the program, beside a watcher that ends the child's own process group when stdin is closed. */
+/** The shell execs the program and leaves a watcher that kills the child's process group when stdin closes. */
 const guard = `
 exec 3<&0
 (while read -r _; do :; done; kill -KILL 0) <&3 >/dev/null 2>&1 &
 exec "$@" </dev/null 3<&-
 `;
 
-/** Most time that a program gets for all questions, on a slow processor and with a large model. */
+/** Timeout for all prompts, sized for a large model on a slow CPU. */
 const workMillisecondsMax = 60 * 60_000;
-/** How long the exit of a program may come after the first sign of it. */
+/** How long to wait for the program's exit after an error. */
 const exitMilliseconds = 1000;
 
 /**
- * `work` has to throw or return once the child has ended. Returns null where the program is missing. Throws
- * ExportDiffers, with the program's last words, or OutOfMemory.
+ * `work` must throw or return once the child has exited. Returns null if the program is missing. Throws ExportDiffers
+ * with the program's last output, or OutOfMemory.
  */
 export async function withOutsideProcess<T>(
   [name, ...args]: readonly [string, ...string[]],
@@ -42,7 +42,7 @@ export async function withOutsideProcess<T>(
   } catch (cause) {
     const exit = await Promise.race([child.exited, new Promise<void>((done) => setTimeout(done, exitMilliseconds))]);
     signal.throwIfAborted();
-    if (late.aborted) throw new ThawError('ExportDiffers', `${name} has not answered within an hour`, { cause });
+    if (late.aborted) throw new ThawError('ExportDiffers', `${name} did not finish within an hour`, { cause });
     if (!exit) throw new ThawError('ExportDiffers', `${name}: ${(cause as Error).message}`, { cause });
     if (exit.code === missingCode) return null;
     if (exit.signal === 'SIGKILL') throw new ThawError('OutOfMemory', `${name} ${describeExit(exit)}`, { cause });
@@ -54,7 +54,7 @@ export async function withOutsideProcess<T>(
   }
 }
 
-/** The line in which a program has said why it does not open a model. */
+/** Returns the log line that explains why the program could not load the model. */
 export function refusalOf(child: Child): string | undefined {
   return child.lastLines().find((line) => /error loading|template parsing error/.test(line));
 }

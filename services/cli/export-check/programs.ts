@@ -1,4 +1,4 @@
-// The only list of the programs by which exports are checked. A new one takes a file beside this one, and a line here.
+// The runtimes used to check exports. To add one, create a file in this folder and list it here.
 
 import type { ExportProgram } from './export-program.ts';
 import { llamaCpp } from './llama-cpp.ts';

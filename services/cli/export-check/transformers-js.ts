@@ -1,5 +1,5 @@
-// Asks the file of ONNX through the pipeline text-generation of transformers.js, which is no dependency of Thaw: it is
-// taken where the user has installed it, beside Thaw or on NODE_PATH.
+// Runs the ONNX export in the text-generation pipeline of transformers.js. The library is not a dependency of Thaw; it
+// must be installed next to Thaw or on NODE_PATH.
 
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -10,7 +10,7 @@ import { missingCode, withOutsideProcess } from './outside-process.ts';
 
 const library = '@huggingface/transformers';
 
-/** Reads the questions from the file of its first argument, and writes the answers to that of the second. */
+/** Reads prompts from the file in the first argument and writes outputs to the file in the second. */
 const script = `
 const fs = require('node:fs');
 const wanted = JSON.parse(fs.readFileSync(process.argv[1], 'utf8'));
@@ -39,7 +39,7 @@ function likeliestOf(logits) {
 async function answerTo(write, { asked, tokensMax }) {
   const { tokenizer, model } = write;
   const isText = typeof asked === 'string';
-  // Today's date is no fault.
+  // Pin the date, which some chat templates insert.
   const template = isText ? {} : { chat_template: wanted.fixedDate + tokenizer.get_chat_template() };
   const style = { tokenize: false, add_generation_prompt: true, ...template };
   const text = isText ? asked : tokenizer.apply_chat_template(asked, style);
@@ -76,7 +76,7 @@ answerAll().catch((thrown) => {
 export const transformersJs: ExportProgram = {
   format: 'onnx',
   name: 'transformers.js',
-  needs: `${library} beside Thaw or on NODE_PATH`,
+  needs: `${library} next to Thaw or on NODE_PATH`,
   files: ({ writerOnnx, transformersConfig }) => [writerOnnx, transformersConfig],
   async ask({ files, questions, places, listed, folder, env, signal }) {
     const [asked, answered] = [path.join(folder, 'asked.json'), path.join(folder, 'answered.json')];

@@ -1,4 +1,4 @@
-// Asks the merged weights through transformers, in the Python that the user has on PATH.
+// Runs the merged weights in transformers, using the Python on the user's PATH.
 
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -6,7 +6,7 @@ import { fixedDate } from '@thaw/common/modalities/texts/chat-template.ts';
 import type { ExportProgram, ProgramAnswer } from './export-program.ts';
 import { missingCode, withOutsideProcess } from './outside-process.ts';
 
-/** Reads the questions from the file of its first argument, and writes the answers to that of the second. */
+/** Reads prompts from the file in the first argument and writes outputs to the file in the second. */
 const script = `
 import sys
 sys.path = [folder for folder in sys.path if folder]  # Nothing is imported from the working folder.
@@ -27,7 +27,7 @@ ends = model.generation_config.eos_token_id
 ends = ends if isinstance(ends, list) else [ends]
 style = dict(add_generation_prompt=True)
 template = tokenizer.get_chat_template() if tokenizer.chat_template else ""
-if "strftime_now" in template or "date_string" in template:  # Today's date is no fault.
+if "strftime_now" in template or "date_string" in template:  # Pin the date for the comparison.
     style["chat_template"] = wanted["fixedDate"] + template
 greedy = dict(do_sample=False, num_beams=1, repetition_penalty=1.0, output_logits=True, return_dict_in_generate=True)
 answers = []

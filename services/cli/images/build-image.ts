@@ -1,4 +1,5 @@
-// Builds one image on a base: first its parts, unless they were built earlier, and then the image itself.
+// Builds a container image on a base image: first the dependency ("parts") image unless it is cached, then the final
+// image.
 
 import { createHash } from 'node:crypto';
 import { mkdir, rm } from 'node:fs/promises';
@@ -16,7 +17,7 @@ export interface Wanted {
   readonly env: NodeJS.ProcessEnv;
 }
 
-/** Builds the image and returns its name. Throws SetupMissing, and what the builder says. */
+/** Builds the image and returns its name. Throws SetupMissing and the builder's errors. */
 export async function buildImage(image: ImageContents, builder: Builder, { base, tag, env }: Wanted): Promise<string> {
   const baseId = (await builder.idOf(base)) ?? (await builder.pull(base));
   const key = createHash('sha256')

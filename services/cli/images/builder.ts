@@ -1,5 +1,5 @@
-// Builds and pushes images with docker, podman or buildah, whichever is there and answers. Nothing else in Thaw knows
-// their options.
+// Builds and pushes container images with docker, podman or buildah, whichever works. Only this file knows their
+// options.
 
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -14,28 +14,25 @@ export interface Builder {
   readonly name: BuilderName;
   /** Builds an image. `context` has a Containerfile with a build argument BASE. */
   build(context: string, names: { readonly base: string; readonly tag: string }): Promise<void>;
-  /** The id of an image; null for one that is not here. */
+  /** Returns the id of a local image, or null if it is missing. */
   idOf(image: string): Promise<string | null>;
   /** Pulls an image and returns its id. Throws SourceNotFound. */
   pull(image: string): Promise<string>;
-  /**
-   * Pushes an image to `target`, HOST/PATH/NAME:TAG. Returns the digest that the registry has it under. Throws
-   * SourceNotFound.
-   */
+  /** Pushes an image to `target` (HOST/PATH/NAME:TAG) and returns its registry digest. Throws SourceNotFound. */
   push(image: string, target: string): Promise<string>;
 }
 
-/** Time of everything in an image, so that the same files give the same digest. */
+/** Fixed timestamp for reproducible builds. */
 const epoch = '0';
 
-/** Calls that succeed where a builder works. Docker's client may be there without its engine; the others need none. */
+/** Commands that succeed if a builder works. Docker also needs a running daemon; the others do not. */
 const probes: Readonly<Record<BuilderName, readonly string[]>> = {
   docker: ['version', '--format', '{{.Server.Version}}'],
   podman: ['version'],
   buildah: ['version'],
 };
 
-/** The builder that the user wants, or the first that answers. Throws SetupMissing. */
+/** Returns the requested builder or the first that works. Throws SetupMissing. */
 export async function findBuilder(wanted: BuilderName | undefined, env: NodeJS.ProcessEnv): Promise<Builder> {
   const reasons: string[] = [];
   for (const name of wanted ? [wanted] : builderNames) {
@@ -46,8 +43,8 @@ export async function findBuilder(wanted: BuilderName | undefined, env: NodeJS.P
       reasons.push(lastLine(thrown as Error));
     }
   }
-  const remedy = 'expected docker with its engine, podman or buildah (Debian: apt-get install buildah)';
-  throw new ThawError('SetupMissing', `nothing here builds images: ${reasons.join('; ')}; ${remedy}`);
+  const remedy = 'expected docker with a running daemon, podman or buildah (Debian: apt-get install buildah)';
+  throw new ThawError('SetupMissing', `found no container image builder: ${reasons.join('; ')}; ${remedy}`);
 }
 
 function builder(name: BuilderName, env: NodeJS.ProcessEnv): Builder {
@@ -70,8 +67,8 @@ function builder(name: BuilderName, env: NodeJS.ProcessEnv): Builder {
     idOf,
     async pull(image) {
       await run(name, ['pull', image], { env }).catch((cause: Error) => {
-        const found = `the base image ${image} is not here, and could not be fetched: ${lastLine(cause)}`;
-        throw new ThawError('SourceNotFound', `${found}; expected --base with an image that is here or can be`, {
+        const found = `the base image ${image} is not available locally and could not be pulled: ${lastLine(cause)}`;
+        throw new ThawError('SourceNotFound', `${found}; pass a local or pullable image with --base`, {
           cause,
         });
       });
@@ -96,7 +93,7 @@ async function pushByDocker(image: string, target: string, env: NodeJS.ProcessEn
   const digests = await run('docker', ['image', 'inspect', '--format', '{{join .RepoDigests "\\n"}}', target], { env });
   const repository = target.slice(0, target.lastIndexOf(':'));
   const [digest] = digests.split('\n').flatMap((line) => (line.startsWith(`${repository}@`) ? line.split('@')[1] : []));
-  invariant(digest !== undefined, `docker says no digest of ${target}`);
+  invariant(digest !== undefined, `docker reports no digest for ${target}`);
   return digest;
 }
 
@@ -109,7 +106,7 @@ interface Push {
 async function pushItself(name: BuilderName, { image, target, env }: Push): Promise<string> {
   const folder = await mkdtemp(path.join(tmpdir(), 'thaw-push-'));
   const digestFile = path.join(folder, 'digest');
-  // As with docker, a registry on this machine may speak plain HTTP.
+  // As with docker, a local registry may use plain HTTP.
   const isNear = /^(localhost|127\.[\d.]+)[:/]/.test(target);
   const options = ['--digestfile', digestFile, ...(isNear ? ['--tls-verify=false'] : [])];
   try {

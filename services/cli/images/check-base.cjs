@@ -1,15 +1,18 @@
-// Runs while an image is built, on its base with the packages laid on it: whether Node and the C libraries of that base can
-// load them. Says which Node it is in base.json; plain JavaScript, because the Node may be any.
+// Runs during an image build to check that the base image's Node.js and C libraries can load the native dependencies.
+// Records the Node.js version in base.json. Plain JavaScript, because it must run on any version.
 
 const { existsSync, utimesSync, writeFileSync } = require('node:fs');
 const { spawnSync } = require('node:child_process');
 const path = require('node:path');
 
-/** RTLD_NOW and RTLD_NODELETE: unloaded at the end, it would take the process down. @param {string} file */
-function loadForGood(file) {
+/**
+ * Uses RTLD_NOW | RTLD_NODELETE, because unloading the library at exit would crash the process.
+ * @param {string} file
+ */
+function loadPermanently(file) {
   const koffi = require('koffi');
   koffi.load(null).func('dlopen', 'void *', ['const char *', 'int'])(file, 0x1002);
-  koffi.load(file); // says what is wrong
+  koffi.load(file); // throws a descriptive error
 }
 
 /** Checks that the NVIDIA libraries load and that ptxas runs. Neither needs a driver. @param {string[]} libraries */
@@ -18,7 +21,7 @@ function cudaProblems(libraries) {
   const nvidia = path.join(__dirname, 'engine', 'nvidia');
   for (const name of libraries) {
     try {
-      loadForGood(path.join(nvidia, name));
+      loadPermanently(path.join(nvidia, name));
     } catch (error) {
       const needed = 'the NVIDIA libraries need glibc, libstdc++ and libz.so.1 (Debian: zlib1g)';
       return [`${path.basename(name)} does not load: ${error.message.split('\n')[0]}; ${needed}`];
@@ -38,7 +41,7 @@ if (major < 20 || (major === 20 && minor < 19)) {
   const loads = {
     'node_modules/sharp': () => require('sharp'),
     'node_modules/koffi': () => require('koffi'),
-    'engine/tensorflow/libtensorflow_cc.so.2': loadForGood,
+    'engine/tensorflow/libtensorflow_cc.so.2': loadPermanently,
   };
   for (const [name, load] of Object.entries(loads)) {
     const file = path.join(__dirname, name);
@@ -54,7 +57,7 @@ if (major < 20 || (major === 20 && minor < 19)) {
   const server = path.join(__dirname, 'bin', 'nats-server');
   if (existsSync(server) && spawnSync(server, ['--version']).status !== 0) problems.push('nats-server does not run');
 }
-for (const problem of problems) process.stderr.write(`this base does not fit: ${problem}\n`);
+for (const problem of problems) process.stderr.write(`incompatible base image: ${problem}\n`);
 if (problems.length > 0) process.exit(1);
 const file = path.join(__dirname, 'base.json');
 writeFileSync(file, `${JSON.stringify({ node: version })}\n`);

@@ -1,16 +1,16 @@
-// Writes the Containerfiles of an image. What npm, TensorFlow and nats-server brought is laid on the base first, as an
-// image of its own, the parts: it is large and changes rarely. The image itself adds the programs to them.
+// Generates the Containerfiles of an image. Dependencies (npm packages, TensorFlow, nats-server) go into a separate
+// "parts" image, because they are large and rarely change. The final image adds Thaw's programs.
 
 import type { ImageContents } from './image-list.ts';
 
-/** The folder that stands for the checkout in an image. */
+/** The equivalent of the repository root inside an image. */
 export const imageRoot = '/thaw';
 /** User of the containers; a number, so that Kubernetes can see that it is not root. */
 const user = '65532:65532';
 
 /**
- * The Containerfile of the parts. `layers`: folders of the context. The stage `checked` only checks whether the base
- * fits. `cudaLibraries`: the NVIDIA libraries that it has to load, in order.
+ * Returns the Containerfile of the parts image. `layers` are folders of the build context. The `checked` stage only
+ * verifies that the base image is compatible, loading `cudaLibraries` in order.
  */
 export function partsContainerfile(layers: readonly string[], cudaLibraries: readonly string[] = []): string {
   return `ARG BASE

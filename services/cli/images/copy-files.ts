@@ -1,10 +1,9 @@
-// Copies files for images, so that the same files give the same bytes, modes and times, whoever checked them out and
-// when.
+// Copies files for reproducible images: bytes, modes and timestamps do not depend on who checked them out or when.
 
 import { chmod, copyFile, link, lutimes, mkdir, readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 
-/** Matches files that programs load, and licences. Types, sources of native parts and manuals are left out. */
+/** Matches runtime files and licenses. Type declarations, native sources and docs are excluded. */
 const isLoaded = /(\.(c?js|json|node|wasm|proto)|\.so(\.\d+)*)$|^licen[cs]e/i;
 /** Matches the files with which TensorFlow compiles GPU kernels at run time. */
 const isCudaCompiler = /^(ptxas|libdevice\.\d+\.bc)$/;
@@ -14,7 +13,7 @@ export async function copyLoaded(from: string, to: string): Promise<void> {
   for (const entry of await readdir(from, { withFileTypes: true })) {
     const [source, target] = [path.join(from, entry.name), path.join(to, entry.name)];
     const isNeeded = isLoaded.test(entry.name) || isCudaCompiler.test(entry.name);
-    // Packages below this one are copied by themselves.
+    // Nested packages are copied separately.
     if (entry.isDirectory() && entry.name !== 'node_modules') await copyLoaded(source, target);
     else if (!entry.isDirectory() && isNeeded) await copyOne(source, target);
   }
@@ -25,13 +24,13 @@ export async function copyOne(from: string, to: string): Promise<void> {
   await copyFile(from, to);
 }
 
-/** Links a file where it can, and copies it otherwise; for files of hundreds of megabytes that nobody changes. */
+/** Hard-links a file, falling back to a copy. Meant for large files that never change. */
 export async function linkOrCopy(from: string, to: string): Promise<void> {
   await mkdir(path.dirname(to), { recursive: true });
   await link(from, to).catch(() => copyFile(from, to));
 }
 
-/** Gives everything below a folder the same modes and times. */
+/** Normalizes modes and timestamps recursively. */
 export async function evenOut(folder: string): Promise<void> {
   for (const entry of await readdir(folder, { withFileTypes: true })) {
     const place = path.join(folder, entry.name);

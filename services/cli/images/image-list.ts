@@ -1,5 +1,5 @@
-// The two images, and what each contains of what is installed here. Programs come from the list that set-up compiles,
-// so that one that is added there is in its image too.
+// Defines the contents of the two container images. Programs come from the list that setup compiles, so new ones are
+// included automatically.
 
 import { type ProgramName, programSources } from '@thaw/common/system/program-list.ts';
 
@@ -13,11 +13,11 @@ export interface ImageContents {
   readonly commands: ReadonlyMap<string, ProgramName>;
   /** npm packages that Node loads from their own files, with everything that they depend on. */
   readonly packages: readonly string[];
-  /** Whether the image has the data of the digits example: a pod may have no registry within reach. */
+  /** Whether the image includes the digits example, because a pod may be unable to reach a package registry. */
   readonly hasExamples: boolean;
   readonly hasNatsServer: boolean;
   readonly hasTensorflow: boolean;
-  /** The command that starts in a container that is given none. */
+  /** The container's default command. */
   readonly command: string;
 }
 
@@ -25,8 +25,8 @@ const names = Object.keys(programSources) as ProgramName[];
 const isTrainers = (name: ProgramName): boolean => programSources[name].startsWith('@thaw/trainer/');
 
 /**
- * Commands for these programs: `thaw` is the command line, `thaw-trainer` the trainer. Only a package's main.ts is a
- * program that people and pods start.
+ * Maps command names to programs: `thaw` is the CLI, `thaw-trainer` the trainer. Only a package's main.ts becomes a
+ * command.
  */
 function commandsOf(programs: readonly ProgramName[]): Map<string, ProgramName> {
   const started = programs.filter((name) => /^@thaw\/[^/]+\/main\.ts$/.test(programSources[name]));
@@ -39,7 +39,7 @@ const trainerPrograms = names.filter((name) => isTrainers(name) || name === 'cli
 
 export const thawImage: ImageContents = {
   name: 'thaw',
-  purpose: `for all but trainers: ${[...ownCommands.keys(), 'nats-server'].join(', ')}`,
+  purpose: `runs everything except trainers: ${[...ownCommands.keys(), 'nats-server'].join(', ')}`,
   programs: ownPrograms,
   commands: ownCommands,
   packages: ['sharp'],
@@ -51,7 +51,7 @@ export const thawImage: ImageContents = {
 
 export const trainerImage: ImageContents = {
   name: 'thaw-trainer',
-  purpose: 'trains, joins runs, predicts and evaluates; coordinators have the image thaw',
+  purpose: 'trains, joins runs, predicts and evaluates; coordinators use the image thaw',
   programs: trainerPrograms,
   commands: commandsOf(trainerPrograms),
   packages: ['sharp', 'koffi'],

@@ -1,4 +1,4 @@
-// Lays out the parts of an image that are not ours: engine, npm packages, nats-server, ffmpeg, the data of the digits
+// Lays out an image's third-party dependencies ("parts"): engine, npm packages, nats-server, ffmpeg and the digits
 // example.
 
 import { createHash } from 'node:crypto';
@@ -30,11 +30,11 @@ import { copyLoaded, copyOne, linkOrCopy } from './copy-files.ts';
 import type { ImageContents } from './image-list.ts';
 import { packageClosure } from './package-closure.ts';
 
-/** Version of the layout. It is raised when the same parts are laid out in another way. */
+/** Increment this when the layout changes. */
 const layoutVersion = 6;
 const baseCheck = fileURLToPath(new URL('./check-base.cjs', import.meta.url));
 
-/** Identifies the parts of an image by sixteen digits, which change with them. */
+/** Returns a 16-digit hex key that changes whenever the image's dependencies change. */
 export async function partsKey(image: ImageContents, env: NodeJS.ProcessEnv): Promise<string> {
   const packages = packageClosure(repositoryRoot, image.packages).map(({ place, version }) => `${place}@${version}`);
   const found = [layoutVersion, image.name, packages, natsServer(image, env), cachedFfmpeg(env), engineOf(image, env)];
@@ -57,7 +57,7 @@ export function hasCuda(image: ImageContents, env: NodeJS.ProcessEnv): boolean {
 
 /** Folders of the context that become a layer each. */
 function layersOf(image: ImageContents, env: NodeJS.ProcessEnv): string[] {
-  // What both images have comes first, so that it is pulled and kept once.
+  // The layer shared by both images comes first, so that it is pulled and stored once.
   return ['video', ...(engineOf(image, env) === null ? [] : ['engine']), 'packages'];
 }
 
@@ -87,15 +87,12 @@ async function writeEngine(engine: string, target: string): Promise<void> {
   }
 }
 
-/**
- * Removes the names of functions from a library, which only debuggers use: a quarter of its size. The result stays
- * beside the library for the next image.
- */
+/** Strips debug symbols, a quarter of the library's size. The stripped copy is cached next to the library. */
 async function strip(library: string): Promise<string> {
   const stripped = `${library}.stripped`;
   if (existsSync(stripped)) return stripped;
   const work = `${stripped}.${process.pid}`;
-  const missing = 'strip was not found, which makes images 200 MB smaller. Debian: apt-get install binutils';
+  const missing = 'strip was not found; it makes images 200 MB smaller. Debian: apt-get install binutils';
   await run('strip', ['--strip-unneeded', '-o', work, library], { missing });
   await rename(work, stripped);
   return stripped;
@@ -116,7 +113,7 @@ async function writePackages(image: ImageContents, env: NodeJS.ProcessEnv, targe
   if (server !== null) await copyOne(server, path.join(target, 'bin', 'nats-server'));
 }
 
-/** Copies the examples' network, as it lies in the cache folder, for pods that cannot reach the hub. */
+/** Copies the example model in its cache layout, for pods that cannot reach the hub. */
 async function writeExampleNetwork(target: string, env: NodeJS.ProcessEnv): Promise<void> {
   const scratch = await mkdtemp(path.join(tmpdir(), 'thaw-image-'));
   try {
@@ -128,7 +125,7 @@ async function writeExampleNetwork(target: string, env: NodeJS.ProcessEnv): Prom
   }
 }
 
-/** The pinned nats-server, where set-up has fetched it. */
+/** Prefers the pinned nats-server that setup downloaded. */
 function natsServer({ hasNatsServer }: ImageContents, env: NodeJS.ProcessEnv): string | null {
   if (!hasNatsServer) return null;
   const server = existsSync(cachedNatsServer(env)) ? cachedNatsServer(env) : natsServerPath(env);

@@ -1,4 +1,4 @@
-// Lays out what is ours in an image: its programs, the messages that they exchange, and their names on PATH.
+// Lays out Thaw's own files in an image: programs, protobuf definitions and launchers on PATH.
 
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,7 +11,7 @@ import { repositoryRoot } from '../../setup/locations.mjs';
 import { imageContainerfile, imageRoot } from './containerfile.ts';
 import type { ImageContents } from './image-list.ts';
 
-/** Writes the programs: those that this command itself runs from. */
+/** Copies the same compiled programs that this command runs from. */
 export async function writePrograms(image: ImageContents, env: NodeJS.ProcessEnv, context: string): Promise<void> {
   const target = path.join(context, 'programs');
   const programs = copyPrograms(path.dirname(fileURLToPath(programFile('cli'))), target, image.programs);
@@ -26,7 +26,7 @@ export async function writePrograms(image: ImageContents, env: NodeJS.ProcessEnv
   await mkdir(bin, { recursive: true });
   for (const [command, program] of image.commands) {
     const file = path.posix.join(imageRoot, programs, `${program}.cjs`);
-    // With exec, Node takes the place of the shell, and so gets the signals.
+    // exec replaces the shell, so that Node receives signals.
     await writeFile(path.join(bin, command), `#!/bin/sh\nexec node ${file} "$@"\n`, { mode: 0o755 });
   }
   const about: InstalledImage = {

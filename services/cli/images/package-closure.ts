@@ -1,5 +1,4 @@
-// Finds the folders of an npm package and of everything that it depends on, as they are installed: what Node needs to
-// load it.
+// Finds the installed folders of npm packages and their transitive dependencies.
 
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -13,14 +12,14 @@ interface PackageFile {
 
 export interface InstalledPackage {
   readonly folder: string;
-  /** Where the package belongs below a root that has all packages: `node_modules/a/node_modules/b`. */
+  /** The package's path relative to the image root: `node_modules/a/node_modules/b`. */
   readonly place: string;
   readonly version: string;
 }
 
 /**
- * The packages, ordered by place. `root`: that of a checkout, or of the installed package thaw. Throws for a package
- * that is not installed.
+ * Returns the packages sorted by path. `root` is a checkout or the installed thaw package. Throws if a package is not
+ * installed.
  */
 export function packageClosure(root: string, names: readonly string[]): InstalledPackage[] {
   const found = new Map<string, InstalledPackage>();
@@ -39,7 +38,7 @@ export function packageClosure(root: string, names: readonly string[]): Installe
   return [...found.values()].sort((a, b) => (a.place < b.place ? -1 : 1));
 }
 
-/** Folder of a package as Node finds it: in the node_modules beside the importing package and above. */
+/** Resolves a package's folder like Node: in the importer's node_modules, then in those of its ancestors. */
 function folderOf(from: string, name: string): string | null {
   const candidate = path.join(from, 'node_modules', name);
   if (existsSync(path.join(candidate, 'package.json'))) return candidate;
@@ -47,7 +46,7 @@ function folderOf(from: string, name: string): string | null {
   return above === from ? null : folderOf(above, name);
 }
 
-/** A package's place below the root, or in the node_modules that the root itself lies in. */
+/** Returns a package's path relative to the root, or within the node_modules folder that contains the root. */
 function folderInImage(root: string, folder: string): string {
   if (folder.startsWith(root + path.sep)) return path.relative(root, folder);
   const [, ...inside] = folder.split(`${path.sep}node_modules${path.sep}`);

@@ -1,6 +1,5 @@
-// Writes the kustomize overlay that has a cluster run images from a registry: the operator's own, and those that it
-// gives to pods of jobs; and the same for the Helm chart. Images are named by digest, so that a tag that moves changes
-// nothing.
+// Writes a kustomize overlay and Helm values that point the operator and job pods at images in a registry. Images are
+// pinned by digest, so a moved tag has no effect.
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -15,8 +14,8 @@ export interface PushedImage {
 }
 
 /**
- * Writes kustomization.yaml into the folder, which is made, and helm-values.yaml for the chart. Returns the path of the
- * first. `base`: the folder that the overlay builds on. `architecture`: the processor that the images were built for.
+ * Creates the folder, writes kustomization.yaml and helm-values.yaml, and returns the path of the former. `base` is the
+ * kustomize base, and `architecture` is the images' CPU architecture.
  */
 export async function writeOverlay(
   folder: string,
@@ -34,7 +33,7 @@ export async function writeOverlay(
   return file;
 }
 
-/** Further patches, for images of another processor than the manifests name. The commands read it in the ConfigMap. */
+/** Extra patches for a non-default CPU architecture. CLI commands read the architecture from the ConfigMap. */
 function architecturePatches(architecture: string): string {
   return `  - patch: |
       apiVersion: v1

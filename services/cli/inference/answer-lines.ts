@@ -1,14 +1,11 @@
-// Writes answers for people that are more than a word for each file: to a question, with where it stands in its text,
-// and what a video shows when.
+// Formats multi-line predictions for the terminal: a question's answer in its context, or the action segments of a
+// video.
 
 import type { Answer } from '@thaw/common/objectives/objective.ts';
 import { type Line, span } from '../view/styled-line.ts';
 import type { FilePrediction } from './prediction.ts';
 
-/**
- * The lines; null where a table says the predictions. `colour`: marks the answer by colour, else by
- * brackets.
- */
+/** Returns null if the predictions fit in a table. With `colour`, the answer span is colored instead of bracketed. */
 export function answerLines(predictions: readonly FilePrediction[], colour: boolean): Line[] | null {
   if (predictions.some(({ moments }) => moments)) return predictions.flatMap(momentLines);
   const quoted = predictions.flatMap(({ shown, quote }) => (quote ? [{ shown, quote }] : []));
@@ -28,7 +25,7 @@ function quoteLines({ before, found, after }: NonNullable<Answer['quote']>, colo
   return [[span(`  ${before}`), span(colour ? found : `[${found}]`, 'good'), span(after)]];
 }
 
-/** What was found in a video, in the order of time. */
+/** Lists the action segments of a video in time order. */
 function momentLines({ name, shown }: FilePrediction): Line[] {
   const found = shown.length > 0 ? shown : [['(nothing)', ''] as const];
   return [[span(name, 'bold')], ...found.map(([answer, figure]) => [span(`  ${answer}  `), span(figure, 'dim')])];

@@ -1,5 +1,4 @@
-// What a finished model says about samples: the network's numbers, made answers by the task's own rule. `thaw predict`
-// and `thaw serve` share it.
+// Runs a trained model on samples and applies the task's postprocessing. Shared by `thaw predict` and `thaw serve`.
 
 import type { CutText } from '@thaw/common/modalities/modality.ts';
 import { networkOutput } from '@thaw/common/model/network-output.ts';
@@ -14,11 +13,11 @@ import { seenWords, unmoved } from './seen-words.ts';
 export interface Answering {
   readonly result: Result;
   readonly inference: Pick<Inference, 'predict'>;
-  /** Places in pictures and videos; null for a model that answers once for each sample. */
+  /** Maps outputs to image or video coordinates. Null for models with one prediction per sample. */
   readonly regions: FoundRegions | null;
 }
 
-/** What a model that tells of several labels needs for its answer; undefined for others. */
+/** Returns the postprocessing context of a multi-label model, or undefined for other models. */
 function seenThresholds({ graph, thresholds }: Result): Seen | undefined {
   return thresholds && { ...networkOutput(graph), size: unmoved, placement: unmoved, thresholds };
 }
@@ -26,23 +25,23 @@ function seenThresholds({ graph, thresholds }: Result): Seen | undefined {
 export type SampleAnswer =
   | {
       readonly sample: AskedSample;
-      /** The field `cut` is added for a text that is longer than the network sees. */
+      /** Includes a `cut` field if the text was truncated. */
       readonly answer: Answer;
       readonly outputs: Float32Array;
       readonly seen?: Seen;
       readonly cut?: CutText | undefined;
     }
-  /** The sample cannot be read; the reason goes on after its name. */
+  /** The sample is unreadable. The reason is printed after its name. */
   | { readonly sample: AskedSample; readonly answer: null; readonly reason: string };
 
-/** Answers to the samples in their order. */
+/** Yields the predictions in sample order. */
 export async function* answerSamples(
   samples: readonly AskedSample[],
   { result, inference, regions }: Answering,
   tell: (done: number, total: number) => void = () => undefined,
 ): AsyncGenerator<SampleAnswer> {
   const { answers: rule } = objectiveOf(result.task);
-  // Each long video is answered as soon as it was seen.
+  // Yield each long video's prediction as soon as it is ready.
   const atOnce = modalityOf(result.task).windows ? 1 : undefined;
   for await (const { sample, outputs, reason, cut } of answersTo(samples, inference, tell, atOnce)) {
     const { name, windows } = sample;

@@ -1,4 +1,4 @@
-// Writes answers as rows of a spreadsheet: one for each sample, or for each object or moment that was found in it.
+// Formats predictions as CSV: one row per sample, or per detected object or action segment.
 
 import { type Cell, csvText } from '@thaw/common/text/csv-text.ts';
 import { type AnsweredVideo, momentsCsv } from './moments-csv.ts';
@@ -7,18 +7,18 @@ type Fields = Readonly<Record<string, unknown>>;
 
 export interface NamedAnswer {
   readonly name: string;
-  /** The sample itself, where it is a text that stood in a list. */
+  /** The sample's text, if it came from a table. */
   readonly text?: string | undefined;
   /** The fields that `--json` prints too. */
   readonly fields: Fields;
-  /** The moments of a video, which are listed as data has them. */
+  /** A video's action segments, which are written in the dataset format. */
   readonly video?: AnsweredVideo | undefined;
 }
 
-/** Names for the four numbers of a box, which COCO's results have too. */
+/** Column names of a bounding box, in COCO order. */
 const sidesOfBox = ['x', 'y', 'width', 'height'];
 
-/** The text of the spreadsheet. `folder`: where it will lie. */
+/** Returns the CSV text. `folder` is where the file will be written. */
 export function answersCsv(answers: readonly NamedAnswer[], folder: string): string {
   const videos = answers.flatMap(({ video }) => video ?? []);
   if (videos.length > 0) return momentsCsv(videos, folder);
@@ -33,7 +33,7 @@ export function answersCsv(answers: readonly NamedAnswer[], folder: string): str
   );
 }
 
-/** The rows of one answer. A sample in which nothing was found keeps its row. */
+/** Returns the rows of one prediction. A sample without detections still gets a row. */
 function rowsOf(fields: Fields): (readonly (readonly [string, Cell])[])[] {
   const { objects, ...others } = fields;
   const own = cellsOf(others);
@@ -43,10 +43,10 @@ function rowsOf(fields: Fields): (readonly (readonly [string, Cell])[])[] {
 
 function cellsOf(fields: Fields): (readonly [string, Cell])[] {
   return Object.entries(fields).flatMap(([name, value]): (readonly [string, Cell])[] => {
-    // Several labels stand in one cell, as Thaw reads them again.
+    // Multiple labels share one cell, in the format that Thaw reads.
     if (Array.isArray(value) && name === 'labels') return [[name, value.join('|')]];
     if (Array.isArray(value) && name === 'points') return value.flatMap(cellsOfPoint);
-    // The runs of a mask are too long for a cell.
+    // A run-length encoded mask is too long for a cell.
     if (name === 'segmentation') return [];
     if (Array.isArray(value)) return value.map((one, i) => [sidesOfBox[i] ?? `${name} ${i}`, one as Cell]);
     if (value === null || typeof value !== 'object') return [[name, value as Cell]];

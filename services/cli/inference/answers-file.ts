@@ -1,5 +1,4 @@
-// The spreadsheet that `thaw predict --csv` writes once everything is answered. Whether its place can be written is seen
-// before anything is computed.
+// The output file of `thaw predict --csv`. It is written at the end, but its path is checked before any computation.
 
 import { constants } from 'node:fs';
 import { access, lstat, writeFile } from 'node:fs/promises';
@@ -8,16 +7,19 @@ import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { makeFolder, writeFileWhole } from '@thaw/common/system/write-file.ts';
 import { answersCsv, type NamedAnswer } from './answers-csv.ts';
 
-const doing = 'writing the answers';
+const doing = 'writing the predictions';
 
-/** Makes the file's folder, and returns what writes the file. Throws StorageFailed for a place that cannot be written. */
+/**
+ * Creates the parent folder and returns a function that writes the file. Throws StorageFailed if the path is not
+ * writable.
+ */
 export async function answersFile(file: string): Promise<(answers: readonly NamedAnswer[]) => Promise<void>> {
   try {
     await makeFolder(path.dirname(file));
     const there = await lstat(file).catch(() => null);
     if (there?.isDirectory()) throw Object.assign(new Error('found a folder'), { code: 'EISDIR' });
     await access(there ? file : path.dirname(file), constants.W_OK);
-    // Links, pipes and devices such as /dev/stdout are written through and stay what they are.
+    // Symlinks, pipes and devices such as /dev/stdout are written to, not replaced.
     const isReplaced = there === null || there.isFile();
     return async (answers) => {
       const text = answersCsv(answers, path.dirname(file));

@@ -1,5 +1,5 @@
-// Opens a finished model for the files that a user named. Those that cannot be read are listed and counted, and make
-// the exit status 1; the others are answered all the same.
+// Loads a trained model for inference on the user's files. Unreadable files are reported and set the exit status to 1;
+// the rest are still processed.
 
 import { modalityOf } from '@thaw/common/tasks.ts';
 import { type Inference, withInference } from '@thaw/trainer/inference/inference-process.ts';
@@ -16,20 +16,20 @@ import type { Result } from './open-result.ts';
 export interface AskedFiles extends ListedFiles {
   readonly result: Result;
   readonly engine: EngineChoice;
-  /** Folder for files that are written on the way. */
+  /** Folder for temporary files. */
   readonly folder: string;
 }
 
 export interface AskedModel {
   readonly inference: Inference;
   readonly samples: readonly AskedSample[];
-  /** Lists a sample that cannot be read after all. The reason goes on after its name. */
+  /** Reports a sample that turns out to be unreadable. The reason is printed after its name. */
   readonly refuse: (name: string, reason: string) => void;
 }
 
 /**
- * So few rows are computed one by one on all processors, as a server does it. More are computed in the blocks of
- * training, which give the last digits of its test.
+ * Up to this many inputs are computed one by one on all CPU cores, as in serving. More are computed in the same blocks
+ * as in training, which reproduces the test results exactly.
  */
 const fewRowsMax = 4;
 

@@ -1,5 +1,5 @@
-// Prepares the rows that a network reads of each sample in `thaw predict`: its file, or the rows of a question, whose
-// text may be longer than the network sees.
+// Prepares the model inputs of each sample for `thaw predict`: the file itself, or sliding windows for a question whose
+// context may exceed the sequence length.
 
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { unpackRegions } from '@thaw/common/data/regions.ts';
@@ -17,23 +17,23 @@ import { unmoved } from './seen-words.ts';
 
 export interface AskedSample extends NamedFile {
   readonly rows: readonly PlacedSample[];
-  /** The parts of a question's text, with a row for each. */
+  /** The windows of a question's context, one per input sequence. */
   readonly windows?: readonly AskedWindow[];
 }
 
 export interface AskedRows {
   readonly samples: readonly AskedSample[];
-  /** Settings by which the model reads these rows. */
+  /** Preprocessing settings for these inputs. */
   readonly preprocessing: object;
   readonly unreadable: readonly { readonly name: string; readonly reason: string }[];
 }
 
-/** Settings by which the model reads what askedRows makes of samples. */
+/** Returns the preprocessing settings for inputs prepared by askedRows. */
 export function askedSettings(result: Pick<Result, 'task' | 'preprocessing'>): object {
   return objectiveOf(result.task).labels === 'answers' ? rowSettings(result) : result.preprocessing;
 }
 
-/** Prepares the rows. `folder`: where they are written. */
+/** Prepares the inputs, writing tokenized sequences to `folder`. */
 export async function askedRows(files: readonly NamedFile[], result: Result, folder: string): Promise<AskedRows> {
   if (objectiveOf(result.task).labels !== 'answers') {
     const samples = files.map((one) => ({ ...one, rows: [one.piece ? { file: one.file, ...one.piece } : one.file] }));
@@ -65,14 +65,14 @@ export async function askedRows(files: readonly NamedFile[], result: Result, fol
 
 export interface AnsweredSample {
   readonly sample: AskedSample;
-  /** Outputs for the sample's rows, one after the other; null where a row cannot be read. */
+  /** Concatenated outputs for the sample's inputs; null if any input is unreadable. */
   readonly outputs: Float32Array | null;
   readonly reason: string;
-  /** Set where the sample is a text that is longer than the network sees. */
+  /** Set if the sample is a text that was truncated. */
   readonly cut?: CutText | undefined;
 }
 
-/** Answers to the samples, in their order. `atOnce`: how many rows are asked about at a time; by default a block. */
+/** Yields model outputs in sample order. `atOnce` is the number of inputs per request, one block by default. */
 export async function* answersTo(
   samples: readonly AskedSample[],
   inference: Pick<Inference, 'predict'>,
@@ -98,7 +98,7 @@ export async function* answersTo(
       if (answer?.kind === 'predicted') {
         outputs.push(answer.outputs);
         cut = answer.cut;
-      } else reason = answer?.reason ?? 'was not answered';
+      } else reason = answer?.reason ?? 'has no prediction';
     }
     yield { sample, outputs: reason === '' ? joined(outputs) : null, reason, cut };
   }

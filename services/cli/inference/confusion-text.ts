@@ -1,5 +1,4 @@
-// Shows which classes are taken for which: by the whole matrix while it can be read, else by its largest cells off the
-// diagonal.
+// Formats a confusion matrix, or its largest off-diagonal cells if there are too many classes.
 
 import type { Confusion } from '@thaw/common/objectives/classification/confused-pairs.ts';
 import { displayWidth, padToWidth, plainText } from '../view/display-width.ts';
@@ -12,7 +11,7 @@ interface Shown extends Confusion {
 
 const matrixClassesMax = 12;
 const pairsShownMax = 10;
-/** Longest label that stands above its own column; longer ones get a letter. */
+/** Longest label used as a column header. Longer labels are replaced by letters. */
 const headerWidthMax = 5;
 const classWidthMax = 24;
 
@@ -31,7 +30,7 @@ function matrix(confusion: Confusion['confusion'], classes: readonly string[]): 
   const row = (head: string, cells: readonly string[]): string =>
     [padToWidth(head, headWidth), ...cells.map((cell) => ' '.repeat(cellWidth - displayWidth(cell)) + cell)].join(' ');
   return [
-    'confusion: a row is the truth, a column the prediction',
+    'confusion matrix (rows: true class, columns: predicted class)',
     row('truth', keys),
     ...confusion.map((cells, i) =>
       row(
@@ -43,14 +42,14 @@ function matrix(confusion: Confusion['confusion'], classes: readonly string[]): 
 }
 
 function pairs(all: Confusion['confusedPairs']): string[] {
-  if (all.length === 0) return ['no class was taken for another'];
+  if (all.length === 0) return ['no misclassifications'];
   const name = (label: string): string => elideEnd(plainText(label), classWidthMax);
   const shown = all.slice(0, pairsShownMax);
   const names = shown.map(({ truth }) => name(truth));
   const guesses = shown.map(({ prediction }) => name(prediction));
   const more = all.length > shown.length ? [`and ${all.length - shown.length} other pairs`] : [];
   return [
-    'most confused: truth, prediction, samples, of that truth',
+    'most confused: true class, predicted class, samples, share of true class',
     ...shown.map(({ count, share }, i) =>
       [
         padToWidth(names[i] as string, widest(names)),

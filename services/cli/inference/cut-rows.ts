@@ -1,5 +1,5 @@
-// Cuts texts into rows for an evaluation, as in training: those for a language model go on from one text to the next,
-// and those for a model that finds names have a label for each word.
+// Tokenizes texts into sequences for evaluation, as in training. Language modeling sequences span consecutive texts;
+// NER sequences have a label per word.
 
 import { open } from 'node:fs/promises';
 import path from 'node:path';
@@ -17,41 +17,43 @@ import type { Result } from './open-result.ts';
 
 export interface CutRows {
   readonly samples: LabelledSamples;
-  /** Settings by which the model reads these rows. */
+  /** Preprocessing settings for these sequences. */
   readonly preprocessing: object;
   readonly badSamples: readonly ToldSample[];
 }
 
 export interface CutOptions {
   readonly result: Pick<Result, 'task' | 'graph' | 'preprocessing'>;
-  /** An existing folder in which the rows are written. */
+  /** An existing folder to write the sequences to. */
   readonly folder: string;
   readonly tell: (done: number, total: number) => void;
 }
 
-/** Settings by which a model reads rows that are cut already: it needs no tokenizer. */
+/** Returns the preprocessing settings for pre-tokenized sequences, which need no tokenizer. */
 export function rowSettings({ preprocessing }: Pick<Result, 'preprocessing'>): Omit<TextSettings, 'tokenizer'> {
   const { tokenizer: _, ...settings } = preprocessing as TextSettings;
   return settings;
 }
 
 /**
- * The rules by which a language model has read the ends of texts. Results of today name the token for them in the files
- * of their tokenizer. Where an earlier release has left it without a name, the model has learned no ends, and is
- * measured so.
+ * Returns the data rules for end-of-text tokens. Current models name the EOS token in their tokenizer files. A model
+ * from an older release without that name was trained without EOS tokens and is evaluated the same way.
  */
 async function rulesOf(tokenizer: TokenizerFiles): Promise<EarlierRules | undefined> {
   const { openTokenizer } = await import('@thaw/common/modalities/texts/tokenize.ts');
   return (await openTokenizer(tokenizer)).endToken?.isNamed === false ? 3 : undefined;
 }
 
-/** Cuts the texts. There are no rows where the texts do not fill one, or none can be read. */
+/** Tokenizes the texts. Returns no sequences if the readable texts are too short to fill one. */
 export async function cutRows(data: LabelledData, { result, folder, tell }: CutOptions): Promise<CutRows> {
   const { tokenizer } = result.preprocessing as TextSettings;
   const preprocessing = rowSettings(result);
   const { openCutter } = modalityOf(result.task);
   const { labels } = objectiveOf(result.task);
-  invariant(tokenizer !== undefined && openCutter !== undefined, 'a model of texts has a tokenizer, and texts are cut');
+  invariant(
+    tokenizer !== undefined && openCutter !== undefined,
+    'a text model has a tokenizer and splits texts into sequences',
+  );
   const cutter = await openCutter({
     settings: preprocessing,
     input: preprocessing,
@@ -103,10 +105,10 @@ function pieceAt({ files, pieces }: LabelledData, place: number) {
   return { file: files[place] as string, bytes: undefined, ...pieces?.[place] };
 }
 
-/** Throws DataInvalid where the texts do not fill a row, so that there is nothing to evaluate. */
+/** Throws DataInvalid if there is no full sequence to evaluate. */
 export function requireRows({ samples, preprocessing, badSamples: [bad] }: CutRows): void {
   if (samples.ids.length > 0) return;
   const why = bad ? `; ${bad.id}: ${bad.reason}` : '';
-  const found = `the texts that can be read do not fill one row of ${(preprocessing as TextSettings).tokens} tokens`;
-  throw new ThawError('DataInvalid', `DATA: ${found}${why}; expected more of them`);
+  const found = `the readable texts do not fill one sequence of ${(preprocessing as TextSettings).tokens} tokens`;
+  throw new ThawError('DataInvalid', `DATA: ${found}${why}; expected more text`);
 }

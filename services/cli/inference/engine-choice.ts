@@ -1,5 +1,4 @@
-// Chooses the engine for `--engine` in commands that run a finished model. It is reported when an engine stands in for
-// another one.
+// Resolves `--engine` for commands that run a trained model, and warns about a fallback.
 
 import { tensorflowIsThere } from '@thaw/common/environment/tensorflow-library.ts';
 import type { EngineKind } from '@thaw/common/job/resolved-job.ts';
@@ -11,7 +10,7 @@ const choices = ['auto', 'tensorflow', 'wasm', 'cpu'] as const;
 export type EngineChoice = (typeof choices)[number];
 
 export function engineOption(): Option {
-  return new Option('--engine <engine>', 'what computes; auto: tensorflow where there is one, else wasm')
+  return new Option('--engine <engine>', 'compute engine; auto: tensorflow if available, else wasm')
     .choices(choices)
     .default('auto');
 }
@@ -25,7 +24,7 @@ export function chosenEngine(
   if (hasTensorflow()) return 'tensorflow';
   writeText(
     stderr,
-    'warning: there is no TensorFlow for this machine, so engine wasm computes; the last digits may differ\n',
+    'warning: TensorFlow is not available on this machine, so the wasm engine is used; the last digits may differ\n',
   );
   return 'wasm';
 }

@@ -1,5 +1,5 @@
-// The figures of `thaw evaluate`, in the form of a report's test section, and as text. Metrics are the coordinator's
-// own, from the same integer sums.
+// Computes the metrics of `thaw evaluate`, in the format of the report's test section and as text. Uses the
+// coordinator's metric code and the same integer sums.
 
 import { sumEvaluated } from '@thaw/common/evaluation/evaluation-sums.ts';
 import { type TestViews, testViewsText } from '@thaw/common/modalities/test-views.ts';
@@ -23,14 +23,14 @@ export interface BadSample {
   readonly reason: string;
 }
 
-/** An evaluation in the form that report.json has for the test. */
+/** An evaluation in the format of the test section of report.json. */
 export type Evaluation = Omit<TestReport, 'epoch' | 'badSamples'> & { readonly badSamples: readonly BadSample[] };
 
 type ClassFigures = ClassDetails['perClass'][number];
 
 const classWidthMax = 32;
 
-/** Makes the figures. `ids`: those of the samples, by their row. */
+/** Computes the metrics. `ids` contains the sample id of each input. */
 export function evaluationOf(
   evaluated: Evaluated__Output,
   { task, graph, labels: names, thresholds }: Pick<Result, 'task' | 'graph' | 'labels' | 'thresholds'>,
@@ -50,11 +50,11 @@ export function evaluationOf(
   };
 }
 
-/** The figures as text. `noun`: what a sample is called. */
+/** Formats the metrics. `noun` is the word for a sample. */
 export function evaluationText(evaluation: Evaluation, noun = 'sample', views?: TestViews): string {
   const { badSamples, tables = [] } = evaluation;
   const test = definedTest(evaluation);
-  const unreadable = badSamples.length > 0 ? `, ${badSamples.length} unreadable left out` : '';
+  const unreadable = badSamples.length > 0 ? `, ${badSamples.length} unreadable skipped` : '';
   const seen = views ? `, each in ${testViewsText(views)}` : '';
   const classifier = classifierTest(evaluation);
   const figures = figuresIn(test).map(({ name, title, value }) => [title, metricText(name, value)] as const);

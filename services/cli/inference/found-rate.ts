@@ -1,5 +1,4 @@
-// Shows what a learning-rate range test found: the suggestion, a table, and the curve in plain characters, 80 columns
-// wide at most; or all of it as JSON.
+// Formats a learning-rate range test as JSON, or as a suggestion, table and ASCII chart of at most 80 columns.
 
 import type { RangePoint, RateRange } from '@thaw/common/schedule/range-test.ts';
 import { shortText } from '@thaw/common/text/number-text.ts';
@@ -12,7 +11,7 @@ export interface FoundRate {
   readonly stage: string;
   readonly optimizer: string;
   readonly engine: string;
-  /** How many samples a step has. */
+  /** The batch size. */
   readonly batch: number;
   /** The learning rate in the job. */
   readonly learningRate: number;
@@ -27,7 +26,7 @@ const chartRows = 12;
 /** Columns for a loss and the axis, before the chart. */
 const axisWidth = 9;
 
-/** A rate with two digits, as a person would write it into the job file. */
+/** Rounds a learning rate to two significant digits. */
 function roundedRate(rate: number): number {
   return Number(rate.toPrecision(2));
 }
@@ -100,16 +99,16 @@ function endText({ ended, points, range }: FoundRate): string {
   const at = shortText(points.at(-1)?.learningRate ?? range.from);
   switch (ended) {
     case 'diverged':
-      return `Stopped at ${at}: the smoothed loss is more than 4 times its least.`;
+      return `Stopped at ${at}: the smoothed loss exceeds 4 times its minimum.`;
     case 'notFinite':
-      return `Stopped after ${at}: a loss, gradient or weight was no number any more.`;
+      return `Stopped after ${at}: a loss, gradient or weight became NaN or infinite.`;
     case 'range':
       return `All ${range.steps} steps were taken without divergence.`;
   }
 }
 
 function suggestionText({ suggestion, learningRate }: FoundRate): string {
-  const now = `the job says ${shortText(learningRate)}`;
-  if (suggestion === null) return `No suggestion: the loss falls nowhere in this range; ${now}.`;
+  const now = `the job uses ${shortText(learningRate)}`;
+  if (suggestion === null) return `No suggestion: the loss does not decrease in this range; ${now}.`;
   return `Suggestion: learningRate ${shortText(roundedRate(suggestion))}, where the loss falls fastest; ${now}.`;
 }

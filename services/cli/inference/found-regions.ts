@@ -1,5 +1,5 @@
-// Reports regions for a model whose answers have places: what it found where, in the picture's own pixels, and pictures
-// with that marked on them.
+// Maps detection and segmentation outputs to the coordinates of the original image or video, and writes annotated
+// images and masks.
 
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -14,24 +14,23 @@ import type { Result } from './open-result.ts';
 import { seenTimes } from './seen-times.ts';
 
 export interface RegionOptions {
-  /** Folder for pictures with what was found marked on them, or for the page of moments in videos. */
+  /** Folder for annotated images, or for the page of action segments. */
   readonly draw?: string | undefined;
-  /** Folder for masks, which have for each pixel the number of a class, or of an object. */
+  /** Folder for masks, in which each pixel is a class or instance index. */
   readonly masks?: string | undefined;
-  /** The lowest score of an object that is reported. */
+  /** Confidence threshold. */
   readonly score?: number | undefined;
 }
 
 export interface FoundRegions {
-  /** What the answer with these outputs needs to become places of the sample. */
+  /** Returns the context needed to map these outputs to the sample's coordinates. */
   seen(file: NamedFile, outputs: Float32Array): Promise<Seen>;
-  /** Writes the pictures and masks that the user asked for. */
+  /** Writes the requested images and masks. */
   write(file: NamedFile, outputs: Float32Array, seen: Seen): Promise<void>;
 }
 
 /**
- * Prepares the report; null for a model that answers once for each sample. Throws ModelInvalid where an option is not
- * for this model.
+ * Returns null for models with one prediction per sample. Throws ModelInvalid if an option does not apply to the model.
  */
 export async function foundRegions(result: Result, options: RegionOptions, cwd: string): Promise<FoundRegions | null> {
   const { answers } = objectiveOf(result.task);
@@ -39,8 +38,8 @@ export async function foundRegions(result: Result, options: RegionOptions, cwd: 
   requireFitting(options, result.task);
   const folders = { draw: options.draw, masks: options.masks };
   if (folders.draw && folders.masks && path.resolve(cwd, folders.draw) === path.resolve(cwd, folders.masks)) {
-    const expected = 'expected another one, because their files have the same names';
-    throw new ThawError('OutputConflict', `--masks: found the folder of --draw; ${expected}`);
+    const expected = 'use separate folders, because the file names would collide';
+    throw new ThawError('OutputConflict', `--masks: same folder as --draw; ${expected}`);
   }
   for (const folder of Object.values(folders)) if (folder) await mkdir(path.resolve(cwd, folder), { recursive: true });
   const windowing = modality.windows?.(result.preprocessing);
@@ -84,14 +83,14 @@ export async function foundRegions(result: Result, options: RegionOptions, cwd: 
   };
 }
 
-/** The options, each with what data sets say of samples where answers of the same kind fit it. */
+/** The label kinds to which each option applies. */
 const fitting: Readonly<Record<keyof RegionOptions, readonly Objective['labels'][]>> = {
   draw: ['boxes', 'points', 'outlines', 'masks', 'moments'],
   masks: ['masks', 'outlines'],
   score: ['boxes', 'points', 'outlines', 'moments'],
 };
 
-/** Whether an option is for a model of this task. */
+/** Whether an option applies to this task. */
 export function fits(option: keyof RegionOptions, task: TaskName): boolean {
   return fitting[option].includes(objectiveOf(task).labels);
 }
@@ -101,13 +100,13 @@ function requireFitting(options: RegionOptions, task: TaskName): void {
     if (options[option] === undefined || fits(option, task)) continue;
     const tasks = taskNames.filter((name) => fits(option, name));
     const expected = `expected one of ${new Intl.ListFormat('en', { type: 'disjunction' }).format(tasks)}`;
-    throw new ThawError('ModelInvalid', `--${option}: found a model of ${task}; ${expected}`);
+    throw new ThawError('ModelInvalid', `--${option}: found a model for ${task}; ${expected}`);
   }
 }
 
-/** Makes a file name for each picture; the second picture of the same name gets a number. */
+/** Generates a unique file name for each image by numbering duplicates. */
 function uniqueNames(): (name: string) => string {
-  /** The stems that were given out, each with the last number that was put behind it. */
+  /** Maps each used stem to its last numeric suffix. */
   const used = new Map<string, number>();
   return (name) => {
     const stem = path.basename(name, path.extname(name));

@@ -1,5 +1,5 @@
-// Reads the argument DATA of `thaw evaluate`: a folder, a list or an example of what the model learned from, with the
-// classes that it knows and no other. Every sample is listed; a split column is ignored.
+// Reads the DATA argument of `thaw evaluate`: a folder, CSV/JSONL file or example dataset that contains only the
+// model's classes. Every sample is used; a split column is ignored.
 
 import type { Skeleton } from '@thaw/common/data/skeleton.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -25,17 +25,17 @@ export interface DataOptions extends MayFetch {
   /** Folder in which examples are written. */
   readonly cacheDirectory: string;
   readonly task: TaskName;
-  /** The model's classes; none where it answers with a number. */
+  /** The model's classes; empty for regression. */
   readonly labels: readonly string[];
-  /** Called with sentences about what the user must not overlook. */
+  /** Called with each warning about the data. */
   readonly warn?: (warning: string) => void;
-  /** Names that the columns of a list may have beside the usual ones. */
+  /** Column names accepted in addition to the defaults. */
   readonly columns?: ColumnNames | undefined;
-  /** The mark that ends a text for the model, beside the usual one. */
+  /** The model's end-of-text marker, accepted in addition to the default. */
   readonly endMark?: string | undefined;
-  /** Whether the model judges two texts together. */
+  /** Whether the model takes text pairs. */
   readonly hasPairs?: boolean;
-  /** The points that the model finds, where it finds some. */
+  /** The keypoints of a pose model. */
   readonly skeleton?: Skeleton | undefined;
 }
 
@@ -88,20 +88,20 @@ interface Known {
 }
 
 /**
- * Returns the model's number for a class of regions, by its number in the list. It throws DataInvalid for a class that
- * the model does not know, and names the sample.
+ * Returns a function that maps the dataset's class index of an annotation to the model's. It throws DataInvalid, naming
+ * the sample, for an unknown class.
  */
 function regionNumbers(
   names: readonly string[],
   { kind, labels, location }: Known,
 ): (label: number, id: string) => number {
-  // The classes of a model that finds names are tags, two for each kind of entity.
+  // The classes of an NER model are B- and I- tags, two per entity type.
   const known = kind === 'answers' ? names : kind === 'entities' ? typesIn(labels) : labels;
   const numbers = names.map(indexByName(known));
   return (label, id) => {
     const number = numbers[label] as number;
     if (number >= 0) return number;
-    const found = `${id} shows "${names[label]}", which the model does not know`;
+    const found = `${id} has the label "${names[label]}", which the model does not know`;
     throw new ThawError('DataInvalid', `DATA: ${location}: ${found}; expected ${known.join(', ')}`);
   };
 }
@@ -114,10 +114,7 @@ function numbersOf(
   return { numberOf: kind === 'classes' ? indexByName(labels) : () => 0, warnings: [] };
 }
 
-/**
- * Throws for classes that the model does not know. Not every class has to occur: the others have no samples in the
- * figures.
- */
+/** Throws for classes that the model does not know. Classes without samples are allowed. */
 function requireKnownClasses(found: ReadonlySet<string>, labels: readonly string[], location: string): void {
   const labelOf = indexByName(labels);
   const unknown = [...found].filter((label) => labelOf(label) < 0).sort(compareNames);
@@ -140,5 +137,5 @@ function classes(names: readonly string[]): string {
 
 function meant(unknown: readonly string[], missing: readonly string[]): string {
   const [near] = nearest(unknown[0] ?? '', missing);
-  return near === undefined ? '' : ` (is "${near}" meant by "${unknown[0]}"?)`;
+  return near === undefined ? '' : ` (did you mean "${near}" instead of "${unknown[0]}"?)`;
 }

@@ -1,4 +1,4 @@
-// Shows rows of conversations as the model reads them, signs and all, with the tokens that it learns in colour.
+// Renders tokenized conversations, including special tokens, and highlights the tokens that count toward the loss.
 
 import { answerEnds, type ChatSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import type { Mask } from '@thaw/common/objectives/label.ts';
@@ -10,10 +10,10 @@ export const learnedStyle = `
 .talks blockquote{max-height:none;font-family:ui-monospace,monospace;color:var(--muted)}
 mark{color:var(--text);background:color-mix(in srgb,var(--good) 28%,transparent);border-bottom:2px solid var(--good)}`;
 
-export const learnedLegend = markup` The model reads all tokens, and learns only <mark>these</mark>: its answers, each with the signs that end it.`;
+export const learnedLegend = markup` The model reads all tokens, but the loss covers only <mark>these</mark>: the assistant replies and their end-of-turn tokens.`;
 
 export interface Spelling {
-  /** Turns tokens into text, with their signs. */
+  /** Decodes tokens, keeping special tokens. */
   readonly spell: (ids: readonly number[]) => string;
   readonly chat: ChatSettings;
 }
@@ -23,7 +23,7 @@ interface Run {
   readonly isLearned: boolean;
 }
 
-/** The conversations of a row, and how much of them is learned, in words. */
+/** Renders the conversations of a packed sequence, with a count of the tokens in the loss. */
 export function learnedTokens(row: Uint8Array, mask: Mask, spelling: Spelling): { seen: Markup; text: string } {
   const ids = new Int32Array(Uint8Array.from(row).buffer);
   const conversations: Run[][] = [];
@@ -36,19 +36,19 @@ export function learnedTokens(row: Uint8Array, mask: Mask, spelling: Spelling): 
     runs.at(-1)?.ids.push(id);
   }
   const learned = mask.classes.filter((one) => one === 1).length;
-  const text = `${learned} of ${plural(ids.filter((id) => id >= 0).length, 'token')} ${learned === 1 ? 'is' : 'are'} learned`;
+  const text = `loss on ${learned} of ${plural(ids.filter((id) => id >= 0).length, 'token')}`;
   return { seen: markup`${conversations.map((runs) => quoted(runs, spelling))}`, text };
 }
 
 function quoted(runs: readonly Run[], { spell, chat }: Spelling): Markup {
   const parts = runs.map(({ ids, isLearned }, i) => {
-    // Some tokenizers drop the space with which a text begins, so a run is spelled behind the one before it.
+    // Some tokenizers drop a leading space, so each run is decoded together with the previous one.
     const before = runs[i - 1]?.ids ?? [];
     const text = spell([...before, ...ids]).slice(spell(before).length);
     return isLearned ? markup`<mark>${text}</mark>` : text;
   });
   const last = runs.at(-1);
   const isCut = last?.isLearned && chat.end !== null && !answerEnds(chat).includes(last.ids.at(-1) as number);
-  const warning = isCut ? markup` <b class="wrong">cut off: the end of this answer is not learned</b>` : '';
+  const warning = isCut ? markup` <b class="wrong">truncated: the end of this reply is not trained on</b>` : '';
   return markup`<blockquote>${parts}${warning}</blockquote>`;
 }

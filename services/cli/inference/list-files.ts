@@ -1,5 +1,5 @@
-// Lists the files that `thaw predict` was given: samples as they are named, folders with every sample in them, in the
-// order of the arguments, and the texts of lists. Files that are not there are listed too, never dropped.
+// Expands the arguments of `thaw predict`, in order, into samples: files, the contents of folders, and the texts in
+// CSV/JSONL files. Missing files are reported, never silently dropped.
 
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -11,7 +11,7 @@ import { isTar, namesTars } from '@thaw/datasets/formats/tars/tar-names.ts';
 import type { Piece } from '@thaw/trainer/inference/messages.ts';
 import { listPieces, type PieceOptions } from './list-pieces.ts';
 
-/** The argument that stands for stdin, which is also the name of what came that way. */
+/** The argument for stdin, also used as the name of the sample read from it. */
 export const fromStdin = '-';
 
 export interface NamedFile {
@@ -19,13 +19,13 @@ export interface NamedFile {
   readonly name: string;
   /** The file's path; absolute. */
   readonly file: string;
-  /** The part of the file that the sample is, where it stands in a list. */
+  /** The sample's byte range, if it comes from a table or tar archive. */
   readonly piece?: Piece;
 }
 
 export interface UnreadableName {
   readonly name: string;
-  /** Why the file cannot be read, in words that follow its name: "does not exist". */
+  /** Why the file is unreadable, phrased to follow its name: "does not exist". */
   readonly reason: string;
 }
 
@@ -37,13 +37,13 @@ export interface ListedFiles {
 export interface Place {
   readonly cwd: string;
   readonly cacheDirectory: string;
-  /** Names that the columns of lists may have beside the usual ones. */
+  /** Column names accepted in addition to the defaults. */
   readonly columns?: ColumnNames | undefined;
-  /** Whether lists have two texts in each row, which the model judges together. */
+  /** Whether each row contains a text pair. */
   readonly hasPairs?: boolean | undefined;
 }
 
-/** Lists the files. Throws DataInvalid for a list that cannot be read. */
+/** Lists the files. Throws DataInvalid for an unreadable CSV/JSONL file. */
 export async function listFiles(names: readonly string[], place: Place, of: SampleFiles): Promise<ListedFiles> {
   const files: NamedFile[] = [];
   const unreadable: UnreadableName[] = [];
@@ -63,21 +63,24 @@ export async function listFiles(names: readonly string[], place: Place, of: Samp
 
 export const listExtensions: ReadonlySet<string> = new Set(['.csv', '.tsv', '.json', '.jsonl', '.ndjson']);
 
-/** The samples that stand in a list, or are named there. Throws DataInvalid. */
+/** Returns the samples that a table contains or references. Throws DataInvalid. */
 export async function samplesIn(file: string, name: string, wishes: PieceOptions): Promise<NamedFile[]> {
   const { samples } = await listPieces(file, name, wishes);
   return samples.map(({ id, file, piece }) => ({ name: id, file, ...(piece && { piece }) }));
 }
 
-/** The samples in a tar, in several, or in those of a folder, each by its name behind that of its tar. */
+/**
+ * Returns the samples of one or more tar archives, or a folder of them. Sample names are prefixed with the archive's
+ * name.
+ */
 async function samplesInTars(file: string, name: string, wishes: PieceOptions): Promise<NamedFile[]> {
   const found = await samplesIn(file, name, { labels: 'none', ...wishes });
-  // Braces may stand for parts of several folders.
+  // A brace pattern may span several folders.
   const folder = namesTars(file) ? path.dirname(`${name.split('{')[0]}…`) : name;
   return found.map((one) => ({ ...one, name: path.join(folder, one.name) }));
 }
 
-/** The files at one place, those of a folder as training finds them, or in words why there are none. */
+/** Returns the samples at a path, listing a folder as training does, or the reason why there are none. */
 async function filesAt(name: string, file: string, wishes: PieceOptions): Promise<NamedFile[] | string> {
   const { of } = wishes;
   try {
@@ -87,7 +90,7 @@ async function filesAt(name: string, file: string, wishes: PieceOptions): Promis
     const { files: all } = await new ListedPlace(file, { field: name, isFile: false, keepsLost: true }).listing();
     const files = Array.from(all).filter((entry) => isFileOf(of, entry));
     if (files.length === 0 && Array.from(all).some(isTar)) return await samplesInTars(file, name, wishes);
-    if (files.length === 0) return `holds no ${of.noun} (${[...of.extensions].join(' ')})`;
+    if (files.length === 0) return `contains no ${of.noun} (${[...of.extensions].join(' ')})`;
     return files.map((entry) => ({ name: path.join(name, entry), file: path.join(file, entry) }));
   } catch (thrown) {
     const { code, message } = thrown as NodeJS.ErrnoException;
@@ -95,6 +98,6 @@ async function filesAt(name: string, file: string, wishes: PieceOptions): Promis
       return `cannot be read: ${message.replace(`${name}: `, '')}`;
     // People type the text itself where a file is expected.
     const isText = of.standsInLists && /\s/.test(name);
-    return isText ? 'does not exist; a text itself comes by a pipe: echo "…" | thaw predict OUT' : 'does not exist';
+    return isText ? 'does not exist; to pass literal text, use a pipe: echo "…" | thaw predict OUT' : 'does not exist';
   }
 }

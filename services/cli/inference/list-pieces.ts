@@ -1,5 +1,4 @@
-// Lists the samples of a folder or a list, each with the part of its file that it is, where it stands in the list
-// itself or lies in a tar.
+// Lists the samples of a folder or table, with byte ranges for samples that are stored inline or in a tar archive.
 
 import { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
 import type { SampleWishes } from '@thaw/datasets/formats/sample-format.ts';
@@ -11,16 +10,16 @@ export interface ListedPiece extends ListedSample {
 }
 
 export interface PieceOptions extends SampleWishes {
-  /** Folder in which texts of lists are written. */
+  /** Folder for texts extracted from tables. */
   readonly cacheDirectory: string;
 }
 
 /**
- * Lists the samples. `field`: names the place in messages. A list may lack the columns that the model was trained on.
- * Throws SourceNotFound or DataInvalid.
+ * Lists the samples. `field` names the source in messages. A table may lack the columns used in training. Throws
+ * SourceNotFound or DataInvalid.
  */
 export async function listPieces(location: string, field: string, { cacheDirectory, ...wishes }: PieceOptions) {
-  // Reading a list needs much code that other commands should not wait for.
+  // Imported lazily, so that other commands start faster.
   const { listPlace } = await import('@thaw/datasets/list-samples.ts');
   const { listWriting } = await import('@thaw/datasets/written-samples.ts');
   const { labels, columns, endMark, hasPairs } = wishes;

@@ -1,5 +1,5 @@
-// Lists the questions that `thaw predict` was given: lists of them, or one that is asked about texts. Each becomes a
-// sample as in training, a question with its text.
+// Lists the question-answering inputs of `thaw predict`: files of questions, or one question about several contexts. As
+// in training, each sample is a question with its context.
 
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -21,9 +21,9 @@ import {
 } from './list-files.ts';
 
 export interface Asking {
-  /** A question that is asked about each text; absent where lists have questions. */
+  /** A question to ask about each context; absent if the files contain the questions. */
   readonly question?: string | undefined;
-  /** A text in place of a file. */
+  /** A literal context instead of a file. */
   readonly context?: string | undefined;
 }
 
@@ -38,7 +38,7 @@ interface Place {
 export async function listQuestions(given: readonly NamedFile[], asking: Asking, place: Place): Promise<ListedFiles> {
   const { question, context } = asking;
   if (context !== undefined && question === undefined)
-    throw new ThawError('DataInvalid', '--context: found a text without a question; expected --question beside it');
+    throw new ThawError('DataInvalid', '--context: found a context without a question; add --question');
   return question === undefined ? inLists(given, place) : ofTexts(given, { question, context, place });
 }
 
@@ -56,12 +56,12 @@ async function inLists(given: readonly NamedFile[], { of, cacheDirectory }: Plac
   return { files, unreadable };
 }
 
-/** Throws DataInvalid for a text, which has no question. */
+/** Throws DataInvalid for a plain text file, which contains no question. */
 async function requireList(location: string, name: string): Promise<void> {
   if (listExtensions.has(path.extname(location).toLowerCase())) return;
   const isList = await readFile(location, 'utf8').then((text) => /^\s*[[{]/.test(text), () => true); // biome-ignore format: one question
   if (isList) return;
-  const expected = 'expected --question "…", which is asked of it, or a list of questions with their texts';
+  const expected = 'expected --question "…", or a file of questions with their contexts';
   throw new ThawError('DataInvalid', `${name}: found a text without a question; ${expected}`);
 }
 

@@ -1,4 +1,4 @@
-// Writes a model's summary as text for a terminal of 80 columns: blocks first, because they are what a job selects.
+// Formats a model summary for an 80-column terminal. Blocks come first, because jobs select layers by block.
 
 import { bytesText } from '@thaw/common/text/number-text.ts';
 import type { BlockSummary, LayerSummary, ModelSummary } from '@thaw/plan/model-summary.ts';
@@ -66,7 +66,7 @@ function blockRows(blocks: readonly BlockSummary[]): Row[] {
 /** Lines about the layers that a new head replaces. */
 function after({ layers, cut }: ModelSummary): string[] {
   const replaced = layers.filter(({ kept }) => !kept);
-  if (replaced.length === 0) return [`nothing follows ${cut}: a job puts its head there`];
+  if (replaced.length === 0) return [`no layers follow ${cut}: a job attaches its head there`];
   const parameters = replaced.reduce((sum, layer) => sum + layer.parameters, 0);
   const names = replaced.map(({ path }) => path.replace(/^backbone\//, ''));
   const shown = names.length > shownMax ? [...names.slice(0, shownMax), `and ${names.length - shownMax} more`] : names;
@@ -75,7 +75,7 @@ function after({ layers, cut }: ModelSummary): string[] {
 
 const shownMax = 4;
 
-const layerLegend = '|  one tensor alone leaves the layer: a cut there divides the network';
+const layerLegend = '|  valid cut point: a single tensor passes from here to the later layers';
 
 function layerRows(layers: readonly LayerSummary[]): Row[] {
   const rows = layers.map(({ path, kind, outputShape, parameters, cutPoint }) => [

@@ -1,5 +1,5 @@
-// Writes moments of videos as a list, which Thaw reads as data and a spreadsheet opens: a row for each moment. A video
-// in which nothing was found keeps its row.
+// Formats action segments as a CSV file that Thaw can read as a dataset, with one row per segment. A video without
+// segments still gets a row.
 
 import path from 'node:path';
 import type { FoundMoment } from '@thaw/common/objectives/action-detection/found-moment.ts';
@@ -12,7 +12,7 @@ export interface AnsweredVideo extends Pick<NamedFile, 'name' | 'file'> {
 
 const columns = ['path', 'start', 'end', 'label', 'score'] as const;
 
-/** The text of the list. `folder`: where it will lie, as paths in a list start there. */
+/** Returns the CSV text. Paths are relative to `folder`, where the file will be written. */
 export function momentsCsv(videos: readonly AnsweredVideo[], folder: string): string {
   const rows = videos.flatMap((video): Cell[][] => {
     const file = unlikeFormula(pathFrom(folder, video) ?? video.name);
@@ -22,12 +22,12 @@ export function momentsCsv(videos: readonly AnsweredVideo[], folder: string): st
   return csvText(columns, rows);
 }
 
-/** The video's path from a folder on; null for one that came by a pipe and is gone afterwards. */
+/** Returns the video's path relative to a folder, or null if it was read from stdin. */
 export function pathFrom(folder: string, { name, file }: Pick<NamedFile, 'name' | 'file'>): string | null {
   return name === fromStdin ? null : path.relative(folder, file);
 }
 
-/** Start and end in hundredths of a second. They differ, because a stretch without length is refused as data. */
+/** Rounds start and end to 0.01 s and keeps them distinct, because datasets may not contain empty time ranges. */
 function timesOf({ start, end }: FoundMoment): readonly [start: number, end: number] {
   const first = rounded(start, 2);
   return [first, Math.max(rounded(end, 2), rounded(first + 0.01, 2))];

@@ -1,4 +1,4 @@
-// Opens a result as the network that other formats are written from.
+// Opens a trained model for export to other formats.
 
 import { access } from 'node:fs/promises';
 import { withOneText } from '@thaw/common/model/texts-apart.ts';
@@ -9,7 +9,7 @@ import type { FinishedNetwork } from '@thaw/models/finished-network.ts';
 import { z } from 'zod';
 import { openResult } from './open-result.ts';
 
-/** Opens the network. `out`: absolute. Throws as openResult() does. */
+/** Opens the model in the absolute path `out`. Throws the errors of openResult(). */
 export async function openNetwork(out: string): Promise<FinishedNetwork> {
   const { task, graph, weights, labels, preprocessing, temperature } = await openResult(out);
   const files = resultFiles(out);

@@ -1,5 +1,5 @@
-// Opens what a finished run left in OUT, for predict and evaluate. Every file is parsed and checked against the others
-// once, here, so that nothing wrong is computed with afterwards. Errors name the file.
+// Opens the trained model in an output folder for prediction and evaluation. All files are parsed and cross-checked
+// here, before any computation. Errors name the file.
 
 import { access, readdir } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -37,21 +37,21 @@ export interface Result {
   readonly graph: Graph;
   readonly weights: Weights;
   readonly task: TaskName;
-  /** Class names, in the order of the model's outputs; none where it answers with a number. */
+  /** Class names in output order; empty for regression. */
   readonly labels: readonly string[];
-  /** Settings by which the model reads its samples. */
+  /** The modality's preprocessing settings. */
   readonly preprocessing: object;
   /** The loss that `thaw evaluate` measures, as the run did. */
   readonly loss: Loss;
-  /** The names of columns that the model's lists had; absent where they had the usual ones. */
+  /** Custom column names used in training; absent for the defaults. */
   readonly columns?: ColumnNames | undefined;
-  /** The form that the labels of its data had; absent where nothing writes it, and in results of earlier releases. */
+  /** Label format of the training data. Absent if Thaw cannot write that format, and for models from older releases. */
   readonly labelForm?: string | undefined;
-  /** The views of a sample whose answers are averaged; absent for one. */
+  /** Test-time views whose predictions are averaged; absent for a single view. */
   readonly testViews?: TestViews | undefined;
   /** The temperature of a calibrated model; 1 otherwise. */
   readonly temperature: number;
-  /** From which probability on each label counts, in the order of the outputs; absent where only one applies. */
+  /** Per-label decision thresholds in output order. Only multi-label models have them. */
   readonly thresholds?: readonly number[] | undefined;
 }
 
@@ -68,8 +68,8 @@ const reportSchema = z.object({
 const labelsSchema = z.array(z.string());
 
 /**
- * Opens a result. `out`: absolute. With a cache folder, weights that were checked before are not read. Throws
- * SourceNotFound, VersionUnknown or ModelInvalid.
+ * Opens the trained model in the absolute path `out`. With a cache folder, previously verified weights are not hashed
+ * again. Throws SourceNotFound, VersionUnknown or ModelInvalid.
  */
 export async function openResult(out: string, place: { readonly cacheDirectory?: string } = {}): Promise<Result> {
   const files = resultFiles(out);
@@ -93,17 +93,17 @@ export async function openResult(out: string, place: { readonly cacheDirectory?:
     return { name, task, graph, weights, labels, ...answering, loss, columns, labelForm };
   throw new ThawError(
     'ModelInvalid',
-    `${file}: found weights of digest ${found}; expected ${report.weightsDigest} (weightsDigest in ${files.report}). ` +
+    `${file}: found weights with digest ${found}; expected ${report.weightsDigest} (weightsDigest in ${files.report}). ` +
       'The file was changed, or belongs to another run',
   );
 }
 
-/** Whether the model judges two texts together. */
+/** Whether the model takes text pairs. */
 export function readsPairs({ preprocessing }: Partial<Pick<Result, 'preprocessing'>>): boolean {
   return (preprocessing as Partial<TextSettings> | undefined)?.hasPairs === true;
 }
 
-/** The loss of a report, checked by the fields that the job file has for it. */
+/** Validates the report's loss against the job file schema. */
 function storedLoss({ task, loss: { kind, ...settings } }: z.infer<typeof reportSchema>, file: string): Loss {
   const { losses } = objectiveOf(task);
   const parsed = losses[kind]?.safeParse(settings);
@@ -132,14 +132,17 @@ async function readThresholds(file: string, labels: readonly string[]): Promise<
   return labels.map((label) => {
     const threshold = thresholds[label];
     if (threshold !== undefined) return threshold;
-    throw mismatch(file, `no threshold of "${label}"`, 'one for each of labels.json');
+    throw mismatch(file, `no threshold for "${label}"`, 'one for each label in labels.json');
   });
 }
 
-/** Throws where the run has not finished. The report is written last, so its presence says that everything is there. */
+/**
+ * Throws if the run has not finished. The report is written last, so its presence means that the output is complete.
+ */
 async function requireFinished(out: string, files: ResultFiles): Promise<void> {
   const entries = await readdir(out).catch(async (cause: NodeJS.ErrnoException) => {
-    const what = cause.code === 'ENOTDIR' ? 'is no folder' : cause.code === 'ENOENT' ? 'does not exist' : cause.message;
+    const what =
+      cause.code === 'ENOTDIR' ? 'is not a folder' : cause.code === 'ENOENT' ? 'does not exist' : cause.message;
     const meant = cause.code === 'ENOENT' ? await meantFile(out) : '';
     const expected = `expected the output folder of a finished \`thaw run\`${meant}`;
     throw new ThawError('SourceNotFound', `${out}: ${what}; ${expected}`, { cause });

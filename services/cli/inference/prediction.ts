@@ -1,4 +1,4 @@
-// Writes what a model says about one file, for people and programs.
+// Formats per-file predictions as a table.
 
 import { shownMin } from '@thaw/common/objectives/object-detection/found-boxes.ts';
 import type { Answer, Answers } from '@thaw/common/objectives/objective.ts';
@@ -14,20 +14,24 @@ const labelWidthMin = 8;
 const percentWidth = '100.0 %'.length;
 const gap = '  ';
 const lowScore = 0.1;
-/** The answer that is shown for a picture without objects, and for a sample without labels. */
+/** Placeholder for an image without detections or a sample without labels. */
 const nothing: Answer['shown'] = [['(nothing)', '']];
 
-/** A hint where a model that scores objects has reported none, after little training for example; empty otherwise. */
+/**
+ * Suggests a lower confidence threshold if nothing was detected, as is common after short training. Empty otherwise.
+ */
 export function lessSureHint(predictions: readonly FilePrediction[], scoreMin = shownMin): string {
   const isUseful = predictions.every(({ shown }) => shown.length === 0) && scoreMin > lowScore;
-  return isUseful ? `nothing has a score of ${scoreMin} or more; --score ${lowScore} shows what is less sure\n` : '';
+  return isUseful
+    ? `no detection has a confidence of ${scoreMin} or more; lower the threshold with --score ${lowScore}\n`
+    : '';
 }
 
 type Headed = Pick<Answers, 'headings' | 'namesAll'>;
 
 /**
- * A table with a line for each file: its name, then the `top` labels, each with its probability. It fits `columns`
- * while labels can be read.
+ * Formats one line per file: its name and the `top` labels with their probabilities. Fits `columns` as long as the
+ * labels stay readable.
  */
 export function predictionTable(
   predictions: readonly FilePrediction[],

@@ -1,5 +1,5 @@
-// Makes a page of samples as the network will see them: fitted, varied, and with their labels on them. A label that has
-// slipped, or an augmentation that hides what is to be learned, can be seen here at a glance.
+// Builds a preview page of samples after preprocessing and augmentation, with their labels drawn. It reveals misaligned
+// labels and augmentations that hide the subject.
 
 import { columnsOf, type SetName } from '@thaw/common/data/manifest.ts';
 import { differentViews } from '@thaw/common/job/alike-views.ts';
@@ -21,9 +21,9 @@ import { createRowSource } from '@thaw/trainer/data/row-source.ts';
 import sharp from 'sharp';
 import { learnedLegend, learnedStyle, learnedTokens, type Spelling } from './learned-tokens.ts';
 
-/** How many samples of each set are shown. */
+/** Number of samples shown per split. */
 const shown = { train: 24, validation: 8 } as const;
-/** How many versions of a varied sample are shown. */
+/** Number of augmented views shown per sample. */
 const viewsShown = 2;
 
 type Previewed = Pick<PreparedJob, 'job' | 'manifest' | 'dataRoot' | 'remote' | 'tokenizer'>;
@@ -31,10 +31,10 @@ type Previewed = Pick<PreparedJob, 'job' | 'manifest' | 'dataRoot' | 'remote' | 
 export async function previewPage(prepared: Previewed): Promise<string> {
   const { job } = prepared;
   const spelling = await spellingOf(prepared);
-  const noun = spelling ? 'row' : modalityOf(job.task).noun;
+  const noun = spelling ? 'sequence' : modalityOf(job.task).noun;
   const isVaried = job.data.augment.length > 0;
   const views = differentViews(job);
-  const varied = isVaried ? `, each in ${Math.min(viewsShown, views)} of its ${views} versions` : '';
+  const varied = isVaried ? `, each in ${Math.min(viewsShown, views)} of its ${views} augmented views` : '';
   const sets = await Promise.all(
     (['train', 'validation'] as const).map(async (set) => ({ set, cards: await cardsOf(prepared, set, spelling) })),
   );
@@ -50,12 +50,12 @@ export async function previewPage(prepared: Previewed): Promise<string> {
       ],
     }),
   );
-  const heading = markup`<header><h1>${job.name}</h1><p>What the network sees of the data, before it learns from it.${spelling ? learnedLegend : ''}</p></header>`;
+  const heading = markup`<header><h1>${job.name}</h1><p>Model inputs after preprocessing and augmentation.${spelling ? learnedLegend : ''}</p></header>`;
   const body = markup`${heading}<main>${sections}</main>`;
   return wholePage({ title: `${job.name}: samples`, body, style: spelling ? learnedStyle : '' });
 }
 
-/** How the rows of a chat job are shown; null for other jobs. */
+/** Returns the token decoder of a chat job, or null for other jobs. */
 async function spellingOf({ job, tokenizer }: Previewed): Promise<Spelling | null> {
   const { chat } = job.model.preprocessing as Partial<TextSettings>;
   return chat && tokenizer ? { chat, spell: (await openTokenizer(tokenizer)).spell } : null;
@@ -103,7 +103,7 @@ async function cardsOf(prepared: Previewed, set: keyof typeof shown, spelling: S
   );
 }
 
-/** Samples that lie evenly over the whole set. */
+/** Selects evenly spaced samples from a split. */
 function refsOf(set: keyof typeof shown, { samples, views }: { samples: number; views: number }): SampleRef[] {
   const versions = set === 'train' ? Math.min(viewsShown, views) : 1;
   const count = Math.min(samples, Math.floor(shown[set] / versions));
@@ -123,7 +123,7 @@ interface Seen {
 async function seenOf(row: Uint8Array, { modality, settings, label, names, skeleton }: Seen): Promise<Markup> {
   if (modality.quote) return markup`<blockquote>${await modality.quote(row, settings)}</blockquote>`;
   const picture = await modality.picture?.(row, settings);
-  if (!picture) return markup`<div class="picture"><span>no picture</span></div>`;
+  if (!picture) return markup`<div class="picture"><span>no image</span></div>`;
   const marked = markedBy(label);
   const drawn = marked ? await modality.drawn?.(picture, [{ ...marked, skeleton }], names) : picture;
   const { data, info } = await sharp(drawn ?? picture)

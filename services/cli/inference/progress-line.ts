@@ -1,4 +1,4 @@
-// Shows on one line of a terminal how far a long command is and how long it still takes. Nothing is written to a pipe.
+// Shows a single-line progress indicator with the estimated time remaining. Writes nothing to a pipe.
 
 import type { Clock } from '@thaw/common/system/clock.ts';
 import { durationText } from '@thaw/common/text/number-text.ts';
@@ -13,7 +13,7 @@ export interface ProgressLine {
 const redrawMilliseconds = 100;
 const eraseToEnd = '\u001b[K';
 
-/** Makes the line. `amountText`: writes amounts that are not counted in pieces. */
+/** Creates the indicator. `amountText` formats amounts other than plain counts. */
 export function progressLine(
   stderr: NodeJS.WriteStream,
   clock: Clock,

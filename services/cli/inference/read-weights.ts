@@ -1,5 +1,5 @@
-// Reads the weights of a result, whichever format it was exported in, under the graph's names. safetensors has those
-// names; the tfjs layers-model and the Keras files have Keras names, which lead back through the graph.
+// Reads a trained model's weights from any export format and keys them by graph name. safetensors files use those
+// names; the names in TensorFlow.js and Keras files are mapped back through the graph.
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -58,12 +58,12 @@ export async function readWeights(files: ResultFiles, graph: Graph): Promise<Rea
   );
 }
 
-/** What transformers knows of the network; null where the weights have Thaw's own names. */
+/** Reads the transformers config. Returns null if the weights use Thaw's own names. */
 async function originOf({ transformersConfig: file }: ResultFiles): Promise<TransformerFacts | null> {
   return (await isThere(file)) ? transformerFacts(await readJsonFile(file, z.looseObject({})), file) : null;
 }
 
-/** Reads the weights of a network that transformers can open, which have the names of transformers. */
+/** Reads weights stored under their transformers names. */
 function readOriginWeights({ safetensors: what }: ResultFiles, graph: Graph, facts: TransformerFacts): Weights {
   return transformerWeights(graph, { facts, tensors: openSafetensors(what, what), what });
 }
@@ -82,8 +82,7 @@ async function readLayersModelWeights(files: ResultFiles, graph: Graph): Promise
 }
 
 /**
- * Reads a Keras file, which lists a layer's arrays in the graph's order. A Normalization also has the number of its
- * samples.
+ * Reads a Keras file, which lists a layer's arrays in graph order. A Normalization layer also stores a sample count.
  */
 async function readKerasFile(file: string, graph: Graph): Promise<ReadWeights> {
   const { layers } = await readKerasWeights(file);
@@ -99,7 +98,7 @@ async function readKerasFile(file: string, graph: Graph): Promise<ReadWeights> {
   return { weights: inGraphOrder(graph, stored, (name) => name, file), file };
 }
 
-/** The weights of exactly the graph's tensors, by the graph's names. */
+/** Returns the weights by graph name. Throws for missing, misshapen or extra tensors. */
 function inGraphOrder(graph: Graph, stored: Weights, keyOf: (name: string) => string, file: string): Weights {
   const weights = new Map<string, Tensor>();
   const problems: string[] = [];
@@ -111,7 +110,7 @@ function inGraphOrder(graph: Graph, stored: Weights, keyOf: (name: string) => st
     if (tensor?.shape.join() === shape.join()) weights.set(name, tensor);
     else problems.push(`${key}: found ${tensor ? `shape [${tensor.shape}]` : 'nothing'}; expected shape [${shape}]`);
   }
-  for (const key of stored.keys()) if (!used.has(key)) problems.push(`${key}: found; expected no such tensor`);
+  for (const key of stored.keys()) if (!used.has(key)) problems.push(`${key}: unexpected tensor`);
   if (problems.length === 0) return weights;
   const more = problems.length > problemsShownMax ? `; and ${problems.length - problemsShownMax} more` : '';
   throw new ThawError('ModelInvalid', `${file}: ${problems.slice(0, problemsShownMax).join('; ')}${more}`);

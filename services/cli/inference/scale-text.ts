@@ -1,5 +1,5 @@
-// Writes what `thaw plan --measure` says of more trainers: for each number of them the first pass and an epoch, what
-// holds them up, and from where on more of them are slower.
+// Formats the scaling estimates of `thaw plan --measure`: first-pass and epoch times by number of trainers, the
+// bottleneck, and the fastest number of trainers.
 
 import {
   bestTrainers,
@@ -27,12 +27,12 @@ export interface StageScale {
   readonly frozenSeconds: number;
   readonly shardSeconds: number;
   readonly estimates: readonly StageEstimate[];
-  /** The number of trainers with which an epoch is over soonest. */
+  /** The number of trainers with the shortest epoch. */
   readonly bestTrainers: number;
 }
 
 /**
- * Estimates the stages. `trainersMax`: the job's largest number of trainers; those beyond its shards help in the first
+ * Estimates each stage for up to `trainersMax` trainers. Trainers beyond the number of shards still speed up the first
  * pass.
  */
 export function scaleSummary(
@@ -55,7 +55,7 @@ export function scaleSummary(
   };
 }
 
-/** How often the frozen layers run. Of long videos they see a window at a time, which is what was measured. */
+/** Counts forward passes through the frozen layers. Long videos count one per window, which is the measured unit. */
 function passesOf({ data }: PlanSummary, { storedBefore, cacheBytes, viewsMet }: StageSummary): number {
   const { train, validation } = data.windows ?? data.samples;
   return storedBefore || cacheBytes === 0 ? 0 : train * viewsMet + validation;
@@ -86,15 +86,13 @@ export function scaleLines({ readSeconds, computingShare, peakBytes, stages }: S
   });
   return [
     '',
-    `reading a sample takes ${millisecondsText(readSeconds)} here, and computing up to ${bytesText(peakBytes)} of memory`,
-    `trainers have machines like this one, and ${bytesText(linkBytes)}/s between them`,
+    `loading a sample takes ${millisecondsText(readSeconds)}; peak compute memory is ${bytesText(peakBytes)}`,
+    `estimates assume machines like this one, connected at ${bytesText(linkBytes)}/s`,
     ...table,
     ...passes.map(
-      (stage) => `the first pass of ${stage.name} waits for ${limitOf({ readSeconds, computingShare, stage })}`,
+      (stage) => `the first pass of ${stage.name} is limited by ${limitOf({ readSeconds, computingShare, stage })}`,
     ),
-    ...stages.map(
-      ({ name, bestTrainers: best }) => `an epoch of ${name} is over soonest with ${plural(best, 'trainer')}`,
-    ),
+    ...stages.map(({ name, bestTrainers: best }) => `an epoch of ${name} is fastest with ${plural(best, 'trainer')}`),
   ];
 }
 

@@ -1,4 +1,4 @@
-// What an answer for a long video needs to become times: how many places it has, and how long they last.
+// Builds the context that maps a long video's outputs to times: the number of time steps and their duration.
 
 import type { Windowing } from '@thaw/common/modalities/modality.ts';
 import { unmovedPlaces } from '@thaw/common/modalities/placement.ts';
@@ -10,7 +10,7 @@ import type { Result } from './open-result.ts';
 
 export interface AnsweredFile extends Pick<NamedFile, 'file'> {
   readonly outputs: Float32Array;
-  /** The lowest score of what is reported. */
+  /** Confidence threshold. */
   readonly scoreMin?: number | undefined;
 }
 

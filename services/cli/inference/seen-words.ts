@@ -1,4 +1,4 @@
-// Finds the words of a text that a model has seen, for answers that are names in it.
+// Builds the context that maps NER outputs to the words of a text.
 
 import { readFile } from 'node:fs/promises';
 import { readSampleFile } from '@thaw/common/data/sample-file.ts';
@@ -8,10 +8,10 @@ import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import type { NamedFile } from './list-files.ts';
 import type { Result } from './open-result.ts';
 
-/** The placement for answers that have no places in a picture. */
+/** Identity placement, for predictions without image coordinates. */
 export const unmoved = { width: 1, height: 1, map: { xx: 1, xy: 0, yx: 0, yy: 1, left: 0, top: 0 } };
 
-/** The words of a text, and what else a model's answer needs; undefined for a model that finds no names. */
+/** Returns the postprocessing context with the text's words, or undefined for tasks other than NER. */
 export async function seenWords(
   { task, graph, preprocessing }: Pick<Result, 'task' | 'graph' | 'preprocessing'>,
   { file, piece }: NamedFile,

@@ -1,5 +1,5 @@
-// Reads from an output folder how a run ended that is not under way: from its report where it has succeeded, else from
-// its last event.
+// Reads the outcome of a stopped run from its output folder: from the report if it succeeded, otherwise from the last
+// event.
 
 import { readFile } from 'node:fs/promises';
 import type { Metrics } from '@thaw/common/results/figures.ts';
@@ -11,10 +11,10 @@ import type { JobMark } from '@thaw/coordinator/output/output-folder.ts';
 
 export interface StoppedRun {
   readonly name: string;
-  /** How the run ended. Killed: the coordinator did not get to say it. */
+  /** Killed means that the coordinator died before recording an outcome. */
   readonly state: 'Succeeded' | 'Failed' | 'Cancelled' | 'Killed';
   readonly jobDigest: string;
-  /** Why there is no result, as a code of the catalogue. */
+  /** The error code of a failed run. */
   readonly code?: string;
   readonly message?: string;
   readonly weightsDigest?: string;
@@ -39,7 +39,7 @@ export async function readStoppedRun(out: string, mark: JobMark): Promise<Stoppe
   return { name, state, jobDigest };
 }
 
-/** The last event of a run; null where there is none. The last line of the file may be torn. */
+/** Returns the last event of a run, or null. Ignores an incomplete last line. */
 async function lastEvent(out: string): Promise<JobEvent | null> {
   const text = await readFile(resultFiles(out).events, 'utf8').catch(() => '');
   const line =

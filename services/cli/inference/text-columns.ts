@@ -2,7 +2,7 @@
 
 import { displayWidth, startWithin } from '../view/display-width.ts';
 
-/** The assumed width of a terminal that does not tell it. */
+/** Fallback if the terminal does not report its width. */
 export const defaultColumns = 80;
 
 /** Shortens a text at its end. */
@@ -26,7 +26,7 @@ export function widest(texts: Iterable<string>): number {
 
 export type Row = readonly string[];
 
-/** A table with numbers at the right. The `elided` columns are shortened where it is too wide, the widest first. */
+/** Formats a table with right-aligned numbers. If it is too wide, the `elided` columns are truncated, widest first. */
 export function table(
   rows: readonly Row[],
   { columns, elided }: { columns: number; elided: readonly number[] },

@@ -1,4 +1,4 @@
-// Divides long videos for an evaluation into the parts that a job tests, so that both give the same figures.
+// Splits long videos for evaluation in the same way as a job's test does, so that both report the same metrics.
 
 import { PieceList } from '@thaw/common/data/columns.ts';
 import type { Windowing } from '@thaw/common/modalities/modality.ts';

@@ -1,23 +1,23 @@
-// Writes the part of `thaw plan` that compares training the last blocks, adapters and all layers, and says which is the
-// better deal.
+// Formats the part of `thaw plan` that compares fine-tuning strategies (last blocks, adapters, all layers) and
+// recommends one.
 
 import { linkBytes } from '@thaw/common/schedule/scale-estimate.ts';
 import { bytesText, durationText, plural, secondsText } from '@thaw/common/text/number-text.ts';
 import { betterDeal, type WayToTrain } from '@thaw/plan/ways-to-train.ts';
 
-/** The comparison as lines of at most 80 columns; none where there is only one way. */
+/** Returns lines of at most 80 columns, or none if there is only one strategy. */
 export function wayLines(ways: readonly WayToTrain[], trainers: number): string[] {
   if (ways.length < 2) return [];
   const best = betterDeal(ways);
   const rows = ways.map(({ name, brokerBytesPerStep, memoryBytes, epochSeconds }) => [
     name,
-    trainers === 1 ? 'nothing' : bytesText(brokerBytesPerStep),
+    trainers === 1 ? 'none' : bytesText(brokerBytesPerStep),
     bytesText(memoryBytes),
-    epochSeconds === null ? 'not known' : `about ${timeText(epochSeconds)}`,
+    epochSeconds === null ? 'unknown' : `about ${timeText(epochSeconds)}`,
   ]);
-  // Trainers on one machine have no such line between them, and are done sooner.
-  const epoch = trainers === 1 ? 'an epoch' : `an epoch over ${(8 * linkBytes) / 1e9} Gbit/s`;
-  const head = ['what could train', 'sent a step', 'memory', epoch];
+  // Trainers on one machine do not use a network link and finish sooner.
+  const epoch = trainers === 1 ? 'epoch time' : `epoch time at ${(8 * linkBytes) / 1e9} Gbit/s`;
+  const head = ['strategy', 'traffic per step', 'memory', epoch];
   const line = (cells: readonly string[]): string =>
     cells
       .map((cell) => cell.padEnd(19))
@@ -27,8 +27,8 @@ export function wayLines(ways: readonly WayToTrain[], trainers: number): string[
     '',
     ...[head, ...rows].map(line),
     best
-      ? `better for ${plural(trainers, 'trainer')}: ${best.name}; how much each learns, a run shows`
-      : 'which is soonest over, `--measure` says',
+      ? `recommended for ${plural(trainers, 'trainer')}: ${best.name}; only a run can compare quality`
+      : 'run with `--measure` to see which is fastest',
   ];
 }
 

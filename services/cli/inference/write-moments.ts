@@ -1,4 +1,4 @@
-// Writes what was found in videos into a folder: a page that plays them at their moments, and the moments as a list.
+// Writes detected action segments to a folder, as a video player page and a CSV file.
 
 import path from 'node:path';
 import { writeFileWhole } from '@thaw/common/system/write-file.ts';
@@ -7,7 +7,7 @@ import { momentsPage } from '@thaw/pages/actions/moments-page.ts';
 import { type AnsweredVideo, momentsCsv, pathFrom } from './moments-csv.ts';
 import type { Result } from './open-result.ts';
 
-const doing = 'writing the moments';
+const doing = 'writing the action segments';
 
 /** Writes both files, and returns the page's path. Throws StorageFailed. */
 export async function writeMoments(

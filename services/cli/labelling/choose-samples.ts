@@ -1,5 +1,5 @@
-// Puts samples into the order in which people label them: those first that the model is least sure of. Where they want
-// only some, near-copies of each other are left out, because a second one teaches the model little.
+// Uncertainty sampling: orders samples for labeling, least confident first. With a limit, near-duplicates are skipped,
+// because they add little information.
 
 import { stat } from 'node:fs/promises';
 import { digestOf } from '@thaw/common/data/digest.ts';
@@ -13,12 +13,12 @@ import type { NamedFile } from '../inference/list-files.ts';
 
 export interface Chosen<T> {
   readonly chosen: readonly T[];
-  /** How many samples were passed over because they are nearly the same as one that was chosen. */
+  /** Number of samples skipped as near-duplicates of a chosen one. */
   readonly copies: number;
 }
 
 interface Wishes {
-  /** Most samples that are wanted; all where absent. */
+  /** Maximum number of samples; all by default. */
   readonly limit: number | undefined;
   readonly task: TaskName;
 }
@@ -52,7 +52,7 @@ export async function chooseSamples<T extends NamedFile & Suggestion>(
   return { chosen, copies };
 }
 
-/** The bytes of a sample; null for a file that is too large to be looked at. */
+/** Reads a sample, or returns null if the file is too large to fingerprint. */
 async function viewedBytes({ file, piece }: NamedFile): Promise<Buffer | null> {
   if (!piece && (await stat(file)).size > viewedBytesMax) return null;
   return readSampleFile({ file, content: undefined, bytes: undefined, ...piece });

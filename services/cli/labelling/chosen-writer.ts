@@ -1,5 +1,4 @@
-// Chooses the form in which labels are written: the one that the user names, or that of the data on which the model was
-// trained.
+// Selects the output label format: the one the user names, or that of the model's training data.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
@@ -9,12 +8,12 @@ import type { Result } from '../inference/open-result.ts';
 
 type Trained = Pick<Result, 'task' | 'labelForm'>;
 
-/** What is written for a result that does not say what its data had: any program for tables opens a list. */
+/** Fallback if the model does not record its label format. Any spreadsheet program opens CSV. */
 const usual = 'csv';
 
-/** Throws NotSupported for a form that has no place for the labels of the task. */
+/** Throws NotSupported if the format cannot represent the task's labels. */
 export async function chosenWriter({ task, labelForm = '' }: Trained, name?: string): Promise<LabelWriter> {
-  // The formats need much code that other commands should not wait for.
+  // Imported lazily, so that other commands start faster.
   const { writersOf } = await import('@thaw/datasets/formats/formats.ts');
   const areTexts = modalityOf(task).standsInLists === true;
   const writers = writersOf(objectiveOf(task).labels).filter(({ isForTexts }) => areTexts || !isForTexts);
@@ -23,9 +22,6 @@ export async function chosenWriter({ task, labelForm = '' }: Trained, name?: str
   if (writer) return writer;
   const names = writers.map((one) => one.name);
   const [meant] = nearest(name ?? '', names);
-  const hint = meant === undefined ? '' : `; is ${meant} meant?`;
-  throw new ThawError(
-    'NotSupported',
-    `--as: found "${name}" for a model of ${task}; expected ${names.join(', ')}${hint}`,
-  );
+  const hint = meant === undefined ? '' : `; did you mean ${meant}?`;
+  throw new ThawError('NotSupported', `--as: found "${name}" for task ${task}; expected ${names.join(', ')}${hint}`);
 }

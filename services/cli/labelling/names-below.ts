@@ -1,4 +1,4 @@
-// Names copies of files in a new folder: as they are called below the folder that all of them have in common.
+// Names file copies by their paths relative to the files' common parent folder.
 
 import path from 'node:path';
 import { leadsOut } from '@thaw/common/system/leads-out.ts';
@@ -6,8 +6,8 @@ import { nameKey } from '@thaw/common/text/same-name.ts';
 import type { NamedFile } from '../inference/list-files.ts';
 
 /**
- * The names, each with another stem: the labels of a.jpg and a.png would have one file. A text that stood in a list is
- * named after it.
+ * Returns names with unique stems, because a.jpg and a.png would otherwise share a label file. A text from a table is
+ * named after its id.
  */
 export function namesBelow(files: readonly NamedFile[]): string[] {
   const whole = files.map(({ file, name, piece }) =>

@@ -1,5 +1,5 @@
-// The place where labels are written: a new folder, or a new file for a form that has only one. What people have
-// corrected is never written over.
+// Validates the destination for labels: a new folder, or a new file for single-file formats. Corrected labels are never
+// overwritten.
 
 import { constants } from 'node:fs';
 import { access, lstat, readdir } from 'node:fs/promises';
@@ -11,15 +11,15 @@ import type { LabelWriter } from '@thaw/datasets/formats/label-writer.ts';
 
 export const doing = 'writing the labels';
 
-/** The place as the user would write it, with the ending of the only file. */
+/** Returns the destination, adding the extension of a single-file format. */
 export function placeNamed(to: string, { extension = '' }: LabelWriter): string {
   if (/[/\\]$/.test(to) && extension !== '') return path.join(to, `labels${extension}`);
   return to.toLowerCase().endsWith(extension) ? to : `${to}${extension}`;
 }
 
 /**
- * Throws OutputConflict where something is there, and StorageFailed for a place that cannot be made, before anything is
- * computed. `shown`: the place as the user wrote it.
+ * Checks the destination before any computation. Throws OutputConflict if it exists and StorageFailed if it cannot be
+ * created. `shown` is the path as the user typed it.
  */
 export async function requireNew(place: string, shown: string, { extension }: LabelWriter): Promise<void> {
   const above = path.dirname(place);
@@ -27,8 +27,8 @@ export async function requireNew(place: string, shown: string, { extension }: La
     const there = await lstat(place).catch(() => null);
     const isEmpty = extension === undefined && there?.isDirectory() && (await readdir(place)).length === 0;
     if (there && !isEmpty) {
-      const expected = `expected a new ${extension === undefined ? 'folder' : 'file'}: corrected labels are never written over`;
-      throw new ThawError('OutputConflict', `--to ${shown}: found something there already; ${expected}`);
+      const expected = `expected a new ${extension === undefined ? 'folder' : 'file'}: corrected labels are never overwritten`;
+      throw new ThawError('OutputConflict', `--to ${shown}: already exists; ${expected}`);
     }
     await makeFolder(above);
     await access(above, constants.W_OK);

@@ -1,5 +1,5 @@
-// Writes suggested labels at a new place, with copies of the files where the form has them beside the labels. The place
-// has its name only once everything is there.
+// Writes suggested labels to a new file or folder, with copies of the samples if the format needs them. The output is
+// renamed into place once it is complete.
 
 import { constants } from 'node:fs';
 import { copyFile, mkdir, rename, rm, writeFile } from 'node:fs/promises';
@@ -19,7 +19,7 @@ import { type Result, readsPairs } from '../inference/open-result.ts';
 import { doing } from './new-place.ts';
 
 export interface SuggestedFile extends NamedFile, Suggestion {
-  /** The file's path below the folder that all files have in common, for a copy. */
+  /** Path of the copy, relative to the common parent folder of all files. */
   readonly below: string;
   readonly size: SampleSize | undefined;
 }
@@ -66,11 +66,11 @@ export async function writeLabels(files: readonly SuggestedFile[], { result, wri
 }
 
 function knownOf({ name: model, task, labels, columns }: Result): KnownOfModel {
-  // The classes of a model that finds names are tags, two for each kind of name.
+  // The classes of an NER model are B- and I- tags, two per entity type.
   return { model, classes: objectiveOf(task).labels === 'entities' ? typesIn(labels) : labels, columns };
 }
 
-/** The text of a sample, or the two that are judged together; undefined for other samples. */
+/** Returns a sample's text or text pair; undefined for other modalities. */
 async function textsOf({ file, piece }: NamedFile, result: Result): Promise<SuggestedSample['texts']> {
   if (!modalityOf(result.task).standsInLists) return undefined;
   const text = readGivenText(await readSampleFile({ file, content: undefined, bytes: undefined, ...piece }));

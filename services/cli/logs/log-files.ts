@@ -1,5 +1,5 @@
-// Reads the logs of a run, on from where they were read before: whole lines only, of files that may come while the run
-// goes on. Lines of all files are merged by time; one without a time stands after the line before it in its file.
+// Reads a run's logs incrementally, complete lines only, including files created during the run. Lines are merged by
+// time; a line without a timestamp follows the previous line of its file.
 
 import { open, readdir } from 'node:fs/promises';
 import path from 'node:path';
@@ -9,7 +9,7 @@ import { type LogLine, readLogLine } from './log-line.ts';
 export type TimedLine = LogLine & { readonly at: number };
 
 export interface LogFiles {
-  /** Lines that have come since the last call. */
+  /** Returns the lines written since the last call. */
   read(): Promise<TimedLine[]>;
 }
 
@@ -38,13 +38,13 @@ export async function processesIn(folder: string): Promise<readonly string[]> {
 }
 
 /**
- * Throws SourceNotFound, with the names of those that have one, where nobody `wanted` has a log. `where`: ` in
- * out/logs`.
+ * Throws SourceNotFound, listing the available logs, if no process matching `wanted` has one. `where` is a suffix such
+ * as ` in out/logs`.
  */
 export function requireLog(processes: readonly string[], wanted: string, where = ''): void {
   if (processes.some((process) => isOf(process, wanted))) return;
-  const there = processes.length > 0 ? processes.join(', ') : 'no log at all';
-  throw new ThawError('SourceNotFound', `found no log of ${wanted}${where}; there is: ${there}`);
+  const there = processes.length > 0 ? processes.join(', ') : 'none';
+  throw new ThawError('SourceNotFound', `found no log for ${wanted}${where}; available: ${there}`);
 }
 
 /** Whether a process is the wanted one, or belongs to the wanted trial of a sweep: `3/trainer-0` to `3`. */
@@ -57,7 +57,7 @@ interface LogFile {
   readonly process: string;
 }
 
-/** The log files in a folder; none where there is no such folder. */
+/** The log files in a folder; empty if there is no such folder. */
 async function logFiles(folder: string): Promise<readonly LogFile[]> {
   const names = await readdir(folder).catch(() => []);
   return names.sort().flatMap((file) => {
@@ -86,7 +86,7 @@ async function wholeLinesFrom(file: string, offset: number): Promise<Tail> {
   }
 }
 
-/** Lines with their times. Where a file has no times at all, its last time of change counts. */
+/** Adds timestamps to lines. A file without any timestamps uses its modification time. */
 function timed(text: string, process: string, modified: number): TimedLine[] {
   const lines = text
     .split('\n')

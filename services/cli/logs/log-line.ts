@@ -1,8 +1,8 @@
-// Reads a line of a process' log: when it was written, by whom, how grave it is, and what it says. Thaw's own processes
-// write JSON, nats-server its own form; whatever else a process wrote to stderr has no time of its own.
+// Parses a log line into time, process, level and message. Thaw's processes write JSON and nats-server has its own
+// format; other stderr output has no timestamp.
 
 export interface LogLine {
-  /** When the line was written, in milliseconds since 1970; null where the line does not say. */
+  /** Milliseconds since 1970, or null if the line has no timestamp. */
   readonly at: number | null;
   /** Name of the process, such as `trainer-0` or `trainer-0/comms`. */
   readonly process: string;
@@ -26,7 +26,7 @@ const natsLevels: Readonly<Record<string, Level>> = {
   FTL: 'fatal',
 };
 
-/** Reads a line. `process`: whose file it is in. */
+/** Parses a line from the log file of `process`. */
 export function readLogLine(text: string, process: string): LogLine {
   const nats = natsForm.exec(text);
   if (nats) {

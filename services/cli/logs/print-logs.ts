@@ -24,7 +24,7 @@ function jsonPrinter({ stdout }: World): Printer {
     );
 }
 
-/** Prints lines as text. The day stands on a line of its own, once. */
+/** Prints lines as text, with a date line whenever the day changes. */
 function textPrinter({ stdout }: World): Printer {
   let day = '';
   return (lines) => {

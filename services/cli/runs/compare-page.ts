@@ -1,4 +1,4 @@
-// One page about several runs, trials of a sweep or not: which did best, which setting mattered, and how all of them learned.
+// Renders the comparison page for runs or sweep trials: the best run, hyperparameter importance and learning curves.
 // Pure.
 
 import { isLess, lossWords, metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
@@ -16,18 +16,18 @@ import { type TestedRuns, testedSections } from './tested-sections.ts';
 
 export interface Comparison {
   readonly title: string;
-  /** What was compared, in a sentence. */
+  /** One-sentence summary of the comparison. */
   readonly lead: string;
   readonly metric: string;
   /** The runs, the best first. */
   readonly runs: readonly ComparedRun[];
-  /** The tests of all runs, where every one is tested. */
+  /** Test results, if every run is tested. */
   readonly tested?: TestedRuns;
-  /** The job file of the best run, to go on with; null where none was written. */
+  /** The job file of the best run, or null if none was written. */
   readonly bestJob: string | null;
 }
 
-/** Most settings that get a chart of their own. */
+/** Maximum number of per-setting charts. */
 const chartsMax = 12;
 const bestShown = 3;
 
@@ -48,7 +48,7 @@ export function comparePage(comparison: Comparison): string {
 }
 
 function bestSection({ runs: [best], metric, bestJob }: Comparison): Section {
-  if (!best) return { id: 'best', title: 'The best', body: note('No run has been evaluated yet.') };
+  if (!best) return { id: 'best', title: 'Best run', body: note('No run has been evaluated yet.') };
   const names = shortNames(Object.keys(best.settings));
   const body = factList([
     ['run', nameMarkup(best)],
@@ -56,7 +56,7 @@ function bestSection({ runs: [best], metric, bestJob }: Comparison): Section {
     ...Object.entries(best.settings).map(([field, value]) => [names.get(field) ?? field, settingText(value)] as const),
     ...(bestJob === null ? [] : [['job file', markup`<code>${bestJob}</code>`] as const]),
   ]);
-  return { id: 'best', title: 'The best', body };
+  return { id: 'best', title: 'Best run', body };
 }
 
 function settingsSection({ runs, metric }: Comparison): Section[] {
@@ -66,15 +66,15 @@ function settingsSection({ runs, metric }: Comparison): Section[] {
   const figures = shares.map(({ field, share }, index) => {
     const name = names.get(field) ?? field;
     const chart = settingChart({ runs, metric, field, name, id: `setting-${index}` });
-    return markup`<figure><figcaption>${name}: ${shareText(share)} of the differences</figcaption>${chart}</figure>`;
+    return markup`<figure><figcaption>${name}: ${shareText(share)} of the variance</figcaption>${chart}</figure>`;
   });
   const isEarly = runs.some(({ early }) => early !== null);
-  const when = isEarly ? 'as they stood when all were compared first' : 'at their best';
-  const about = `Each dot is a run, ${when}; the ringed one did best in the end. A share says how much of the differences between runs goes with the setting alone.`;
+  const when = isEarly ? 'at the first comparison of all runs' : 'at its best epoch';
+  const about = `Each dot is a run, ${when}; the circled run was best in the end. Percentages give the variance between runs explained by each setting alone.`;
   return [
     {
       id: 'settings',
-      title: 'Which setting mattered',
+      title: 'Hyperparameter importance',
       body: [markup`<div class="charts">${figures}</div>`, note(about)],
     },
   ];
@@ -159,7 +159,7 @@ function allSection({ runs, metric }: Comparison): Section {
     }),
     { title: 'state', cell: ({ state }) => state },
   ];
-  const caption = `${plural(runs.length, 'run')}, the best first`;
+  const caption = `${plural(runs.length, 'run')}, best first`;
   return { id: 'all', title: 'All runs', body: tableMarkup({ caption, columns, rows: runs, isSortable: true }) };
 }
 

@@ -1,4 +1,4 @@
-// What a page about several runs knows of each of them, and which settings made the difference.
+// Per-run data for the comparison page, and the computation of hyperparameter importance.
 
 import type { Figures } from '@thaw/common/results/metric-text.ts';
 import type { Settings } from '@thaw/common/sweep/schema.ts';
@@ -6,35 +6,35 @@ import { settingText } from '@thaw/common/sweep/settings-text.ts';
 
 export interface ComparedRun {
   readonly name: string;
-  /** How far the run is, or how it ended, in a word or two. */
+  /** Short description of the run's state. */
   readonly state: string;
   /** The fields in which the runs differ, each with this run's value. */
   readonly settings: Settings;
-  /** The figure that runs are compared by, at its best; null for a run without one. */
+  /** Best value of the comparison metric, or null if there is none. */
   readonly value: number | null;
-  /** The same after as many epochs as all runs have; null where there is no such moment. */
+  /** The metric after the number of epochs that all runs reached, or null if there is no such point. */
   readonly early: number | null;
-  /** What its test has shown, where every run is tested. */
+  /** Test metrics, if every run is tested. */
   readonly test?: Figures | undefined;
   readonly epochs: number;
   readonly seconds: number;
-  /** The figure of every epoch; epochs count from 1. */
+  /** The metric per epoch. Epochs count from 1. */
   readonly curve: readonly { readonly x: number; readonly y: number }[];
-  /** The run's own report, as a link from the page; null where there is none. */
+  /** Link to the run's report, relative to the page; null if there is none. */
   readonly report: string | null;
 }
 
 export interface Influence {
   readonly field: string;
-  /** Part of the differences between runs that goes with this setting, from 0 to 1. */
+  /** Fraction of the variance between runs that this setting explains, from 0 to 1. */
   readonly share: number;
 }
 
 const groupsMax = 4;
 
 /**
- * How much each setting has to do with how well runs did, the most influential first: the variance between the means of
- * runs with the same value, of all variance. Numbers of a range are put into four groups of the same size.
+ * Ranks settings by importance (eta squared): the variance between groups of runs with the same value, divided by the
+ * total variance. Continuous values are binned into quartiles.
  */
 export function influences(runs: readonly ComparedRun[]): readonly Influence[] {
   const judged = runs.flatMap(({ settings, early, value }) => {

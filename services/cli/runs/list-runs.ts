@@ -18,11 +18,11 @@ export interface ListedRun {
   readonly name: string;
   /** Running, Succeeded, Failed, Cancelled or Stopped. */
   readonly state: string;
-  /** When it began, in milliseconds since 1970. */
+  /** Start time in milliseconds since 1970. */
   readonly begunAt: number;
-  /** What the test of a finished run measured; of a sweep, that of its best trial, or the mean where all are tested. */
+  /** Test metrics of a finished run. For a sweep, those of the best trial, or the mean if all trials are tested. */
   readonly test: Report['test'] | null;
-  /** The run's own values of the fields in which the listed runs differ; of a sweep, its best trial's settings. */
+  /** The run's values of the fields that differ between the listed runs. For a sweep, the best trial's settings. */
   readonly settings: Readonly<Record<string, unknown>>;
   /** How many trials a sweep has; null for an ordinary run. */
   readonly trials: number | null;
@@ -31,14 +31,14 @@ export interface ListedRun {
 interface Listing {
   /** The newest first. */
   readonly runs: readonly ListedRun[];
-  /** Why runs that are there could not be read. */
+  /** Error messages for unreadable runs. */
   readonly unread: readonly string[];
 }
 
-/** Reads the folders right below this one. Those that hold neither a run nor a sweep are passed over. */
+/** Reads the immediate subfolders, skipping those that contain neither a run nor a sweep. */
 export async function listRuns(folder: string): Promise<Listing> {
   const names = await readdir(folder).catch((cause: unknown) => {
-    throw new ThawError('SourceNotFound', `${folder}: found no such folder; expected one with output folders`, {
+    throw new ThawError('SourceNotFound', `${folder}: no such folder; expected a folder that contains output folders`, {
       cause,
     });
   });
@@ -60,7 +60,7 @@ export async function listRuns(folder: string): Promise<Listing> {
   return { runs: [...listed, ...sweeps].toSorted((a, b) => b.begunAt - a.begunAt), unread: unread.toSorted() };
 }
 
-/** What the folder holds; null where it is neither a run nor a sweep. */
+/** Reads a run or sweep. Returns null if the folder contains neither. */
 async function readEither(folder: string): Promise<StoredRun | ListedRun | null> {
   const sweep = await readSweepRecord(folder);
   if (sweep) return listedSweep(folder, sweep);

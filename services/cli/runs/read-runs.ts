@@ -22,21 +22,21 @@ export interface StoredRun {
   readonly name: string;
   /** Running, Succeeded, Failed, Cancelled or Stopped. */
   readonly state: string;
-  /** When the run began, in milliseconds since 1970. */
+  /** Start time in milliseconds since 1970. */
   readonly begunAt: number;
   /** The report of a finished run. */
   readonly report: Report | null;
-  /** Every field of the job that decides its result, by its name. */
+  /** The job fields that affect the trained model, by dotted name. */
   readonly fields: Settings;
-  /** The validation figure that decides which epoch is best. */
+  /** The validation metric that selects the best epoch. */
   readonly metric: string;
 }
 
-/** Reads the run in an output folder. Throws OutputConflict where there is none. */
+/** Reads the run in an output folder. Throws OutputConflict if there is none. */
 export async function readRun(folder: string): Promise<StoredRun> {
   const files = resultFiles(folder);
   const mark = await readMark(files.jobMark);
-  if (!mark) throw new ThawError('OutputConflict', `${folder} holds no run; expected the output folder of one`);
+  if (!mark) throw new ThawError('OutputConflict', `${folder} contains no run; expected a run's output folder`);
   const { resolved } = await readGivenJob(folder);
   const { birthtimeMs } = await stat(files.givenJob);
   const report = await readFile(files.report, 'utf8').then(
@@ -50,7 +50,7 @@ export async function readRun(folder: string): Promise<StoredRun> {
   };
 }
 
-/** An object's values by dotted names. Lists of objects are gone into, other lists are values. */
+/** Flattens an object to dotted names. Arrays of objects are traversed; other arrays are treated as values. */
 function flattened(value: unknown, name = ''): Settings {
   const isList = Array.isArray(value) && value.some((item) => item !== null && typeof item === 'object');
   const isObject = value !== null && typeof value === 'object' && (isList || !Array.isArray(value));
@@ -74,7 +74,7 @@ async function eventsIn(folder: string): Promise<readonly JobEvent[]> {
   return newEvents(text.split('\n').slice(0, -1), 0).map(({ event }) => event);
 }
 
-/** The runs in these folders, ready to be compared, the best first. `page`: the folder in which the page will lie. */
+/** Prepares runs for comparison, best first. `page` is the folder that the page will be written to. */
 export async function comparedRuns(runs: readonly StoredRun[], page: string): Promise<readonly ComparedRun[]> {
   const metric = runs[0]?.metric ?? 'loss';
   const settings = differences(runs);
@@ -102,7 +102,7 @@ export async function comparedRuns(runs: readonly StoredRun[], page: string): Pr
 
 interface SweepPlace {
   readonly out: string;
-  /** The folder in which the page will lie. */
+  /** The folder that the page will be written to. */
   readonly page: string;
   readonly record: SweepRecord;
 }
@@ -134,7 +134,7 @@ export async function comparedTrials({ out, page, record }: SweepPlace): Promise
 function stateText({ state, number, failure }: Trial, winner: number | null): string {
   if (number === winner) return 'best';
   if (state === 'failed' || state === 'impossible') return `${state}: ${failure?.split('\n')[0]}`;
-  return { running: 'under way', paused: 'stopped early', trained: 'trained' }[state];
+  return { running: 'running', paused: 'stopped early', trained: 'trained' }[state];
 }
 
 function historyOf(events: readonly JobEvent[], metric: string) {

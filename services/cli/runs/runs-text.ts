@@ -1,5 +1,5 @@
-// Writes the list of `thaw runs` so that it fits the terminal: a line for each run, and below it in what the run differs from
-// the others. `--json` has every figure and setting; this has those that tell runs apart at a glance.
+// Formats the output of `thaw runs` to fit the terminal: one line per run, followed by the settings that distinguish
+// it. `--json` has all metrics and settings.
 
 import { figureWords, lossWords, mainFigure } from '@thaw/common/results/metric-text.ts';
 import { settingsText, settingText, shortNames } from '@thaw/common/sweep/settings-text.ts';
@@ -17,7 +17,7 @@ export interface RunsTextOptions {
 
 const gap = '  ';
 const folderWidthMin = 12;
-/** Most lines that say in what one run differs. */
+/** Maximum number of lines for one run's settings. */
 const settingLinesMax = 2;
 
 /** Lines of at most `columns` cells. */
@@ -33,7 +33,7 @@ export function runsLines(runs: readonly ListedRun[], { columns, shown }: RunsTe
   const folderWidth = Math.min(room, widest(rows.map(({ folder }) => folder)));
   return rows.flatMap(({ folder, facts, settings }) => {
     const cells = facts.map((text, column) => padToWidth(text, widths[column] ?? 0));
-    // The end of a folder's name tells it from the others.
+    // Keep the end of the path, which distinguishes the folders.
     const row = [padToWidth(elideStart(folder, folderWidth), folderWidth), ...cells].join(gap).trimEnd();
     return [elideEnd(row, columns), ...settings.map((text) => `${gap}${text}`)];
   });
@@ -54,14 +54,14 @@ function settingLines(run: ListedRun, width: number): string[] {
   return [...lines.slice(0, last), elideEnd(lines.slice(last).join(' '), width)];
 }
 
-/** In what a run differs from the others; of a sweep, how many trials it has, and what the best one had. */
+/** Describes the settings that distinguish a run, or a sweep's trial count and best settings. */
 function differenceText({ settings, trials }: ListedRun): string {
   if (trials === null) return ownSettings(settings);
   const values = settingsText(settings);
   return values === '' ? plural(trials, 'trial') : `the best of ${plural(trials, 'trial')}: ${values}`;
 }
 
-/** The fields that the run has. Each is called the same for all runs, also where some do not have it. */
+/** Formats the fields that the run sets. Short names are the same across runs, even if some runs lack a field. */
 function ownSettings(settings: ListedRun['settings']): string {
   const names = shortNames(Object.keys(settings));
   return Object.entries(settings)

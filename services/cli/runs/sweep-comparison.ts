@@ -1,4 +1,4 @@
-// The page of a sweep: its trials, as they were compared.
+// Builds the data for a sweep's comparison page.
 
 import path from 'node:path';
 import { isLess, metricTitle } from '@thaw/common/results/metric-text.ts';
@@ -10,13 +10,13 @@ import type { SweepRecord } from '../sweep/sweep-folder.ts';
 import type { Comparison } from './compare-page.ts';
 import { comparedTrials } from './read-runs.ts';
 
-/** `page`: the folder in which the page will lie. */
+/** `page` is the folder that the page will be written to. */
 export async function sweepComparison(out: string, record: SweepRecord, page: string): Promise<Comparison> {
   const { sweep } = parseSweep(record);
   const { shape, trials, seconds, winner, together } = record;
   const figures = testedFigures(trials);
   const better = isLess(shape.metric) ? 'lower is better' : 'higher is better';
-  const lead = `${plural(trials.length, 'trial')} in ${secondsText(seconds)}, judged by ${metricTitle(shape.metric)} on the validation set (${better}).`;
+  const lead = `${plural(trials.length, 'trial')} in ${secondsText(seconds)}, ranked by ${metricTitle(shape.metric)} on the validation set (${better}).`;
   return {
     title: sweep.metadata.name,
     lead,

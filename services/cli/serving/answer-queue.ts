@@ -1,4 +1,4 @@
-// Answers about samples: those that came while the model was busy are answered together.
+// Prediction queue with dynamic batching: samples that arrive while the model is busy are processed together.
 
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -14,22 +14,22 @@ import type { Result } from '../inference/open-result.ts';
 import { isEndOfProcess, type ModelQueueOptions, openModelQueue, type Waiting } from './model-queue.ts';
 import type { SentSample } from './request-samples.ts';
 
-/** What `thaw predict --json` says of a sample, or why there is no answer. */
+/** A prediction in the format of `thaw predict --json`, or an error. */
 export type ServedAnswer = Readonly<Record<string, unknown>> | { readonly error: string };
 
 export interface AnswerQueue {
-  /** Answers in the order of the samples. Throws what ended the model's process, and Cancelled once the queue is closed. */
+  /** Returns predictions in sample order. Throws if the worker process dies, and Cancelled once the queue is closed. */
   ask(samples: readonly SentSample[]): Promise<readonly ServedAnswer[]>;
-  /** Samples that wait or are being answered. */
+  /** Number of samples queued or in progress. */
   waiting(): number;
-  /** Why nobody is answered now, in words; null as long as the model works. */
+  /** Why the model is unavailable, or null if it is healthy. */
   unhealthy(): string | null;
   close(): Promise<void>;
 }
 
 type Asked = Waiting<readonly SentSample[], readonly ServedAnswer[]>;
 
-/** Resolves once the model is open. Throws what keeps it from opening. */
+/** Resolves once the model is loaded. Throws if loading fails. */
 export async function openAnswerQueue(options: ModelQueueOptions): Promise<AnswerQueue> {
   const { result } = options;
   let waiting = 0;
@@ -63,12 +63,14 @@ interface Work {
 }
 
 interface Sharing {
-  /** How many samples the network is better asked about at once. */
+  /** The model's preferred batch size. */
   readonly samplesAtOnce: number;
   readonly processes: number;
 }
 
-/** Takes a process' share of the requests, but one at least: others that it answered together would wait while a process is idle. */
+/**
+ * Takes one worker's fair share of the queued requests, at least one. A larger batch would leave other workers idle.
+ */
 export function nextOf<One extends { readonly request: readonly SentSample[] }>(
   asked: One[],
   { samplesAtOnce, processes }: Sharing,
@@ -98,11 +100,11 @@ async function answerTogether(asked: readonly Asked[], work: Work): Promise<void
   }
 }
 
-/** Samples in their order, by names that tell them apart while they are answered together. */
+/** Samples in order, keyed by names that are unique within the batch. */
 type NamedSamples = ReadonlyMap<string, SentSample>;
 
 async function answersOf(unnamed: readonly SentSample[], work: Work): Promise<ServedAnswer[]> {
-  const sent: NamedSamples = new Map(unnamed.map((sample, place) => [String(place), sample]));
+  const sent: NamedSamples = new Map(unnamed.map((sample, index) => [String(index), sample]));
   const { result } = work;
   if (isReadOnce(result)) {
     const samples = Array.from(sent, ([name, { bytes }]) => ({ name, file: '', rows: [bytes] }));
@@ -115,7 +117,7 @@ async function answersOf(unnamed: readonly SentSample[], work: Work): Promise<Se
   });
 }
 
-/** Gives each sample the lowest score of its own request: several requests are answered together. */
+/** Applies each request's own confidence threshold, because a batch may combine several requests. */
 function withScores(regions: FoundRegions, sent: NamedSamples): FoundRegions {
   return {
     ...regions,
@@ -126,7 +128,10 @@ function withScores(regions: FoundRegions, sent: NamedSamples): FoundRegions {
   };
 }
 
-/** Whether only the network reads a sample, so that it needs no file: places and words are looked up in it again, and videos are opened. */
+/**
+ * Whether samples can stay in memory. Localization and token tasks reread the sample's file, and videos are opened by
+ * path.
+ */
 function isReadOnce({ task }: Result): boolean {
   const { labels } = objectiveOf(task);
   return ['classes', 'tags', 'numbers'].includes(labels) && !modalityOf(task).opensFiles;
@@ -147,10 +152,10 @@ async function inOrder(
     const answer = found.answer === null ? { error: found.reason } : found.answer.fields;
     answers.set(found.sample.name, answer);
   }
-  return Array.from(sent.keys(), (name) => answers.get(name) ?? { error: 'was not answered' });
+  return Array.from(sent.keys(), (name) => answers.get(name) ?? { error: 'has no prediction' });
 }
 
-/** Gives `work` the samples as files of the same names, which go when it is through. */
+/** Writes the samples to temporary files for the duration of `work`. */
 async function inFolderOfTheirOwn<T>(
   sent: NamedSamples,
   work: (files: readonly NamedFile[], folder: string) => Promise<T>,

@@ -1,29 +1,29 @@
-// Follows a symbolic link to a result, such as that of a job that repeats: whenever it leads to another one, that is
-// served. A result that cannot be opened changes nothing, and is tried again later.
+// Watches a symlink to a trained model, such as that of a recurring job, and reloads the model when the target changes.
+// If the new model cannot be loaded, the old one stays in service and loading is retried later.
 
 import { lstat, realpath } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 
 export interface Following {
-  /** The folder that is served at first. */
+  /** The folder served initially. */
   readonly from: string;
-  /** Serves the result in a folder. Throws why it cannot. */
+  /** Serves the model in a folder. Throws on failure. */
   readonly serve: (folder: string) => Promise<void>;
   readonly failed: (folder: string, thrown: unknown) => void;
   readonly signal: AbortSignal;
   readonly lookMilliseconds?: number;
 }
 
-/** Looks that are left out after a failure. */
+/** Number of polling intervals to wait after a failure. */
 const looksAfterFailure = 30;
 
-/** The folder that a link leads to; the path itself where it is none, or leads nowhere. */
+/** Resolves a symlink. Returns the path itself if it is not a symlink or is dangling. */
 export async function linkedFolder(out: string): Promise<string> {
   const isLink = (await lstat(out).catch(() => null))?.isSymbolicLink();
   return isLink ? realpath(out).catch(() => out) : out;
 }
 
-/** Resolves once the signal is aborted, and no model is being opened any more. */
+/** Resolves once the signal is aborted and no model is loading. */
 export async function followLink(out: string, following: Following): Promise<void> {
   const { serve, failed, signal, lookMilliseconds = 2000 } = following;
   let served = following.from;

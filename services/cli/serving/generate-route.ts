@@ -1,4 +1,4 @@
-// POST /generate: a language model writes a text on, as `thaw generate --json` does, or piece by piece as server-sent
+// POST /generate: generates text from a prompt, returned as in `thaw generate --json` or streamed as server-sent
 // events.
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -11,11 +11,11 @@ import type { Route } from './model-server.ts';
 import { readBody, type SentBody } from './sent-body.ts';
 import { requireRoom, type WritingQueue } from './writing-queue.ts';
 
-/** A text that is to be written on, with its options, in bytes: models see some thousand characters of it. */
+/** Maximum size of a request body. Only a few thousand characters fit in a model's context. */
 const bodyBytesMax = 2 ** 20;
 const tokensMax = 4096;
 
-const wanted = 'JSON: {"text": "…"}, and tokens, temperature, topP, seed and stream as wanted; or a text alone';
+const wanted = 'JSON: {"text": "…"} with optional tokens, temperature, topP, seed and stream; or plain text';
 
 const requestSchema = z.strictObject({
   text: z.string(),
@@ -23,13 +23,13 @@ const requestSchema = z.strictObject({
   temperature: z.number().min(0).max(100).default(usualChoice.temperature),
   topP: z.number().positive().max(1).default(usualChoice.topP),
   seed: z.int().min(0).max(999_999_999).default(1),
-  /** Pieces are sent as they come. */
+  /** Whether to stream the output. */
   stream: z.boolean().optional(),
 });
 type WriteRequest = z.infer<typeof requestSchema>;
 
 export function generateRoute(queue: WritingQueue): Route {
-  const bodies = createBodies(bodyBytesMax, 'a model sees only the end of a long text');
+  const bodies = createBodies(bodyBytesMax, "only the end of a long prompt fits in the model's context");
   return {
     path: '/generate',
     wanted,
@@ -75,13 +75,13 @@ function askedIn(sent: SentBody): unknown {
   throw new ThawError('DataInvalid', `found ${found}; expected ${wanted}`);
 }
 
-/** The value of a form's field, all of which are texts. */
+/** Converts a form field from its string value. */
 function ofField(name: string, value: string): unknown {
   if (name === 'text') return value;
   return name === 'stream' ? value === 'true' : Number(value);
 }
 
-/** Each event is JSON: `text` for a piece, then `tokens`, `ended` and `seconds`; `error` where it breaks off. */
+/** Streams JSON events: `text` for each chunk, then `tokens`, `ended` and `seconds`, or `error` on failure. */
 async function sendEvents(
   response: ServerResponse,
   write: (tell: (text: string) => void) => ReturnType<WritingQueue['write']>,

@@ -1,5 +1,5 @@
-// What `thaw serve` answers over HTTP, and how it reads what people send: never more than was allowed, and never so
-// much from many at once that memory runs short.
+// HTTP responses and request body reading for `thaw serve`. Limits both the size of each body and the total bytes in
+// flight.
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -7,7 +7,7 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 export interface Answer {
   readonly status: number;
   readonly body: unknown;
-  /** Samples or texts that were answered. */
+  /** Number of samples or prompts processed. */
   readonly samples?: number;
 }
 
@@ -23,19 +23,19 @@ export function sendJson(response: ServerResponse, { status, body }: Answer): vo
   response.end(`${JSON.stringify(body)}\n`);
 }
 
-/** Begins a stream of server-sent events. Returns a function that sends one, as JSON. */
+/** Starts a stream of server-sent events. Returns a function that sends one event as JSON. */
 export function openEvents(response: ServerResponse): (event: unknown) => void {
   response.writeHead(200, { ...headers, 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' });
   response.flushHeaders();
   return (event) => void response.write(`data: ${JSON.stringify(event)}\n\n`);
 }
 
-/** More is being read or answered already than there is memory for; others may come again. */
+/** The server is at capacity. The client may retry. */
 export class TooBusy extends ThawError {}
 class TooLarge extends ThawError {}
 
 export function tooBusy(): TooBusy {
-  return new TooBusy('Cancelled', 'others wait already; try again in a second');
+  return new TooBusy('Cancelled', 'the server is busy; try again in a second');
 }
 
 const statuses: Readonly<Partial<Record<ThawError['code'], number>>> = { DataInvalid: 400, Cancelled: 503 };
@@ -48,16 +48,16 @@ export function refusalOf(error: ThawError): Answer {
 
 export interface Bodies {
   /**
-   * Reads a request's body for `work`, which holds it until it is through. Throws TooBusy, and DataInvalid for a large
-   * one.
+   * Reads a request body and counts it against the memory budget until `work` finishes. Throws TooBusy, or DataInvalid
+   * if it is too large.
    */
   read<T>(request: IncomingMessage, work: (body: Uint8Array) => Promise<T>): Promise<T>;
 }
 
-/** Bytes of all requests that are being read or answered, in bodies of the largest size. */
+/** Memory budget for requests in flight, as a multiple of the maximum body size. */
 const bodiesMax = 8;
 
-/** `remedy`: what allows a larger one, in words. */
+/** `remedy` is appended to the error for an oversized body. */
 export function createBodies(bytesMax: number, remedy: string): Bodies {
   let heldBytes = 0;
   return {
@@ -70,7 +70,7 @@ export function createBodies(bytesMax: number, remedy: string): Bodies {
       try {
         return await work(await bodyOf(request, { bytesMax, remedy }));
       } catch (thrown) {
-        if (thrown instanceof TooLarge) request.resume(); // a sender that is cut off would not hear why
+        if (thrown instanceof TooLarge) request.resume(); // drain the body, so that the client receives the error
         throw thrown;
       } finally {
         heldBytes -= own;
@@ -79,7 +79,7 @@ export function createBodies(bytesMax: number, remedy: string): Bodies {
   };
 }
 
-/** Throws DataInvalid for a compressed body, which would be read as something else. */
+/** Throws DataInvalid for a compressed body, which would be misinterpreted. */
 function requireUncompressed({ headers: { 'content-encoding': encoding = 'identity' } }: IncomingMessage): void {
   if (encoding.toLowerCase() === 'identity') return;
   throw new ThawError('DataInvalid', `found a body compressed as ${encoding}; expected one that is not compressed`);
@@ -90,7 +90,7 @@ interface Largest {
   readonly remedy: string;
 }
 
-/** Throws TooLarge as soon as it is known. */
+/** Throws TooLarge as soon as the limit is exceeded. */
 async function bodyOf(request: IncomingMessage, { bytesMax, remedy }: Largest): Promise<Uint8Array> {
   const pieces: Buffer[] = [];
   let length = 0;

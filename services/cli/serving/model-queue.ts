@@ -1,5 +1,5 @@
-// One model and everybody who waits for it. The model runs in processes of its own; one that ends, as by a picture that took all
-// memory, fails those it was working for, and another one takes its place.
+// Request queue for one model, served by a pool of worker processes. If a worker dies, for example because an image
+// exhausts its memory, its requests fail and it is replaced.
 
 import { setTimeout as delay, setImmediate as turn } from 'node:timers/promises';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -13,13 +13,13 @@ export interface ModelQueueOptions {
   readonly result: Result;
   readonly engine: EngineKind;
   readonly env: NodeJS.ProcessEnv;
-  /** How many processes hold the model; by default as many as there are processors and memory for. */
+  /** Number of worker processes. The default depends on CPU cores and memory. */
   readonly processes?: number | undefined;
-  /** Told when the model's process has ended by itself. */
+  /** Called when a worker exits unexpectedly. */
   readonly onLost: (error: ThawError) => void;
 }
 
-/** Somebody who waits, with what was asked. */
+/** A pending request. */
 export interface Waiting<Request, Answer> {
   readonly request: Request;
   resolve(answer: Answer): void;
@@ -27,45 +27,48 @@ export interface Waiting<Request, Answer> {
 }
 
 export interface ModelQueue<Request, Answer> {
-  /** Throws what ended the model's process, and Cancelled once the queue is closed. */
+  /** Throws if the worker dies, and Cancelled once the queue is closed. */
   ask(request: Request): Promise<Answer>;
-  /** Why nobody is answered now, in words; null as long as the model works. */
+  /** Why the model is unavailable, or null if it is healthy. */
   unhealthy(): string | null;
-  /** Answers who waits, then ends. */
+  /** Finishes the pending requests, then stops the workers. */
   close(): Promise<void>;
 }
 
 export interface ModelWork<Request, Answer> {
-  /** How often `answer` runs at the same time in a process: samples of one call are read while those of another are computed. */
+  /** Concurrent `answer` calls per worker: one call loads its samples while another computes. */
   readonly atOnce: number;
-  /** Computes something once, because a first time takes seconds longer. */
+  /** Runs the model once, because the first call takes seconds longer. */
   warmUp(inference: Inference): Promise<unknown>;
-  /** Takes some who wait out of the list, and answers them. `processes`: how many share those who wait. */
+  /**
+   * Removes some pending requests from the queue and processes them. `processes` is the number of workers sharing the
+   * queue.
+   */
   answer(waiting: Waiting<Request, Answer>[], inference: Inference, processes: number): Promise<void>;
 }
 
 interface Line<Request, Answer> {
   readonly waiting: Waiting<Request, Answer>[];
-  /** Aborted once everybody was answered: ends the processes, also those that still open the model. */
+  /** Aborted after the last response. Stops all workers, including those still loading the model. */
   readonly ending: AbortController;
-  /** Processes whose model is open. */
+  /** Number of workers that have loaded the model. */
   open: number;
-  /** Why the last process has ended. */
+  /** Why the most recently lost worker exited. */
   lost: string;
   readonly idle: Idle[];
 }
 
-/** A process that can take one more request; once for each that it can take. */
+/** A free request slot of a worker. */
 interface Idle {
-  /** The process' place among all of them. */
-  readonly place: number;
+  /** The worker's index. */
+  readonly worker: number;
   readonly wake: () => void;
 }
 
-/** Between the end of a process and the next one. */
+/** Delay before restarting a worker. */
 const restartMilliseconds = 1000;
 
-/** Resolves once the model is open. Throws what keeps it from opening. */
+/** Resolves once the model is loaded. Throws if loading fails. */
 export async function openModelQueue<Request, Answer>(
   options: ModelQueueOptions,
   work: ModelWork<Request, Answer>,
@@ -74,15 +77,15 @@ export async function openModelQueue<Request, Answer>(
   const keeping: Promise<void>[] = [];
   const start = (): Promise<void> =>
     new Promise((resolve, reject) => {
-      const place = keeping.length;
-      keeping.push(keepAnswering(line, work, { ...options, place, onOpen: resolve, onUnopened: reject }));
+      const worker = keeping.length;
+      keeping.push(keepAnswering(line, work, { ...options, worker, onOpen: resolve, onUnopened: reject }));
     });
   await start();
   const { result, processes = modelProcesses(result), onLost } = options;
   const startOthers = async (): Promise<void> => {
     while (keeping.length < processes && !line.ending.signal.aborted) {
-      start().catch(onLost); // where there is no room for all of them, the others answer
-      await turn(); // a large model takes a while to be sent, and somebody may ask for an answer or for the end
+      start().catch(onLost); // if not all workers fit, the rest serve the requests
+      await turn(); // yield to requests and shutdown, because sending a large model is slow
     }
   };
   void startOthers();
@@ -90,7 +93,7 @@ export async function openModelQueue<Request, Answer>(
   let isClosed = false;
   return {
     async ask(request) {
-      if (isClosed) throw new ThawError('Cancelled', 'the server was asked to end');
+      if (isClosed) throw new ThawError('Cancelled', 'the server is shutting down');
       const answer = new Promise<Answer>((resolve, reject) => line.waiting.push({ request, resolve, reject }));
       asked.add(answer);
       wakeOne(line.idle);
@@ -106,29 +109,29 @@ export async function openModelQueue<Request, Answer>(
   };
 }
 
-/** Wakes the process that has least to do, and of several the first. */
+/** Wakes the least busy worker. Ties go to the lowest index. */
 function wakeOne(idle: Idle[]): void {
-  const canTake = (place: number): number => idle.filter((one) => one.place === place).length;
-  const [next] = idle.toSorted(({ place: a }, { place: b }) => canTake(b) - canTake(a) || a - b);
+  const canTake = (worker: number): number => idle.filter((one) => one.worker === worker).length;
+  const [next] = idle.toSorted(({ worker: a }, { worker: b }) => canTake(b) - canTake(a) || a - b);
   if (!next) return;
   idle.splice(idle.indexOf(next), 1);
   next.wake();
 }
 
 interface Keeping extends ModelQueueOptions {
-  readonly place: number;
+  readonly worker: number;
   readonly onOpen: () => void;
   readonly onUnopened: (error: ThawError) => void;
 }
 
-/** Keeps a process with the model until the queue ends, or the first one does not open. */
+/** Keeps one worker running until the queue closes. Gives up if the model fails to load the first time. */
 async function keepAnswering<Request, Answer>(
   line: Line<Request, Answer>,
   work: ModelWork<Request, Answer>,
-  { place, onOpen, onUnopened, ...options }: Keeping,
+  { worker, onOpen, onUnopened, ...options }: Keeping,
 ): Promise<void> {
   const { engine, env } = options;
-  const threads = threadsOf(place, engine, options.result);
+  const threads = threadsOf(worker, engine, options.result);
   const model = { ...options.result, preprocessing: askedSettings(options.result), engine, threads };
   const { signal } = line.ending;
   let wasOpen = false;
@@ -140,7 +143,7 @@ async function keepAnswering<Request, Answer>(
       wasOpen = true;
       line.open += 1;
       onOpen();
-      await Promise.all(Array.from({ length: work.atOnce }, () => answerWhileOpen(line, work, { place, inference })));
+      await Promise.all(Array.from({ length: work.atOnce }, () => answerWhileOpen(line, work, { worker, inference })));
     };
     try {
       await withInference(model, env, serve, signal);
@@ -149,7 +152,7 @@ async function keepAnswering<Request, Answer>(
       const error = toThawError(thrown);
       if (isOpen) line.open -= 1;
       line.lost = error.message;
-      // Whoever waits is answered by another process, unless processes no longer open.
+      // Other workers serve the pending requests, unless no worker can load the model.
       if (!isOpen && line.open === 0) for (const { reject } of line.waiting.splice(0)) reject(error);
       if (!wasOpen) return onUnopened(error);
       options.onLost(error);
@@ -159,27 +162,27 @@ async function keepAnswering<Request, Answer>(
 }
 
 interface Open {
-  readonly place: number;
+  readonly worker: number;
   readonly inference: Inference;
 }
 
-/** Throws what has ended the model's process. */
+/** Throws when the worker process dies. */
 async function answerWhileOpen<Request, Answer>(
   line: Line<Request, Answer>,
   { answer }: ModelWork<Request, Answer>,
-  { place, inference }: Open,
+  { worker, inference }: Open,
 ): Promise<never> {
   for (;;) {
     if (line.waiting.length > 0) await answer(line.waiting, inference, line.open);
-    else await untilAsked(line.idle, { place, inference });
+    else await untilAsked(line.idle, { worker, inference });
   }
 }
 
-/** Throws what has ended the model's process meanwhile. */
-async function untilAsked(idle: Idle[], { place, inference }: Open): Promise<void> {
-  let own: Idle = { place, wake: () => undefined };
+/** Throws if the worker process dies while idle. */
+async function untilAsked(idle: Idle[], { worker, inference }: Open): Promise<void> {
+  let own: Idle = { worker, wake: () => undefined };
   const asked = new Promise<void>((wake) => {
-    own = { place, wake };
+    own = { worker, wake };
     idle.push(own);
   });
   await Promise.race([asked, inference.ended]).finally(() => {
@@ -188,7 +191,7 @@ async function untilAsked(idle: Idle[], { place, inference }: Open): Promise<voi
   });
 }
 
-/** Whether the error says that the model's process is gone, so that another one has to take its place. */
+/** Whether the error means that the worker process died and must be replaced. */
 export function isEndOfProcess({ code }: ThawError): boolean {
   return code === 'OutOfMemory' || code === 'EngineUnavailable';
 }

@@ -1,5 +1,5 @@
-// A finished model over HTTP: programs ask at the addresses of its route, / is a page for people. What is too large or too much is
-// refused before it takes memory.
+// HTTP server for a trained model, with API endpoints and a demo page at /. Oversized and excess requests are rejected
+// before they consume memory.
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -15,27 +15,27 @@ import { answerPreflight, isPreflight, nameOrigin } from './other-origins.ts';
 import { servingMetrics } from './serving-metrics.ts';
 import { type ServedModel, type ServedPage, servingPage } from './serving-page.ts';
 
-/** An address for programs. */
+/** An API endpoint. */
 export interface Endpoint {
   readonly path: string;
-  /** What a POST holds, in words; absent where the address is only read. */
+  /** Description of the expected POST body; absent for GET endpoints. */
   readonly wanted?: string;
-  /** Sends the answer, and returns it for the metrics. Throws why there is none, unless it has sent something. */
+  /** Sends the response and returns it for the metrics. Throws only if nothing has been sent yet. */
   serve(request: IncomingMessage, response: ServerResponse): Promise<Answer>;
 }
 
-/** Where programs ask the model. */
+/** A model's main endpoint. */
 export interface Route extends Endpoint {
-  /** Further addresses of the same model. */
+  /** Additional endpoints of the same model. */
   readonly others?: readonly Endpoint[];
-  /** Samples or texts that wait or are being answered. */
+  /** Number of samples or prompts queued or in progress. */
   waiting(): number;
-  /** Why nobody is answered now, in words; null as long as the model works. */
+  /** Why the model is unavailable, or null if it is healthy. */
   unhealthy(): string | null;
   close(): Promise<void>;
 }
 
-/** A model that is ready to answer. */
+/** A model that is ready to serve. */
 export interface OpenModel {
   readonly result: ServedModel;
   readonly route: Route;
@@ -44,22 +44,22 @@ export interface OpenModel {
 export interface ModelServerOptions extends OpenModel {
   /** host:port; port 0 takes a free one. */
   readonly listen: string;
-  /** Origins whose web pages may ask too, as a browser names them; "*" stands for all. */
+  /** Allowed CORS origins; "*" allows all. */
   readonly origins?: readonly string[];
 }
 
 export interface ModelServer {
-  /** host:port for who is on the same machine. */
+  /** host:port for local clients. */
   readonly address: string;
-  /** Answers new requests with another model. Resolves once the former one has answered its own, and is closed. */
+  /** Routes new requests to another model. Resolves once the previous model is drained and closed. */
   replace(model: OpenModel): Promise<void>;
   close(): Promise<void>;
 }
 
-/** How long a model that was replaced may take for the requests that it has. */
+/** Time that a replaced model gets to finish its requests. */
 const lastRequestsMilliseconds = 300_000;
 
-/** Throws SetupMissing when the address cannot be listened on. */
+/** Throws SettingInvalid if the address cannot be bound. */
 export async function startModelServer(options: ModelServerOptions): Promise<ModelServer> {
   const { listen, origins = [] } = options;
   const isLocal = isLoopback(hostOf(listen));
@@ -68,7 +68,7 @@ export async function startModelServer(options: ModelServerOptions): Promise<Mod
   const metrics = servingMetrics(registry, () => current.route.waiting());
 
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const { route, page, endpoints, places } = current;
+    const { route, page, endpoints, notFound } = current;
     const [path = ''] = (request.url ?? '').split('?', 1);
     const endpoint = endpoints.find((one) => one.path === path);
     const refuse = (status: number, error: string): void =>
@@ -81,7 +81,7 @@ export async function startModelServer(options: ModelServerOptions): Promise<Mod
     if (path === '/' && isReading) return sendPage(response, page);
     if (path === '/healthz' && isReading) return sendHealth(response, route.unhealthy());
     if (path === '/metrics' && isReading) return send(response, registry.contentType, await registry.metrics());
-    if (!endpoint) return refuse(404, places);
+    if (!endpoint) return refuse(404, notFound);
     const { wanted } = endpoint;
     if (wanted === undefined ? !isReading : request.method !== 'POST') {
       response.setHeader('allow', wanted === undefined ? 'GET, HEAD' : 'POST');
@@ -124,12 +124,12 @@ export async function startModelServer(options: ModelServerOptions): Promise<Mod
   };
 }
 
-/** The addresses and the page of one model, and the requests that it is answering. */
+/** Returns a model's endpoints, page and set of in-flight requests. */
 function offerOf({ result, route }: OpenModel) {
   const endpoints = [route, ...(route.others ?? [])];
   const named = endpoints.map(({ path, wanted }) => (wanted === undefined ? path : `POST ${path}`));
-  const places = `found nothing here; there are ${named.join(', ')}, /, /healthz and /metrics`;
-  return { route, page: servingPage(result), endpoints, places, requests: new Set<Promise<void>>() };
+  const notFound = `not found; the endpoints are ${named.join(', ')}, /, /healthz and /metrics`;
+  return { route, page: servingPage(result), endpoints, notFound, requests: new Set<Promise<void>>() };
 }
 
 function send(response: ServerResponse, type: string, text: string): void {

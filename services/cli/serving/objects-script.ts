@@ -1,18 +1,18 @@
-// The part of the served page's script that shows found objects on their picture: boxes, points and masks.
+// The part of the demo page's script that draws bounding boxes, keypoints and instance masks on the image.
 
 export const objectsStyle = 'canvas{max-width:100%;max-height:70vh;margin-bottom:1rem}';
 
 export const objectsScript = `
-/** The run lengths in pycocotools' text, as runsIn() of coco-runs.ts reads them. */
+/** Decodes a compressed COCO RLE string (pycocotools) into run lengths. */
 function runsIn(text) {
   const counts = [];
   for (let at = 0; at < text.length; ) {
-    let [value, factor, sign] = [0, 1, 32];
-    for (; sign & 32; factor *= 32) {
-      sign = text.charCodeAt(at++) - 48;
-      value += (sign & 31) * factor;
+    let [value, factor, code] = [0, 1, 32];
+    for (; code & 32; factor *= 32) {
+      code = text.charCodeAt(at++) - 48;
+      value += (code & 31) * factor;
     }
-    if (sign & 16) value -= factor;
+    if (code & 16) value -= factor;
     counts.push(counts.length > 2 ? value + counts.at(-2) : value);
   }
   return counts;
@@ -40,13 +40,13 @@ function drawObject(pen, { box, points = [], segmentation, class: name }, number
   pen.fillText(number + 1 + ' ' + name, box[0] + 3 * unit, box[1] + 13 * unit);
 }
 
-/** The picture with its objects; nothing where the browser cannot open it. */
+/** Draws the detections on the image. Returns no canvas if the browser cannot decode it. */
 async function marked(file, objects) {
-  const picture = await createImageBitmap(file).catch(() => null);
-  if (!picture) return [];
-  const canvas = Object.assign(document.createElement('canvas'), { width: picture.width, height: picture.height });
+  const image = await createImageBitmap(file).catch(() => null);
+  if (!image) return [];
+  const canvas = Object.assign(document.createElement('canvas'), { width: image.width, height: image.height });
   const pen = canvas.getContext('2d');
-  pen.drawImage(picture, 0, 0);
+  pen.drawImage(image, 0, 0);
   for (const [number, object] of objects.entries()) drawObject(pen, object, number);
   return [canvas];
 }

@@ -1,10 +1,9 @@
-// Web pages of other origins (CORS): a browser hands an answer to such a page only where the server names the page's
-// origin. Before most requests it asks with OPTIONS, the preflight. No origin is named unless the user has listed it.
+// CORS: response headers and OPTIONS preflight handling. Only origins that the user has listed are allowed.
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Answer, headers, sendJson } from './http-answers.ts';
 
-/** Names the origin of the page that asks to its browser, where it is one of `allowed`; "*" stands for all. */
+/** Sets the CORS headers if the request's origin is in `allowed`; "*" allows all. */
 export function nameOrigin({ headers: asked }: IncomingMessage, response: ServerResponse, allowed: readonly string[]) {
   if (allowed.length === 0) return;
   response.setHeader('vary', 'Origin');
@@ -17,7 +16,7 @@ export function isPreflight({ method, headers: asked }: IncomingMessage): boolea
   return method === 'OPTIONS' && asked.origin !== undefined && asked['access-control-request-method'] !== undefined;
 }
 
-/** Seconds for which a browser need not ask again. */
+/** How long browsers may cache a preflight response. */
 const knownSeconds = 600;
 
 export function answerPreflight(request: IncomingMessage, response: ServerResponse, allowed: readonly string[]): void {
@@ -40,6 +39,6 @@ function isAllowed(origin: string | undefined, allowed: readonly string[]): bool
 }
 
 function refusedPage(origin: string): Answer {
-  const remedy = `\`thaw serve … --allow-origin ${origin}\` lets it ask`;
-  return { status: 403, body: { error: `found a page of ${origin}, which is not allowed to ask; ${remedy}` } };
+  const remedy = `allow it with \`thaw serve … --allow-origin ${origin}\``;
+  return { status: 403, body: { error: `the origin ${origin} is not allowed (CORS); ${remedy}` } };
 }

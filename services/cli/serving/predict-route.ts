@@ -1,4 +1,4 @@
-// POST /predict: answers about samples, as `thaw predict --json` does.
+// POST /predict: returns predictions in the format of `thaw predict --json`.
 
 import type { IncomingMessage } from 'node:http';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -14,11 +14,11 @@ export interface PredictOptions extends AskedModel {
   readonly bodyBytesMax: number;
 }
 
-/** With more samples than these before it, a request is asked to come again. */
+/** With this many samples queued, new requests get a 503 response. */
 const waitingMax = 4 * samplesMax;
 
 export function predictRoute({ queue, bodyBytesMax, ...asked }: PredictOptions): Route {
-  const bodies = createBodies(bodyBytesMax, '--body-megabytes allows larger ones');
+  const bodies = createBodies(bodyBytesMax, 'raise the limit with --body-megabytes');
   return {
     path: '/predict',
     wanted: wanted(asked),
@@ -32,7 +32,7 @@ export function predictRoute({ queue, bodyBytesMax, ...asked }: PredictOptions):
         const score = scoreOf(request, asked);
         const answers = await queue.ask(score === null ? samples : samples.map((sample) => ({ ...sample, score })));
         if (isList) return { status: 200, body: answers, samples: samples.length };
-        const [one = { error: 'was not answered' }] = answers;
+        const [one = { error: 'has no prediction' }] = answers;
         return { status: 'error' in one ? 422 : 200, body: one, samples: 1 };
       });
       sendJson(response, answer);
@@ -41,7 +41,10 @@ export function predictRoute({ queue, bodyBytesMax, ...asked }: PredictOptions):
   };
 }
 
-/** The number of `?score=`, which means what `--score` does; null without one, and for a model that finds nothing to leave out. Throws DataInvalid. */
+/**
+ * Parses the confidence threshold `?score=`, the equivalent of `--score`. Returns null if it is absent or does not
+ * apply to the task. Throws DataInvalid.
+ */
 function scoreOf({ url = '' }: IncomingMessage, { task }: AskedModel): number | null {
   const text = new URL(url, 'http://model').searchParams.get('score');
   if (text === null || !fits('score', task)) return null;

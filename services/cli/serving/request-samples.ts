@@ -1,4 +1,5 @@
-// What people send to `thaw serve`, as samples: a file as it is, a form with several, or JSON with texts and questions.
+// Extracts samples from a request to `thaw serve`: a raw file, a form with several files, or JSON with texts or
+// questions.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { joinQuestion } from '@thaw/common/modalities/texts/question-text.ts';
@@ -7,29 +8,29 @@ import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { z } from 'zod';
 import { readBody, type SentBody, type SentFile } from './sent-body.ts';
 
-/** One of them; its name is "sample" where the sender gave it none. */
+/** A sample in a request. Its name defaults to "sample". */
 export interface SentSample extends SentFile {
-  /** The lowest score of what is reported of it; absent for the usual one. */
+  /** Confidence threshold; absent for the default. */
   readonly score?: number;
 }
 
 export interface SentSamples {
   readonly samples: readonly SentSample[];
-  /** The answer is a list too. */
+  /** Whether the response is an array. */
   readonly isList: boolean;
 }
 
 export interface AskedModel {
   readonly task: TaskName;
-  /** Whether it judges two texts together. */
+  /** Whether the model takes text pairs. */
   readonly hasPairs?: boolean;
 }
 
-/** A request with more is refused: others wait. */
+/** Maximum samples per request, so that one request cannot starve the others. */
 export const samplesMax = 256;
 
 const textSchema = z.strictObject({ text: z.string() });
-/** Two texts have the names that transformers' pipelines give them. */
+/** Text pairs use the field names of transformers' pipelines. */
 const pairSchema = z.strictObject({ text: z.string(), text_pair: z.string() });
 const questionSchema = z.strictObject({ question: z.string().min(1), context: z.string() });
 
@@ -48,20 +49,20 @@ async function read(body: Uint8Array, contentType: string, asked: AskedModel): P
   if (sent.kind === 'form') return ofForm(sent, asked);
   if (body.length === 0) throw new ThawError('DataInvalid', `found an empty body; expected ${wanted(asked)}`);
   if (objectiveOf(asked.task).labels === 'answers')
-    throw new ThawError('DataInvalid', `found a file or a text alone; expected ${wanted(asked)}`);
+    throw new ThawError('DataInvalid', `found a raw file or plain text; expected ${wanted(asked)}`);
   return { samples: [{ name: 'sample', bytes: sent.bytes }], isList: false };
 }
 
-/** What a request of this task holds, in words. */
+/** Describes the request body that this task expects. */
 export function wanted({ task, hasPairs }: AskedModel): string {
-  if (objectiveOf(task).labels === 'answers') return 'JSON: {"question": "…", "context": "…"}, or a list of them';
+  if (objectiveOf(task).labels === 'answers') return 'JSON: {"question": "…", "context": "…"}, or an array of them';
   const { noun, standsInLists } = modalityOf(task);
   const fields = hasPairs ? '{"text": "…", "text_pair": "…"}' : '{"text": "…"}';
-  const json = standsInLists ? `, or JSON: ${fields}, or a list of them` : '';
-  return `the bytes of a ${noun}, or a form with several as files${json}`;
+  const json = standsInLists ? `, or JSON: ${fields}, or an array of them` : '';
+  return `the bytes of one ${noun}, or a multipart form with several files${json}`;
 }
 
-/** Files are answered by a list, as many as there are; a text alone as JSON with one is. */
+/** Files always get an array response. A single text field is treated like a single JSON object. */
 function ofForm({ fields, files }: Extract<SentBody, { kind: 'form' }>, asked: AskedModel): SentSamples {
   const { task } = asked;
   const names = [...new Set(fields.map(([name]) => name))];
@@ -72,12 +73,12 @@ function ofForm({ fields, files }: Extract<SentBody, { kind: 'form' }>, asked: A
   if (!isText || fields.length === 0) return { samples: files, isList: true };
   const isList = names.length === 1 && fields.length > 1;
   if (!isList && names.length < fields.length)
-    throw new ThawError('DataInvalid', `${found}, some of them several times; expected ${wanted(asked)}`);
+    throw new ThawError('DataInvalid', `${found}, some of them repeated; expected ${wanted(asked)}`);
   const value = isList ? fields.map((field) => Object.fromEntries([field])) : Object.fromEntries(fields);
   return ofJson(value, asked, 'a form');
 }
 
-function ofJson(value: unknown, asked: AskedModel, what = 'other JSON'): SentSamples {
+function ofJson(value: unknown, asked: AskedModel, what = 'JSON'): SentSamples {
   const isList = Array.isArray(value);
   const samples = (isList ? value : [value]).map((one, i) => {
     const text = textOf(one, asked);
@@ -87,7 +88,7 @@ function ofJson(value: unknown, asked: AskedModel, what = 'other JSON'): SentSam
   return { samples, isList };
 }
 
-/** The names of what was sent in place of a sample. */
+/** Lists the field names of an invalid sample for an error message. */
 function fieldsOf(value: unknown): string {
   const names = value === null || typeof value !== 'object' || Array.isArray(value) ? [] : Object.keys(value);
   return names.length === 0 ? '' : ` with the fields ${names.slice(0, 5).join(', ')}`;

@@ -1,12 +1,11 @@
-// Reads the body of a request as what it is. Programs often say nothing of it, or the same of everything: fetch calls
-// each string text/plain, and curl calls each file a form. What could be two things is refused with what was found and
-// what works.
+// Detects the type of a request body and parses it. Content-Type is often missing or a default: fetch sends every
+// string as text/plain, and curl sends every file as a form. Ambiguous bodies are rejected with advice.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeText, isEncoding, type NoText } from '@thaw/common/text/decode-text.ts';
 
 export interface SentFile {
-  /** The name that the sender gave it. */
+  /** The file name given by the client. */
   readonly name: string;
   readonly bytes: Uint8Array;
 }
@@ -18,14 +17,14 @@ export type SentBody =
       readonly fields: readonly (readonly [name: string, value: string])[];
       readonly files: readonly SentFile[];
     }
-  /** A picture, a video or a text as it is. A text is UTF-8 where the sender has named its encoding. */
+  /** A raw image, video or text. Text with a declared charset is converted to UTF-8. */
   | { readonly kind: 'file'; readonly bytes: Uint8Array };
 
-/** What programs say of a body where their users say nothing. */
+/** Content types that clients send by default. */
 const formType = 'application/x-www-form-urlencoded';
 const typesByDefault: ReadonlySet<string> = new Set(['', 'text/plain', formType]);
 
-/** Throws DataInvalid. `wanted`: what a request holds, in words. */
+/** Throws DataInvalid. `wanted` describes the expected body. */
 export async function readBody(body: Uint8Array, contentType: string, wanted: string): Promise<SentBody> {
   const [type = ''] = contentType
     .toLowerCase()
@@ -39,23 +38,23 @@ export async function readBody(body: Uint8Array, contentType: string, wanted: st
     if (type.includes('json')) return { kind: 'json', value: JSON.parse(stringIn(text)) };
     const asItIs = { kind: 'file', bytes: body } as const;
     if (type === formType && isWithoutZeros(text, body))
-      throw new NotClear('a file without its zero bytes, as `curl -d` sends it; `curl --data-binary @FILE` sends all');
-    if (typeof text !== 'string') return asItIs; // who opens it says what is wrong with a text
+      throw new NotClear('a file with its zero bytes stripped, as `curl -d` sends it; use `curl --data-binary @FILE`');
+    if (typeof text !== 'string') return asItIs; // the sample reader reports invalid text
     const other = ofJsonText(text) ?? (type === formType ? ofFormText(text) : requireNoForm(text));
     return other ?? (encoding === undefined ? asItIs : { kind: 'file', bytes: Buffer.from(text) });
   } catch (thrown) {
     if (!(thrown instanceof NotClear || thrown instanceof SyntaxError)) throw thrown;
-    const found = thrown instanceof NotClear ? thrown.message : `JSON that cannot be read (${thrown.message})`;
+    const found = thrown instanceof NotClear ? thrown.message : `invalid JSON (${thrown.message})`;
     throw new ThawError('DataInvalid', `found ${found}; expected ${wanted}`, { cause: thrown });
   }
 }
 
-/** Says what a body is that is refused, in words that follow "found". */
+/** Describes a rejected body, phrased to follow "found". */
 class NotClear extends Error {
-  override readonly name = 'NotClear';
+  override readonly name = 'AmbiguousBody';
 }
 
-/** The first part of a form with its boundary. Many programs send one under another type, or without its boundary. */
+/** Matches the start of a multipart body. Many clients send the wrong Content-Type or omit the boundary. */
 const formStart = /^--([^\r\n]{1,200})\r\n(?:[\w-]{1,40}:[^\r\n]{0,200}\r\n){0,3}?content-disposition: *form-data/i;
 
 async function ofParts(
@@ -70,17 +69,17 @@ async function ofParts(
   const files: SentFile[] = [];
   for (const [name, value] of form) {
     if (typeof value === 'string') fields.push([name, value]);
-    // A page sends an empty file without a name where nobody has chosen one.
+    // Browsers send an empty, unnamed file if none was selected.
     else if (value.name !== '' || value.size > 0)
       files.push({ name: value.name, bytes: new Uint8Array(await value.arrayBuffer()) });
   }
   return { kind: 'form', fields, files };
 }
 
-/** JSON as people write it, also with a fault. */
+/** Matches text that looks like JSON, even if it is malformed. */
 const jsonStart = /^\s*(?:\[\s*)?\{\s*(?:["'}]|\w+\s*:|$)/;
 
-/** JSON where the text is some, or was meant to be; null for other texts, which may begin with a bracket too. */
+/** Parses text that is or looks like JSON. Returns null for other text, even if it starts with a bracket. */
 function ofJsonText(text: string): SentBody | null {
   if (!/^\s*[[{]/.test(text)) return null;
   try {
@@ -92,37 +91,37 @@ function ofJsonText(text: string): SentBody | null {
 }
 
 const fieldStart = /^[\w.[\]-]+=/;
-const howToEncode = "; send it with `curl --data-urlencode 'text=…'`, or a text alone as application/octet-stream";
+const howToEncode = "; send it with `curl --data-urlencode 'text=…'`, or send plain text as application/octet-stream";
 
-/** The fields of a form; null for a text, which `curl -d` calls a form too. */
+/** Parses a URL-encoded form. Returns null for plain text, which `curl -d` also labels as a form. */
 function ofFormText(text: string): SentBody | null {
   const isEncoded = !/[\s\u0080-\uffff]/.test(text.trimEnd());
   if (!fieldStart.test(text)) {
     if (!isEncoded || !/%[0-9a-f]{2}|[^+]\+[^+]/i.test(text)) return null;
-    throw new NotClear(`an encoded text without the name of a field${howToEncode}`);
+    throw new NotClear(`URL-encoded text without a field name${howToEncode}`);
   }
   if (!isEncoded && /[&+%]/.test(text))
-    throw new NotClear(
-      `a form that is not encoded, in which "&", "+" and "%" have meanings of their own${howToEncode}`,
-    );
+    throw new NotClear(`a form that is not URL-encoded but contains "&", "+" or "%"${howToEncode}`);
   const fields = [...new URLSearchParams(text)];
   if (fields.some(([, value]) => value.includes('\ufffd')) && !/%ef%bf%bd/i.test(text))
-    throw new NotClear('a form with letters that are not UTF-8');
+    throw new NotClear('a form that is not valid UTF-8');
   return { kind: 'form', fields, files: [] };
 }
 
 function requireNoForm(text: string): null {
   if (!/^(text|question|context)=/.test(text)) return null;
   const remedy = `send a form as ${formType}, and a text as application/octet-stream`;
-  throw new NotClear(`a text that begins as a form does; ${remedy}`);
+  throw new NotClear(`text that starts like a form; ${remedy}`);
 }
 
-/** Whether it is a picture or a video that lacks its zero bytes. Each has some near its beginning. */
+/** Whether the body is an image or video with its zero bytes stripped. Valid files have some in their header. */
 function isWithoutZeros(text: string | NoText | null, body: Uint8Array): boolean {
-  return text !== null && typeof text !== 'string' && /^a (picture|video)$/.test(text.found) && !body.includes(0);
+  return (
+    text !== null && typeof text !== 'string' && /^an? (image|picture|video)$/.test(text.found) && !body.includes(0)
+  );
 }
 
-/** The encoding that the sender names; undefined for Unicode, which is seen by itself. */
+/** Returns the declared charset, or undefined for UTF-8 and UTF-16, which are detected automatically. */
 function encodingOf(contentType: string): string | undefined {
   const encoding = /;\s*charset="?([^\s";]+)/i.exec(contentType)?.[1];
   if (encoding === undefined || /^utf-?(8|16)/i.test(encoding)) return undefined;

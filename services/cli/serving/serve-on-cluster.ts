@@ -1,5 +1,5 @@
-// `thaw serve NAME --kube`: prints the objects by which the cluster serves the model of a job, for `kubectl apply -f -`. It asks the
-// cluster where the result is and which image the operator uses, and changes nothing.
+// `thaw serve NAME --kube`: prints the manifests that serve a job's model, for `kubectl apply -f -`. Reads the model's
+// location and the operator's image from the cluster, and changes nothing.
 
 import path from 'node:path';
 import { isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
@@ -24,7 +24,7 @@ export interface ServeOnCluster extends ClusterPlace {
   readonly pvc?: string | undefined;
 }
 
-/** `asked`: name of a job, its file, or the folder that `thaw results` has copied. */
+/** `asked` is a job name, a job file or a folder downloaded by `thaw results`. */
 export async function serveOnCluster(world: World, asked: string, options: ServeOnCluster): Promise<void> {
   const mark = await readMark(resultFiles(path.resolve(world.cwd, asked)).jobMark);
   const named = await nameOnCluster(world, mark?.name ?? asked, options);
@@ -32,13 +32,13 @@ export async function serveOnCluster(world: World, asked: string, options: Serve
   const job = await readJob(named).catch(() => null);
   const isFollowed = job !== null && isRepeating(job);
   if (job?.status && (isFollowed ? job.status.repeat?.served === undefined : endOfJob(job)?.type !== 'Complete')) {
-    const how = `\`${world.command} status ${name} --kube${kubectl.flags}\` says how it stands`;
-    throw new ThawError('SourceNotFound', `${name} has no result on the cluster; ${how}`);
+    const how = `\`${world.command} status ${name} --kube${kubectl.flags}\` shows the job's state`;
+    throw new ThawError('SourceNotFound', `${name} has no trained model on the cluster; ${how}`);
   }
   const claim = options.pvc ?? (job ? claimOf(job) : defaultClaim);
   const namespace = await namespaceOfClaim(kubectl, claim);
   if (namespace === null)
-    throw new ThawError('SourceNotFound', `found no PersistentVolumeClaim ${claim} there, so no job has left a model`);
+    throw new ThawError('SourceNotFound', `found no PersistentVolumeClaim ${claim}, so there is no trained model`);
   const { trainerImage, imagePullSecrets, architecture, podUsers: users } = await readSettings(kubectl, options.image);
   const objects = servingObjects({
     ...{ name, namespace, claim, users, imagePullSecrets, architecture, isFollowed },

@@ -1,24 +1,28 @@
-// What `thaw serve` says of itself to Prometheus.
+// Prometheus metrics of `thaw serve`.
 
 import { readGauges } from '@thaw/common/metrics/read-figures.ts';
 import { Counter, Histogram, type Registry } from 'prom-client';
 
 export interface ServingMetrics {
-  /** `status`: the answer's HTTP status. */
+  /** Records a response with its HTTP status. */
   answered(status: number, samples: number, seconds: number): void;
 }
 
 export function servingMetrics(registry: Registry, waiting: () => number): ServingMetrics {
   const registers = [registry];
-  readGauges(registry)('thaw_serve_waiting_samples', 'Samples that wait or are being answered.', waiting);
+  readGauges(registry)('thaw_serve_waiting_samples', 'Number of samples queued or in progress.', waiting);
   const requests = new Histogram({
     name: 'thaw_serve_request_seconds',
-    help: 'From the first byte of a request to its answer, by HTTP status.',
+    help: 'Request latency from the first byte to the response, by HTTP status.',
     labelNames: ['status'],
     buckets: [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
     registers,
   });
-  const answers = new Counter({ name: 'thaw_serve_samples_total', help: 'Samples that were answered.', registers });
+  const answers = new Counter({
+    name: 'thaw_serve_samples_total',
+    help: 'Total number of samples processed.',
+    registers,
+  });
   return {
     answered(status, samples, seconds) {
       requests.observe({ status: String(status) }, seconds);

@@ -1,4 +1,4 @@
-// The objects by which a cluster serves a finished model of its workspace: a Deployment and a Service. Pure.
+// Builds the Deployment and Service that serve a trained model from a workspace. Pure.
 
 import path from 'node:path';
 import { labels } from '@thaw/common/cluster/names.ts';
@@ -16,15 +16,17 @@ export interface ServedModel {
   /** Name of the job that has trained the model. */
   readonly name: string;
   readonly namespace: string;
-  /** The claim that holds the workspace, and the result's folder in it. */
+  /** The workspace's claim and the output folder in it. */
   readonly claim: string;
   readonly folder: string;
-  /** Whether the folder is the link of a job that repeats, so that the pod has to see the runs beside it. */
+  /**
+   * Whether the folder is a recurring job's symlink. The pod then mounts the parent folder, which contains the runs.
+   */
   readonly isFollowed?: boolean;
-  /** An image with TensorFlow: that of trainers. */
+  /** The trainer image, which includes TensorFlow. */
   readonly image: string;
   readonly imagePullSecrets: readonly string[];
-  /** The processor that the image was built for, as Kubernetes names it; null where that is not known. */
+  /** The image's CPU architecture as Kubernetes names it, or null if unknown. */
   readonly architecture: string | null;
   readonly users: PodUsers;
   /** Further arguments of `thaw serve`. */
@@ -52,7 +54,7 @@ export function servingObjects(model: ServedModel): readonly object[] {
       metadata,
       spec: {
         replicas: 1,
-        // A new pod on another node would wait for ever for the volume that the old one holds.
+        // A new pod on another node would wait forever for the volume that the old one holds.
         strategy: { type: 'Recreate' },
         selector: { matchLabels: selector },
         template: {
@@ -93,7 +95,7 @@ function podSpec(model: ServedModel): object {
         ...restrictedContainer,
         startupProbe: { ...probe, failureThreshold: startSecondsMax / probe.periodSeconds },
         readinessProbe: probe,
-        // A model whose process was lost comes back by itself; only one that does not is started anew.
+        // The server restarts lost workers itself, so restart the container only after a long outage.
         livenessProbe: { ...probe, periodSeconds: 10, failureThreshold: 12 },
         volumeMounts: [
           { name: 'workspace', ...mounted, readOnly: true },

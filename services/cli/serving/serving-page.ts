@@ -1,4 +1,4 @@
-// The page of `thaw serve`: drop a file or type a text, and read what the model says.
+// The demo page of `thaw serve`: drop a file or type a text to see the model's prediction.
 
 import { modalityOf, objectiveOf } from '@thaw/common/tasks.ts';
 import { contentPolicy } from '@thaw/pages/content-policy.ts';
@@ -11,7 +11,7 @@ import { type PageParts, writingPage } from './writing-page.ts';
 
 const more = ["connect-src 'self'"];
 
-/** Answers are written as text, whatever names and texts they have. */
+/** Predictions are inserted as text, never as HTML. */
 const script = `${objectsScript}
 const byId = (id) => document.getElementById(id);
 const [form, file, text, question, first, answer] = ['form', 'file', 'text', 'question', 'first', 'answer'].map(byId);
@@ -47,7 +47,7 @@ async function ask(body, type) {
     }
     answer.replaceChildren(...(found.objects ? await marked(body, found.objects) : []), table);
   } catch {
-    answer.textContent = 'The server does not answer.';
+    answer.textContent = 'The server is not responding.';
   }
 }
 
@@ -76,7 +76,7 @@ document.addEventListener('drop', (event) => {
 
 export interface ServedPage {
   readonly html: string;
-  /** The Content-Security-Policy, which a header says too. */
+  /** The Content-Security-Policy, also sent as a header. */
   readonly policy: string;
 }
 
@@ -98,9 +98,9 @@ function askingPage(result: ServedModel): PageParts {
     : null;
   const fields = standsInLists
     ? markup`${first}${isAsked ? markup`<p><label>Question<br><input id="question" size="60" required></label></p>` : null}
-<p><label>${first ? 'Second text' : 'Text'}<br><textarea id="text" rows="10" cols="70" required></textarea></label></p><p><button>Ask</button></p>`
-    : markup`<p><label>Drop a ${noun} anywhere on this page, or choose one: <input id="file" type="file"></label></p>`;
-  const body = markup`<header><h1>${name}</h1><p class="lead">What the model says about a ${noun}.</p></header>
+<p><label>${first ? 'Second text' : 'Text'}<br><textarea id="text" rows="10" cols="70" required></textarea></label></p><p><button>Predict</button></p>`
+    : markup`<p><label>Drop your ${noun} anywhere on this page, or choose a file: <input id="file" type="file"></label></p>`;
+  const body = markup`<header><h1>${name}</h1><p class="lead">Run the model on your own ${noun}.</p></header>
 <main><section><form id="form">${fields}</form></section><section id="answer" aria-live="polite"></section></main>`;
   return { body, script };
 }

@@ -1,11 +1,11 @@
-// The page of `thaw serve` for a model that writes: a box with a text, which the model writes on, or with a question,
-// which it answers below.
+// The demo page of `thaw serve` for text generation. A language model continues the text in the box; a chat model
+// replies below it.
 
 import type { TaskName } from '@thaw/common/task-names.ts';
 import { type Insert, markup } from '@thaw/pages/markup.ts';
 import { usualChoice } from '@thaw/trainer/generation/choose-token.ts';
 
-/** What differs between pages. */
+/** The task-specific parts of the demo page. */
 export interface PageParts {
   readonly body: Insert;
   readonly script: string;
@@ -16,7 +16,7 @@ const byId = (id) => document.getElementById(id);
 const [form, text, button, said] = ['form', 'text', 'button', 'said'].map(byId);
 const number = (id) => Number(byId(id).value);
 const label = button.textContent;
-/** A text goes on in its box. */
+/** A completion is appended to the prompt box. */
 const written = byId('answer') ?? text;
 let writing = null;
 
@@ -42,7 +42,7 @@ async function write() {
   writing = new AbortController();
   button.textContent = 'Stop';
   if (written !== text) written.value = '';
-  said.textContent = 'waits for the model …';
+  said.textContent = 'waiting for the model …';
   const asked = { text: text.value, tokens: number('tokens'), temperature: number('temperature'), seed: number('seed'), stream: true };
   const headers = { 'content-type': 'application/json' };
   try {
@@ -50,7 +50,7 @@ async function write() {
     if (response.ok) await readEvents(response, take);
     else take(await response.json());
   } catch {
-    said.textContent = writing.signal.aborted ? 'stopped' : 'The server does not answer.';
+    said.textContent = writing.signal.aborted ? 'stopped' : 'The server is not responding.';
   }
   writing = null;
   button.textContent = label;
@@ -65,14 +65,14 @@ form.addEventListener('submit', (event) => {
 
 export function writingPage({ name, task }: { readonly name: string; readonly task: TaskName }): PageParts {
   const isChat = task === 'chat';
-  const lead = isChat ? 'Ask a question, and the model answers.' : 'Begin a text, and the model writes on.';
+  const lead = isChat ? 'Ask a question, and the model answers.' : 'Enter a prompt, and the model continues it.';
   const answer = isChat ? markup`<blockquote><output id="answer"></output></blockquote>` : '';
   const body = markup`<header><h1>${name}</h1><p class="lead">${lead}</p></header>
-<main><section><form id="form"><p><label>${isChat ? 'Question' : 'Text'}<br><textarea id="text" rows="${isChat ? 6 : 16}" cols="80" autofocus></textarea></label></p>
+<main><section><form id="form"><p><label>${isChat ? 'Question' : 'Prompt'}<br><textarea id="text" rows="${isChat ? 6 : 16}" cols="80" autofocus></textarea></label></p>
 <p><label>At most <input id="tokens" type="number" value="100" min="1" max="4096" required> tokens</label>,
 <label>temperature <input id="temperature" type="number" value="${usualChoice.temperature}" min="0" max="100" step="0.1" required></label>,
 <label>seed <input id="seed" type="number" value="1" min="0" max="999999999" required></label></p>
-<p><button id="button">${isChat ? 'Ask' : 'Write on'}</button> <span id="said" class="note" aria-live="polite"></span></p></form>
+<p><button id="button">${isChat ? 'Ask' : 'Generate'}</button> <span id="said" class="note" aria-live="polite"></span></p></form>
 ${answer}</section></main>`;
   return { body, script };
 }

@@ -1,4 +1,4 @@
-// Texts that a language model writes on, one after the other: it has one state of what it has read.
+// Queue of text generation requests. Each worker handles one at a time, because it has a single KV cache.
 
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TextRequest, WrittenText } from '@thaw/trainer/inference/messages.ts';
@@ -6,31 +6,31 @@ import { tooBusy } from './http-answers.ts';
 import { isEndOfProcess, type ModelQueueOptions, openModelQueue } from './model-queue.ts';
 
 export interface WritingQueue {
-  /** Throws what ended the model's process, and Cancelled once the queue is closed or nobody listens any more. */
+  /** Throws if the worker dies, and Cancelled if the queue is closed or the client has disconnected. */
   write(request: TextRequest, listener: Listener): Promise<WrittenText>;
-  /** Texts that wait or are being written. */
+  /** Number of requests queued or in progress. */
   waiting(): number;
-  /** Why nobody is answered now, in words; null as long as the model works. */
+  /** Why the model is unavailable, or null if it is healthy. */
   unhealthy(): string | null;
   close(): Promise<void>;
 }
 
 export interface Listener {
-  /** Told each piece as it comes. */
+  /** Called with each generated chunk. */
   tell(text: string): void;
-  /** Aborted when nobody listens any more. */
+  /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
 }
 
-/** Texts that wait; a long one takes a minute. */
+/** Maximum queue length. A long generation takes about a minute. */
 const waitingMax = 64;
 
-/** Throws TooBusy where too many wait. */
+/** Throws TooBusy if the queue is full. */
 export function requireRoom(queue: WritingQueue): void {
   if (queue.waiting() >= waitingMax) throw tooBusy();
 }
 
-/** Resolves once the model is open. Throws what keeps it from opening. */
+/** Resolves once the model is loaded. Throws if loading fails. */
 export async function openWritingQueue(options: ModelQueueOptions): Promise<WritingQueue> {
   let waiting = 0;
   const queue = await openModelQueue<{ readonly text: TextRequest; readonly listener: Listener }, WrittenText>(
@@ -44,7 +44,7 @@ export async function openWritingQueue(options: ModelQueueOptions): Promise<Writ
         const { text, listener } = next.request;
         const { signal } = listener;
         try {
-          if (signal.aborted) throw new ThawError('Cancelled', 'nobody waits for the text any more');
+          if (signal.aborted) throw new ThawError('Cancelled', 'the client disconnected');
           const tell = (notice: { readonly kind: string; readonly text?: string }): void => {
             if (notice.kind === 'written') listener.tell(notice.text ?? '');
           };

@@ -1,4 +1,4 @@
-// Judges the test answers of all folds together, once each fold of a cross-validation is tested.
+// Evaluates the pooled out-of-fold predictions once every fold of a cross-validation is tested.
 
 import { foldField } from '@thaw/common/job/fold.ts';
 import { readVersionedFile } from '@thaw/common/results/read-json-file.ts';
@@ -14,7 +14,7 @@ import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
 import { z } from 'zod';
 import type { SweepRecord } from './sweep-folder.ts';
 
-/** Null for a sweep whose trials differ in more than the fold, or whose models cannot be judged together. */
+/** Returns null if the trials differ in more than the fold, or if their predictions cannot be pooled. */
 export async function judgeFolds(out: string, record: SweepRecord): Promise<JudgedTogether | null> {
   const { parameters, testAll } = parseSweep(record).sweep.spec;
   const tested = record.trials.filter(({ test }) => test !== undefined);

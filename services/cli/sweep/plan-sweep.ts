@@ -1,4 +1,4 @@
-// What `thaw plan` and `thaw validate` say of a sweep: how many trials there are, what they share, and what that spares.
+// Sweep summary for `thaw plan` and `thaw validate`: the number of trials, their shared stages and the work saved.
 
 import { metricTitle } from '@thaw/common/results/metric-text.ts';
 import { type ParsedSweep, parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
@@ -15,16 +15,16 @@ import { roomFor } from './trial-room.ts';
 export interface SweepForecast extends SweepPrice, SweepShape {
   readonly name: string;
   readonly search: string;
-  /** How long the sweep takes this machine, on processors of usual pace; null on GPUs and other engines, whose pace is not known. */
+  /** Estimated duration on this machine at typical CPU speed. Null for GPUs and other engines of unknown speed. */
   readonly seconds: number | null;
 }
 
 export interface SweepPlanOptions extends SweepChoice {
-  /** Measures how much faster than usual this machine computes a job; absent where the usual pace is taken. */
+  /** Measures this machine's speed relative to a typical CPU. If absent, typical speed is assumed. */
   readonly paceOf?: (prepared: PreparedJob) => Promise<number | undefined>;
 }
 
-/** Plans the sweep in a file. Throws JobInvalid, and whatever keeps its jobs from being prepared. */
+/** Plans the sweep in a file. Throws JobInvalid and any error from preparing its jobs. */
 export async function planSweep(
   world: World,
   file: string,
@@ -61,11 +61,11 @@ function planText({ sweep }: ParsedSweep, plan: SweepForecast): string {
       `${trials}, ${search === 'grid' ? 'every combination' : `chosen by ${search} search`}, ${atOnce} at once`,
     ],
     [
-      'judged by',
+      'ranked by',
       `${metricTitle(metric)} on the validation set; ${testAll ? 'all are' : 'only the best one is'} tested`,
     ],
     ...(halving && rungs.length > 0
-      ? [['halving', `after ${rungs.join(', ')} epochs one of ${halving.factor} goes on`] as const]
+      ? [['halving', `the best 1 in ${halving.factor} continues after ${rungs.join(', ')} epochs`] as const]
       : []),
     ...(sharedStages > 0
       ? [
@@ -75,8 +75,8 @@ function planText({ sweep }: ParsedSweep, plan: SweepForecast): string {
           ] as const,
         ]
       : []),
-    ['epochs', `at most ${epochs}; ${trials} whole runs take ${wholeEpochs} (${shareText(epochs / wholeEpochs)})`],
-    ...(seconds === null ? [] : [['time', `about ${secondsText(seconds)}, less where stages end early`] as const]),
+    ['epochs', `at most ${epochs}; ${trials} full runs take ${wholeEpochs} (${shareText(epochs / wholeEpochs)})`],
+    ...(seconds === null ? [] : [['time', `about ${secondsText(seconds)}, less with early stopping`] as const]),
   ];
   return [plan.name, ...values, ...rows.map(([name, text]) => `${name.padEnd(11)}${text}`), ''].join('\n');
 }

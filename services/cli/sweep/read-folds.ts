@@ -11,7 +11,7 @@ import { readJobText } from '../arguments/options.ts';
 import type { World } from '../world.ts';
 import type { ReadSweep } from './sweep-folder.ts';
 
-/** Reads a job file as the sweep over its folds. Throws JobInvalid where the job cannot be divided into so many. */
+/** Reads a job file as a sweep over its folds. Throws JobInvalid if the job cannot be split into that many. */
 export async function readFolds(
   { cwd }: World,
   file: string,
@@ -20,7 +20,7 @@ export async function readFolds(
   const absolute = path.resolve(cwd, file);
   const text = await readJobText(absolute);
   if (isSweep(text)) {
-    const expected = 'expected a job, such as the best.yaml that a sweep leaves';
+    const expected = 'expected a job, such as the best.yaml that a sweep writes';
     throw new ThawError('JobInvalid', `--folds: found the ${sweepKind} ${file}; ${expected}`);
   }
   const values = allFolds(folds);

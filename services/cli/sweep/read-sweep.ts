@@ -1,4 +1,4 @@
-// Reads the file of a sweep, and opens model and data of its jobs.
+// Reads a sweep file and opens the models and datasets of its jobs.
 
 import path from 'node:path';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
@@ -18,13 +18,13 @@ import type { ReadSweep } from './sweep-folder.ts';
 import { trialTimes } from './trial-times.ts';
 
 export interface SweepChoice {
-  /** Fields of the job that the command line gives. */
+  /** Job overrides from the command line. */
   readonly set: readonly string[];
-  /** Number of folds where the file is that of a job, which is cross-validated. */
+  /** Number of folds, if the file is a job to cross-validate. */
   readonly folds?: number | undefined;
 }
 
-/** Reads the file of a sweep, and the job file that it may name; or with `folds` that of a job. */
+/** Reads a sweep file and any job file it references. With `folds`, reads a job file instead. */
 export async function readSweepFile(world: World, file: string, { set, folds }: SweepChoice): Promise<ReadSweep> {
   if (folds !== undefined) return readFolds(world, file, { set, folds });
   const absolute = path.resolve(world.cwd, file);
@@ -37,8 +37,8 @@ export async function readSweepFile(world: World, file: string, { set, folds }: 
 }
 
 /**
- * Finds out what the trials have in common. Throws what keeps one of them from being prepared. `seen`: gets every job
- * that is prepared for it, the first trial's before the others.
+ * Determines which stages the trials share. Throws if a trial cannot be prepared. `seen` receives every prepared job,
+ * starting with the first trial's.
  */
 export function prepareSweep(
   world: World,
@@ -57,7 +57,7 @@ export function prepareSweep(
     const { processors, memoryBytes } = trainerNeeds(prepared);
     return {
       ...{ facts: stageFactsOf(prepared), epochs: stages.map(epochsOf), metric: prepared.job.output.metric },
-      // Trials at the same time would take the same cards, because each of them counts from the first one.
+      // Concurrent trials would use the same GPUs, because each one starts at device 0.
       ...(prepared.job.trainers.gpus === 0 && { needs: { trainers: replicas, processors, memoryBytes } }),
       ...(times && { times }),
     };
@@ -65,7 +65,7 @@ export function prepareSweep(
   return saidIfSlow(world, 'reading the model and the data of the trials', () => shape);
 }
 
-/** For each stage a digest of all that decides its result and can be told before training. */
+/** Returns a digest per stage of all inputs that affect its result and are known before training. */
 function stageFactsOf({ plan, graph, modelDigest }: PreparedJob): string[] {
   const { facts, dataDigest, stages } = plan;
   const ofJob = digestOfJson({ facts, dataDigest, graph, modelDigest });

@@ -1,6 +1,5 @@
-// Runs a sweep on this machine: starts the processes of the runs that its loop asks for (advance.ts), tells it what
-// each has come to, and tests the winner. Every trial is stored before its processes start, so that a killed sweep goes
-// on.
+// Runs a sweep locally: starts the trials that the scheduler (advance.ts) requests, reports their results to it and
+// tests the winner. Each trial is stored before it starts, so that a killed sweep can resume.
 
 import path from 'node:path';
 import { writtenSources } from '@thaw/common/cluster/job-sources.ts';
@@ -46,7 +45,7 @@ export interface SweepOptions extends Pick<RunOptions, 'trainers' | 'fresh' | 'o
   readonly out: string;
 }
 
-/** Runs a sweep, or goes on with one that was stopped. `given`: null for the latter. */
+/** Runs a sweep, or resumes a stopped one if `given` is null. */
 export async function runSweep(
   world: World,
   given: ReadSweep | null,
@@ -67,7 +66,7 @@ async function begun(world: World, given: ReadSweep, { out, overwrite }: SweepOp
   return record;
 }
 
-/** Throws OutputConflict for a folder with a sweep that could go on. */
+/** Throws OutputConflict if the folder contains a resumable sweep. */
 async function refuseUnfinished(
   { command, cwd }: World,
   { out, overwrite }: Pick<SweepOptions, 'out' | 'overwrite'>,
@@ -75,10 +74,10 @@ async function refuseUnfinished(
   const earlier = overwrite ? null : await readSweepRecord(out);
   if (!earlier || earlier.winner !== null || earlier.trials.length === 0) return;
   const folder = typedPath({ cwd }, out);
-  const found = `${folder} holds a sweep that was stopped after ${earlier.trials.length} trials`;
+  const found = `${folder} contains a sweep that was stopped after ${earlier.trials.length} trials`;
   throw new ThawError(
     'OutputConflict',
-    `${found}; go on with \`${command} run --resume ${folder}\`, or begin anew with --overwrite`,
+    `${found}; resume it with \`${command} run --resume ${folder}\`, or start over with --overwrite`,
   );
 }
 
@@ -93,10 +92,12 @@ async function takenUp(out: string): Promise<SweepRecord> {
     const baseDir = folderWith(locations, { baseDir: record.baseDir, out });
     return { ...record, baseDir, trials: triedAgain(record, sweep.spec.failuresMax) };
   }
-  throw new ThawError('OutputConflict', `${out} holds no sweep that could be taken up; begin it anew with --overwrite`);
+  throw new ThawError('OutputConflict', `${out} contains no sweep to resume; start over with --overwrite`);
 }
 
-/** The trials of a sweep that is taken up. Where too many had failed, those begin again, as the cause may be mended. */
+/**
+ * Returns the trials of a resumed sweep. If too many failed, they are retried, because the cause may have been fixed.
+ */
 function triedAgain({ trials }: SweepRecord, failuresMax: number): readonly Trial[] {
   if (trials.filter(({ state }) => state === 'failed').length <= failuresMax) return trials;
   return trials.map((trial) => {
@@ -105,7 +106,7 @@ function triedAgain({ trials }: SweepRecord, failuresMax: number): readonly Tria
   });
 }
 
-/** The job with its files named by whole paths, so that the trial's file can be run from anywhere. */
+/** Makes the job's file sources absolute, so that the trial's job file works from any folder. */
 function withWholePaths(job: object, baseDir: string): object {
   const whole = (source: string): string =>
     source.startsWith('file:') ? `file:${path.resolve(baseDir, source.slice('file:'.length))}` : source;
@@ -118,12 +119,12 @@ class Sweep {
   readonly #view: SweepView;
   readonly #plan: SweepPlan;
   readonly #atOnce: number;
-  /** The processes of each trial that trains. A trial that ends stops its own. */
+  /** The processes of each running trial. A trial stops its own when it ends. */
   readonly #children = new Set<Child[]>();
   readonly #stopping;
   readonly #shared: SharedStages;
   readonly #begunAt = systemClock.monotonic();
-  /** Trials of a sweep with --fresh use what other trials have trained since it began. */
+  /** With --fresh, trials reuse only stages trained since the sweep started. */
   readonly #stagesSince: number;
   readonly #before: number;
   #record: SweepRecord;
@@ -149,7 +150,7 @@ class Sweep {
     let ending: SweepEnding = {
       kind: 'failed',
       code: 'Internal',
-      message: 'the sweep did not get to its end',
+      message: 'the sweep did not finish',
       isBegun: true,
     };
     try {
@@ -165,7 +166,7 @@ class Sweep {
     return this.#plan.parsed.sweep.metadata.name;
   }
 
-  /** Asks what comes next whenever a run has ended, stores it, and only then starts what is new. */
+  /** After each run, asks the scheduler for the next step and stores the state before starting new runs. */
   async #tryAll(): Promise<SweepEnding> {
     const running = new Map<number, Promise<Trial>>();
     let ended: readonly Trial[] = [];
@@ -196,8 +197,8 @@ class Sweep {
   }
 
   /**
-   * Trains a trial to where it is compared next, or where all are tested to its end. Returns it with what it came to, or
-   * still running where the user stops it.
+   * Trains a trial to its next rung, or to the end if all trials are tested. Returns the updated trial, which stays
+   * "running" if the user interrupts.
    */
   async #train(trial: Trial, pause: PausePoint | null): Promise<Trial> {
     const shared = await Promise.race([this.#shared.enter(trial), this.#stopping.requested.then(() => nothingShared)]);
@@ -215,14 +216,14 @@ class Sweep {
     );
   }
 
-  /** Writes the job of a trial, of one that goes on too: its data may have been moved with the sweep. */
+  /** Writes a trial's job file, also on resume, because the data may have moved with the sweep. */
   #writeTrialJob(trial: Trial): Promise<void> {
     const comment = `Trial ${trial.number} of the sweep ${this.#name}: ${JSON.stringify(trial.settings)}`;
     const job = jobToBegin(this.#plan.parsed, trial);
     return this.#writeJob(sweepFiles(this.#options.out).trialJob(trial.number), comment, job);
   }
 
-  /** Whether no more than one trial trains. No other begins before it has ended, because all were begun that may be. */
+  /** Whether at most one trial is running. All eligible trials have started, so no other starts before it ends. */
   #isOneLeft(): boolean {
     return this.#record.trials.filter(({ state }) => state === 'running').length <= 1;
   }
@@ -275,7 +276,7 @@ class Sweep {
     const together = await judgeFolds(out, this.#record);
     await this.#store({ winner: trial.number, ...(together && { together }) });
     const page = comparePage(await sweepComparison(out, this.#record, out));
-    await writeFileWhole(sweepFiles(out).page, page, 'writing the page of the sweep');
+    await writeFileWhole(sweepFiles(out).page, page, "writing the sweep's report");
     return { kind: 'succeeded', trial, report: ending.report, record: this.#record };
   }
 
@@ -288,7 +289,7 @@ class Sweep {
     await writeSweepRecord(this.#options.out, this.#record);
   }
 
-  /** Marks the output folder, which other commands look at, with how the sweep ended. */
+  /** Records the sweep's outcome in the output folder's marker file, which other commands read. */
   async #mark(state: string): Promise<void> {
     const { out } = this.#options;
     const { uid, name, jobDigest } = await runningMark(out);

@@ -1,5 +1,5 @@
-// Runs one trial of a sweep to the epoch where it is compared, or to its end. It is an ordinary run in an output folder
-// of its own, and goes on there when the sweep wants more of it.
+// Runs one trial to its next rung or to the end. A trial is an ordinary run with its own output folder, from which it
+// resumes when promoted.
 
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -32,13 +32,11 @@ export interface TrialRun {
   readonly stagesSince: number;
   /** Where the trial stops; null for the best one, which is tested and exported. */
   readonly pause: PausePoint | null;
-  /**
-   * Whether the machine has nothing else to train during a stage, so that the trial may take more trainers than one.
-   */
+  /** Whether no other trial trains during a stage, so that this one may use more than one trainer. */
   readonly isAlone: (stage: number) => boolean;
   readonly view: Pick<RunView, 'update' | 'warn' | 'stopping'>;
   readonly stopping: Stopping;
-  /** Every process that was started, to be stopped where the user asks for it. */
+  /** Collects the started processes, so that they can be stopped on interrupt. */
   readonly children: Child[];
 }
 
@@ -70,7 +68,7 @@ async function started({
   children,
 }: TrialRun): Promise<RunEnding> {
   const isBegun = existsSync(resultFiles(out).givenJob);
-  // A sweep may have been killed after the trial had its result, and before it was stored.
+  // The sweep may have been killed after the trial finished but before that was recorded.
   const finished = await successOf(world, out).catch(() => null);
   if (finished) return finished;
   const jobText = await readJobText(jobFile);
@@ -80,7 +78,7 @@ async function started({
   let isOver = false;
   const run: Run = {
     world,
-    // The file differs from the one that the trial was begun with where the data has moved since.
+    // The job file differs from the trial's original one if the data has moved.
     jobFile: isBegun && (await readGivenJob(out)).jobText === jobText ? null : jobFile,
     out,
     options: {
@@ -95,7 +93,7 @@ async function started({
     view: {
       ...{ starting: () => undefined, page: () => undefined, end: () => undefined },
       update: (update) => view.update(update),
-      // A signal is told to every run that the sweep has had.
+      // Signals also reach the sweep's finished runs.
       stopping: (how) => (isOver ? undefined : view.stopping(how)),
       warn: (message) => view.warn(message),
     },
@@ -104,7 +102,7 @@ async function started({
     stopping,
     children,
   };
-  if (stopping.asked) throw new ThawError('Cancelled', 'asked to stop before the trial began');
+  if (stopping.asked) throw new ThawError('Cancelled', 'interrupted before the trial started');
   return train(run).finally(() => {
     isOver = true;
   });

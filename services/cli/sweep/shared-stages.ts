@@ -1,13 +1,13 @@
-// Trials that train at the same time would each train the stages that they share. So the first trial trains them, and the
-// others wait until it has.
+// Prevents concurrent trials from training their shared stages repeatedly: the first trial trains them while the others
+// wait.
 
 import type { Trial } from '@thaw/common/sweep/compare-trials.ts';
 import type { SweepShape } from '@thaw/common/sweep/price.ts';
 
 export interface Shared {
-  /** Says to which stage the trial has come; to be called with infinity at the trial's end. */
+  /** Reports the stage that the trial has reached. Call it with Infinity when the trial ends. */
   reached(stage: number): void;
-  /** Number of first stages that the trial trains for others, which wait for them. */
+  /** Number of leading stages that this trial trains while others wait. */
   readonly stagesLed: number;
 }
 

@@ -1,4 +1,4 @@
-// `thaw run` for the file of a sweep, or the output folder of one that was stopped.
+// Implements `thaw run` for a sweep file or the output folder of a stopped sweep.
 
 import path from 'node:path';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -14,7 +14,7 @@ import { runSweep } from './run-sweep.ts';
 import { type ReadSweep, readSweepRecord } from './sweep-folder.ts';
 import { createSweepView, type SweepEnding } from './sweep-view.ts';
 
-/** Whether the job file, or the folder of --resume, is that of a sweep; the folds of a job are one too. */
+/** Whether the file or the --resume folder belongs to a sweep. Cross-validation counts as a sweep. */
 export async function isForSweep(
   world: World,
   file: string | undefined,
@@ -25,7 +25,7 @@ export async function isForSweep(
   return file !== undefined && isSweep(await readJobText(path.resolve(world.cwd, file)).catch(() => ''));
 }
 
-/** The output folder of a sweep. `file`: absent where --resume names the folder. */
+/** The output folder of a sweep. `file`: absent if --resume names the folder. */
 export async function sweepFolder(world: World, file: string | undefined, options: RunOptions): Promise<string> {
   const named = options.out ?? options.resume;
   if (named !== undefined || file === undefined) return path.resolve(world.cwd, named ?? '');

@@ -1,5 +1,5 @@
-// The output folder of a sweep: what it was begun with, every trial with its standings, and a job file and an output folder
-// for each. A sweep that was stopped goes on from here.
+// A sweep's output folder: its original definition, the trials with their results, and a job file and output folder per
+// trial. A stopped sweep resumes from here.
 
 import { readFile, rm, symlink } from 'node:fs/promises';
 import path from 'node:path';
@@ -16,7 +16,7 @@ const sweepRecordVersion = 1;
 
 export interface SweepRecord extends GivenSweep {
   readonly version: typeof sweepRecordVersion;
-  /** Folder where relative sources of the job begin. */
+  /** Base folder for the job's relative sources. */
   readonly baseDir: string;
   readonly shape: SweepShape;
   readonly trials: readonly Trial[];
@@ -24,14 +24,14 @@ export interface SweepRecord extends GivenSweep {
   readonly seconds: number;
   /** Number of the best trial, once it is tested. */
   readonly winner: number | null;
-  /** How good the test answers of all folds are together; only of a cross-validation. */
+  /** Metrics of the pooled out-of-fold predictions; only for cross-validation. */
   readonly together?: JudgedTogether;
 }
 
-/** A sweep as it was read, with the folder where relative sources of its job begin. */
+/** A sweep definition with the base folder for its job's relative sources. */
 export type ReadSweep = GivenSweep & Pick<SweepRecord, 'baseDir'>;
 
-/** The record of a sweep; null where the folder holds none. */
+/** The record of a sweep; null if the folder holds none. */
 export async function readSweepRecord(out: string): Promise<SweepRecord | null> {
   const { record: file } = sweepFiles(out);
   const text = await readFile(file, 'utf8').catch((thrown: NodeJS.ErrnoException) => {
@@ -42,14 +42,14 @@ export async function readSweepRecord(out: string): Promise<SweepRecord | null> 
   const record = JSON.parse(text) as SweepRecord;
   if (record.version === sweepRecordVersion) return record;
   const found = `${file} has version ${record.version}`;
-  throw new ThawError('VersionUnknown', `${found}; this Thaw knows version ${sweepRecordVersion}`);
+  throw new ThawError('VersionUnknown', `${found}; this version of Thaw supports version ${sweepRecordVersion}`);
 }
 
 export async function writeSweepRecord(out: string, record: Omit<SweepRecord, 'version'>): Promise<void> {
   await writeJsonWhole(
     sweepFiles(out).record,
     { version: sweepRecordVersion, ...record },
-    'storing how far the sweep is',
+    "storing the sweep's progress",
   );
 }
 
@@ -58,7 +58,7 @@ export async function writeTrialJob(file: string, comment: string, job: object):
   await writeFileWhole(file, `# ${comment.replace(/\s+/g, ' ')}\n${stringify(job)}`, 'writing the job of a trial');
 }
 
-/** Makes `best` lead to the result of the best trial. */
+/** Points the `best` symlink at the best trial's output folder. */
 export async function markBest(out: string, number: number): Promise<void> {
   const { best, trial } = sweepFiles(out);
   await rm(best, { recursive: true, force: true });

@@ -1,5 +1,5 @@
-// Implements `thaw run SWEEP --kube`: gives the file of a sweep to the cluster, with the job that it names in it. The operator
-// runs the trials, and `thaw status` shows how far it is.
+// Implements `thaw run SWEEP --kube`: applies the sweep to the cluster with its job inlined. The operator runs the
+// trials, and `thaw status` shows the progress.
 
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { parseSweep } from '@thaw/common/sweep/parse-sweep.ts';
@@ -24,7 +24,7 @@ export async function sweepOnCluster(world: World, file: string, options: RunOpt
     const kubectl = createKubectl(world, { ...options, namespace: options.namespace ?? namespace });
     const named = { name, resource: sweepResource, kubectl };
     const apply = async (): Promise<FineTuneSweep> => {
-      const remedy = '--overwrite removes it with its trials, and begins anew';
+      const remedy = '--overwrite deletes it with its trials and starts over';
       return applyObject(named, given, await objectUnderWay<FineTuneSweep>(named, options.overwrite, remedy));
     };
     const applied = await unlessStopped(world, apply, kubectl.close);
@@ -32,7 +32,7 @@ export async function sweepOnCluster(world: World, file: string, options: RunOpt
     const look = `${world.command} status ${name} --kube${kubectl.flags} --watch`;
     if (options.json)
       writeText(world.stdout, `${JSON.stringify({ kind: 'sweepApplied', name, watchCommand: look })}\n`);
-    else writeText(world.stdout, `${name}: the cluster runs the sweep\nnext: ${look}\n`);
+    else writeText(world.stdout, `${name}: sweep submitted to the cluster\nnext: ${look}\n`);
     return 0;
   } catch (thrown) {
     writeText(world.stderr, errorText(thrown, world.command));

@@ -1,5 +1,5 @@
-// What people and programs see of a sweep: a line for each trial that has come to a rung or its end, below them on a terminal
-// what the trials under way do, and at the end the best ones.
+// Text and JSON output of a sweep: a line whenever a trial reaches a rung or finishes, live progress of running trials
+// on a terminal, and the best trials at the end.
 
 import {
   figuresIn,
@@ -30,20 +30,20 @@ import type { SweepRecord } from './sweep-folder.ts';
 export type SweepEnding =
   | { readonly kind: 'succeeded'; readonly trial: Trial; readonly report: Report; readonly record: SweepRecord }
   | { readonly kind: 'stopped' }
-  /** `isBegun`: whether there is something to go on with. */
+  /** `isBegun` is true if the sweep can be resumed. */
   | { readonly kind: 'failed'; readonly code: string; readonly message: string; readonly isBegun: boolean };
 
 export interface SweepBeginning {
   readonly name: string;
   readonly rules: SweepRules;
-  /** Most trials that train at the same time. */
+  /** Maximum number of concurrent trials. */
   readonly atOnce: number;
   readonly shape: SweepShape;
-  /** Trials that were tried before the sweep was taken up. */
+  /** Trials from before the sweep was resumed. */
   readonly trials: readonly Trial[];
 }
 
-/** Commands that the closing lines name. */
+/** Commands and paths for the final summary. */
 export interface SweepCommands {
   readonly predict: string;
   readonly resume: string;
@@ -55,11 +55,11 @@ export interface SweepCommands {
 
 export interface SweepView {
   begin(beginning: SweepBeginning): void;
-  /** Shows a trial under way. */
+  /** Returns the view of a running trial. */
   of(trial: Trial): Pick<RunView, 'update' | 'warn' | 'stopping'>;
-  /** Shows what a trial has come to. */
+  /** Shows a trial's result. */
   ended(trial: Trial): void;
-  /** Says that the best trial is being tested. */
+  /** Announces that the best trial is being tested. */
   finishing(trial: Trial): void;
   end(ending: SweepEnding, commands: SweepCommands): void;
 }
@@ -92,7 +92,7 @@ function textView({ stdout, stderr }: Streams, isLive: boolean): SweepView {
   return {
     begin({ name, rules, shape, trials }) {
       metric = shape.metric;
-      const before = trials.length > 0 ? `, of which ${trials.length} were begun before` : '';
+      const before = trials.length > 0 ? `, ${trials.length} already started` : '';
       draw([`${name}: ${plural(rules.trials, 'trial')}${before}; ${halvingText(rules)}`]);
     },
     of: ({ number }) => ({
@@ -102,7 +102,7 @@ function textView({ stdout, stderr }: Streams, isLive: boolean): SweepView {
         draw();
       },
       warn: (message) => draw([`trial ${number}: warning: ${message}`]),
-      // All trials under way are asked to stop at once, and say the same.
+      // All running trials stop together and report the same message.
       stopping(how) {
         if (isStopping) return;
         isStopping = true;
@@ -119,9 +119,9 @@ function textView({ stdout, stderr }: Streams, isLive: boolean): SweepView {
       area.clear();
       takeGuardOff();
       if (ending.kind === 'succeeded') writeText(stdout, succeededText(ending, commands));
-      else if (ending.kind === 'stopped') writeText(stderr, `stopped; \`${commands.resume}\` goes on\n`);
+      else if (ending.kind === 'stopped') writeText(stderr, `stopped; resume with \`${commands.resume}\`\n`);
       else {
-        const advice = ending.isBegun ? `\`${commands.resume}\` goes on where it is mended\n` : '';
+        const advice = ending.isBegun ? `fix the cause, then resume with \`${commands.resume}\`\n` : '';
         writeText(stderr, `error [${ending.code}] ${ending.message}\n${advice}`);
       }
     },
@@ -129,9 +129,9 @@ function textView({ stdout, stderr }: Streams, isLive: boolean): SweepView {
 }
 
 function halvingText({ rungs, factor, testAll }: SweepRules): string {
-  if (testAll) return 'each is trained to its end, and tested';
-  if (rungs.length === 0) return 'each is trained to its end';
-  return `one of ${factor} goes on after ${rungs.join(', ')} epochs`;
+  if (testAll) return 'each is trained to completion and tested';
+  if (rungs.length === 0) return 'each is trained to completion';
+  return `the best 1 in ${factor} continues after ${rungs.join(', ')} epochs`;
 }
 
 /** One line for a trial: " 3  accuracy 94.1 % after 3 epochs, 12 s  learningRate 0.003". */
@@ -142,14 +142,14 @@ function trialLine({ number, state, standings, settings, failure, seconds, test 
     : last
       ? `${metricTitle(metric)} ${metricText(metric, last.value)} after ${plural(last.epochs, 'epoch')}`
       : '';
-  const end = state === 'trained' && !test ? ', its last' : '';
+  const end = state === 'trained' && !test ? ' (final)' : '';
   const how = failure === undefined ? `${value}${end}, ${secondsText(seconds)}` : `${state}: ${failure.split('\n')[0]}`;
   return `${String(number).padStart(3)}  ${how}  ${settingsText(settings)}`;
 }
 
 const shownTrials = 5;
 
-/** The figures of all trials, for a sweep that has tested them. */
+/** Summarizes the test metrics of a sweep that tests every trial. */
 function testedText({ record }: Succeeded, { page, predict }: SweepCommands): string {
   const { trials, seconds, together } = record;
   const tested = trials.filter(({ test }) => test !== undefined);
@@ -157,7 +157,7 @@ function testedText({ record }: Succeeded, { page, predict }: SweepCommands): st
   const rows = testedFigures(tested).map((figure) => {
     return [metricTitle(figure.name), spreadText(figure), ofAll.get(figure.name) ?? ''];
   });
-  const header = ['test', 'mean ± spread', ...(together ? [`all ${together.count} answers`] : [])];
+  const header = ['test', 'mean ± std', ...(together ? [`pooled (${together.count} samples)`] : [])];
   const table = [header, ...rows];
   const widths = header.map((_, column) => Math.max(...table.map((row) => (row[column] ?? '').length)));
   return [

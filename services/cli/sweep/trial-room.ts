@@ -7,8 +7,8 @@ import { placesIn } from '@thaw/plan/trainer-needs.ts';
 import { usableProcessors } from '../processes/processors.ts';
 
 /**
- * Folds train one after the other, each with the whole machine, because later ones read the features that the first one
- * has computed. `trainers`: those of each trial, where the command says it.
+ * Folds train sequentially, each using the whole machine, because later folds reuse the first fold's features.
+ * `trainers` overrides the number of trainers per trial.
  */
 export function roomFor(
   { needs, order }: Pick<SweepShape, 'needs' | 'order'>,

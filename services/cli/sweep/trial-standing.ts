@@ -1,4 +1,4 @@
-// Reads from a trial's events how well it does, whether it was stopped on the way or trained to its end.
+// Derives the progress and validation metric of a paused or finished trial from its events.
 
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import { type JudgedEpoch, judgedEpoch } from '@thaw/common/results/judged-epoch.ts';
@@ -6,10 +6,10 @@ import type { SweepShape } from '@thaw/common/sweep/price.ts';
 import { progressOf, type TrialProgress } from '@thaw/common/sweep/trial-progress.ts';
 
 export function trialProgress(events: readonly JobEvent[], { sharedStages, metric }: SweepShape): TrialProgress {
-  // A run that was taken up evaluates its last epoch again, to the same figures.
+  // A resumed run reevaluates its last epoch, with the same metrics.
   const judgedEpochs = new Map<number, JudgedEpoch>();
   const ended = new Set<number>();
-  /** The stage of every epoch that is done, in this run or in the one that its first epochs are from. */
+  /** Maps each completed epoch to its stage, including epochs reused from another run. */
   const done = new Map<number, number>();
   let stages = Number.POSITIVE_INFINITY;
   for (const event of events) {

@@ -1,4 +1,5 @@
-// Reckons how long the parts of a trial take, as `thaw plan` does for a whole job: by what they compute, at the usual pace of processors.
+// Estimates the duration of each part of a trial from its compute cost at typical CPU speed, as `thaw plan` does for a
+// job.
 
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import { isStoredBefore, prefixComputes, stageCuts } from '@thaw/common/model/stages/feature-levels.ts';
@@ -12,7 +13,7 @@ import { usualForwardSeconds } from '@thaw/plan/usual-times.ts';
 /** Seconds in which a trial's processes start, load the model and end. */
 const processSeconds = 8;
 
-/** Null where the pace of the trainers is not known. */
+/** Returns null if the trainers' speed is unknown. */
 export function trialTimes(prepared: PreparedJob): TrialTimes | null {
   const { usualTimes, replicas } = prepared.plan;
   if (!usualTimes) return null;
@@ -26,7 +27,7 @@ export function trialTimes(prepared: PreparedJob): TrialTimes | null {
 function stageTimes(prepared: PreparedJob): StageTimes[] {
   const { job, graph, modelDigest, plan } = prepared;
   const { augment, views, split, source } = job.data;
-  // Folds of the same samples differ in their sets alone, and read each other's features.
+  // Folds of one dataset differ only in their splits, so they share cached features.
   const data = split.kind === 'hash' && split.fold ? source : plan.dataDigest;
   const ofRows = { modelDigest, data, input: job.model.preprocessing, augment, views };
   const cuts = stageCuts(
@@ -35,7 +36,7 @@ function stageTimes(prepared: PreparedJob): StageTimes[] {
   );
   return prepared.stages.map(({ partition, plan: ofStage }, index) => {
     const rows = prefixComputes(partition) ? cachedSamples(prepared, viewsMet(prepared, ofStage)) : 0;
-    // Features behind a layer that was trained before depend on all that trained it.
+    // Features after a previously trained layer depend on all earlier stages.
     const isTrained = cuts.slice(0, index).some(({ trained }) => partition.prefix.some((path) => trained.has(path)));
     const before = isTrained ? plan.stages.slice(0, index).map(({ facts }) => facts) : [];
     return {
@@ -47,7 +48,7 @@ function stageTimes(prepared: PreparedJob): StageTimes[] {
   });
 }
 
-/** The steps and epochs of one stage, without the pass before them. */
+/** Estimates a stage's training time, excluding the first pass through the frozen layers. */
 function trainSeconds({ plan }: PreparedJob, index: number): number {
   const [stage, times] = [plan.stages[index], plan.usualTimes?.stages[index]];
   if (!stage || !times) return 0;

@@ -1,10 +1,9 @@
-// The part of the page's script that shows a stretch of time: it lays the moments on their tracks, writes the times above
-// them, and makes the line longer than its box, up to a few seconds across it.
+// Timeline script: lays out action segments on their tracks, draws the time axis, and handles zooming and scrolling.
 
-/** Seconds between two times on the scale, the smallest that leaves room for them. */
+/** Candidate tick intervals in seconds. The smallest that leaves room for the labels is used. */
 const scaleSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14_400, 43_200];
 const pixelsOfTime = 76;
-/** How many seconds the box shows at least. */
+/** Seconds visible at maximum zoom. */
 const shownSeconds = 20;
 
 export const lineScript = `
@@ -26,8 +25,8 @@ function openLine(section) {
 
   const pixels = () => scale.clientWidth / seconds;
   const shown = () => box.clientWidth - scale.offsetLeft;
-  const placeOf = (time) => time * pixels() - box.scrollLeft;
-  const isShown = (time) => placeOf(time) >= 0 && placeOf(time) <= shown();
+  const offsetOf = (time) => time * pixels() - box.scrollLeft;
+  const isShown = (time) => offsetOf(time) >= 0 && offsetOf(time) <= shown();
 
   const drawScale = () => {
     const step = ${JSON.stringify(scaleSteps)}.find((one) => one * pixels() >= ${pixelsOfTime}) ?? 86400;
@@ -42,12 +41,12 @@ function openLine(section) {
     scale.replaceChildren(...times);
   };
 
-  /** What is at \`place\`, in pixels from the beginning of the scale, stays there. */
-  const zoomTo = (value, place = isShown(at) ? placeOf(at) : shown() / 2) => {
-    const time = (box.scrollLeft + place) / pixels();
+  /** Zooms around \`anchor\`, given in pixels from the start of the axis. */
+  const zoomTo = (value, anchor = isShown(at) ? offsetOf(at) : shown() / 2) => {
+    const time = (box.scrollLeft + anchor) / pixels();
     zoom.value = value;
     long.style.setProperty('--zoom', 2 ** zoom.value);
-    box.scrollLeft = time * pixels() - place;
+    box.scrollLeft = time * pixels() - anchor;
     drawScale();
   };
 
@@ -56,10 +55,10 @@ function openLine(section) {
   box.addEventListener('wheel', (event) => {
     if (!event.ctrlKey) return;
     event.preventDefault();
-    const place = event.clientX - box.getBoundingClientRect().left - scale.offsetLeft;
-    zoomTo(Number(zoom.value) - event.deltaY / 100, place);
+    const anchor = event.clientX - box.getBoundingClientRect().left - scale.offsetLeft;
+    zoomTo(Number(zoom.value) - event.deltaY / 100, anchor);
   }, { passive: false });
-  // A box of another width has other times at the same pixels, as when a phone is turned.
+  // Resizing, such as rotating a phone, changes the time at each pixel.
   new ResizeObserver(() => {
     if (!isShown(at)) box.scrollLeft = at * pixels() - shown() / 5;
     drawScale();
@@ -70,7 +69,7 @@ function openLine(section) {
     element: long,
     zoomBy: (steps) => zoomTo(Number(zoom.value) + steps),
     timeAt: ({ clientX }) => Math.min(seconds, Math.max(0, (clientX - scale.getBoundingClientRect().left) / pixels())),
-    /** Adds a moment to its track. */
+    /** Adds a segment to its track. */
     add({ start, end, track, score }) {
       const bar = document.createElement('i');
       bar.className = score === undefined ? 'truth' : 'found';
@@ -80,7 +79,7 @@ function openLine(section) {
       lanes[track].append(bar);
       return bar;
     },
-    /** Moves the playhead. The box follows where the playhead leaves it, or always where \`isWanted\`. */
+    /** Moves the playhead. Scrolls if the playhead leaves the view, or always if \`isWanted\`. */
     show(time, isWanted) {
       const follows = isWanted || isShown(at);
       at = time;

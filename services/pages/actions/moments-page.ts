@@ -1,4 +1,4 @@
-// What was found in videos, on a page that plays them from there. It names the videos' files and holds none of them.
+// Renders a page that lists detected action segments and plays the videos at each. Videos are linked, not embedded.
 // Pure.
 
 import { plural } from '@thaw/common/text/number-text.ts';
@@ -12,13 +12,13 @@ import { playerScript } from './player-script.ts';
 import type { VideoMoments } from './video-moments.ts';
 import { idOf, videoSection } from './video-section.ts';
 
-/** The page as an HTML document. `title`: what found the moments. */
+/** Returns the HTML document. `title` is the model's name. */
 export function momentsPage(title: string, videos: readonly VideoMoments[]): string {
   const watched = videos.filter(({ moments, truths = [] }) => moments.length + truths.length > 0);
   const empty = videos.filter((one) => !watched.includes(one));
   const found = plural(
     videos.reduce((sum, { moments }) => sum + moments.length, 0),
-    'moment',
+    'action segment',
   );
   const links = watched.map(({ video, moments }, place) => {
     return markup`<li><a href="#${idOf(place)}">${video.name}</a> ${moments.length}</li>`;
@@ -26,19 +26,19 @@ export function momentsPage(title: string, videos: readonly VideoMoments[]): str
   const body = markup`<header><h1>${title}</h1><p class="lead">${found} in ${plural(videos.length, 'video')}</p></header>
 ${watched.length > 1 ? markup`<nav class="videos" aria-label="Videos"><ul>${links}</ul></nav>` : null}
 <main>${watched.map(videoSection)}${empty.length > 0 ? emptySection(empty) : null}</main>
-<footer>Keys: <kbd>N</kbd> and <kbd>P</kbd> go to the next and the previous moment, <kbd>+</kbd> and <kbd>−</kbd> zoom. The
-arrows go through the rows of the table; on the time line they move by five seconds, and the space bar plays and pauses.</footer>`;
+<footer>Keys: <kbd>N</kbd> and <kbd>P</kbd> go to the next and the previous segment, <kbd>+</kbd> and <kbd>−</kbd> zoom. The
+arrow keys step through the rows of the table; on the timeline they move by five seconds, and the space bar plays and pauses.</footer>`;
   return wholePage({
-    title: `${title}: moments`,
+    title: `${title}: action segments`,
     body,
     style: momentsStyle,
     script: sortScript + lineScript + playerScript,
-    // A chosen file is played from a blob; 'self' is for a page that lies on a server beside its videos.
+    // A user-selected file plays from a blob URL; 'self' covers a page hosted next to its videos.
     more: ["media-src 'self' file: blob:"],
   });
 }
 
 function emptySection(videos: readonly VideoMoments[]): Markup {
   const names = videos.map(({ video }) => markup`<li>${video.name}</li>`);
-  return sectionMarkup({ id: 'empty', title: 'Nothing was found in', body: markup`<ul>${names}</ul>` });
+  return sectionMarkup({ id: 'empty', title: 'Videos without detections', body: markup`<ul>${names}</ul>` });
 }

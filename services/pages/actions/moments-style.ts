@@ -1,5 +1,5 @@
-// CSS of the page with the moments of videos: the table stands beside the video, on a phone below it, and the time line
-// is as wide as the page.
+// CSS of the action segments page: the table is next to the video (below it on phones), and the timeline spans the
+// page.
 
 const colours = [1, 2, 3, 4, 5, 6] as const;
 

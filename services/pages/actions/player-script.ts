@@ -1,30 +1,30 @@
-// The part of the page's script that plays: from a moment, from anywhere on the time line, and from one moment to the
-// next by keys. Where a video cannot be played, the playhead goes there all the same.
+// Player script: seeks to a segment or timeline position, and steps between segments by keyboard. The playhead moves
+// even if the video cannot be played.
 
-/** How near a click has to be to a moment to mean it, in pixels: a mouse's, and a finger's. */
+/** Maximum distance in pixels at which a mouse click or a touch selects a segment. */
 const [nearMouse, nearFinger] = [6, 14];
-/** Seconds after the start of a chosen moment in which keys still go on from it, and not from the playhead. */
+/** For this many seconds after a selected segment starts, the keys step from that segment instead of the playhead. */
 const justBegun = 1.5;
 
 export const playerScript = `
 function watch(section) {
   const line = openLine(section);
-  const [video, unplayed, said, lowest, list] =
+  const [video, unplayed, caption, threshold, list] =
     ['video', '.unplayed', '.playing', '[name=score]', '.listed'].map((name) => section.querySelector(name));
-  const momentOf = (row) => {
+  const segmentOf = (row) => {
     const [start, end, track, score] = Array.from(row.cells, (cell) => Number(cell.dataset.value));
     const text = Array.from(row.cells, (cell) => cell.textContent);
     const about = text[2] + ', ' + text[0] + ' to ' + text[1] + (score === undefined ? '' : ', score ' + text[3]);
     return { start, end, score, row, about, bar: line.add({ start, end, track, score, about }) };
   };
-  const moments = Array.from(list.querySelectorAll('tbody tr'), momentOf);
-  const found = moments.filter(({ score }) => score !== undefined);
+  const segments = Array.from(list.querySelectorAll('tbody tr'), segmentOf);
+  const found = segments.filter(({ score }) => score !== undefined);
   let [at, chosen, playing] = [0, null, []];
 
   const show = (time, isWanted) => {
     at = time;
     line.show(time, isWanted);
-    // A screen reader says each new value of the line that has the focus: only what the user did is told there.
+    // Screen readers announce every value of a focused slider, so update it there only after user actions.
     if (isWanted || document.activeElement !== line.element) {
       line.element.ariaValueNow = Math.round(time);
       line.element.ariaValueText = clock(time);
@@ -34,43 +34,43 @@ function watch(section) {
     for (const { row } of playing) row.classList.remove('now');
     for (const { row } of now) row.classList.add('now');
     playing = now;
-    said.textContent = now.map(({ about }) => about).join('; ');
+    caption.textContent = now.map(({ about }) => about).join('; ');
   };
   const go = (time, isPlayed = true) => {
     video.currentTime = time;
     if (isPlayed) video.play().catch(() => undefined);
     show(time, true);
   };
-  const choose = (moment) => {
+  const choose = (segment) => {
     chosen?.row.removeAttribute('aria-current');
     chosen?.bar.classList.remove('chosen');
-    chosen = moment;
+    chosen = segment;
     chosen.row.setAttribute('aria-current', 'true');
     chosen.bar.classList.add('chosen');
-    go(moment.start);
-    const { offsetTop: top, offsetHeight: height } = moment.row;
+    go(segment.start);
+    const { offsetTop: top, offsetHeight: height } = segment.row;
     const isSeen = top > list.scrollTop + 2 * height && top + height < list.scrollTop + list.clientHeight;
     if (!isSeen) list.scrollTop = top - list.clientHeight / 2;
   };
   const step = (by) => {
     const shown = found.filter(({ row }) => !row.hidden);
-    const place = Math.abs(at - chosen?.start) < ${justBegun} ? shown.indexOf(chosen) : -1;
+    const index = Math.abs(at - chosen?.start) < ${justBegun} ? shown.indexOf(chosen) : -1;
     const next = by > 0 ? shown.find(({ start }) => start > at) : shown.findLast(({ start }) => start <= at);
-    const moment = place < 0 ? next : shown[place + by];
-    if (moment) choose(moment);
+    const segment = index < 0 ? next : shown[index + by];
+    if (segment) choose(segment);
   };
   const stepInTable = (by) => ({ target }) => {
     const rows = Array.from(target.closest('.scroll')?.querySelectorAll('tbody tr') ?? []).filter((row) => !row.hidden);
     const row = rows[chosen ? rows.indexOf(chosen.row) + by : 0];
-    if (row) choose(moments.find((one) => one.row === row));
+    if (row) choose(segments.find((one) => one.row === row));
   };
   const filter = () => {
     let count = 0;
     for (const { score, row, bar } of found) {
-      row.hidden = bar.hidden = score < Number(lowest.value);
+      row.hidden = bar.hidden = score < Number(threshold.value);
       if (!row.hidden) count += 1;
     }
-    lowest.nextElementSibling.textContent = Number(lowest.value).toFixed(2) + ', ' + count + ' of ' + found.length;
+    threshold.nextElementSibling.textContent = Number(threshold.value).toFixed(2) + ', ' + count + ' of ' + found.length;
   };
 
   line.element.addEventListener('click', (event) => {
@@ -82,18 +82,18 @@ function watch(section) {
       return Math.max(left - event.clientX, event.clientX - right, 0);
     };
     const lane = event.target.closest('.lane');
-    const inLane = moments.filter(({ bar }) => bar.parentElement === lane && !bar.hidden);
+    const inLane = segments.filter(({ bar }) => bar.parentElement === lane && !bar.hidden);
     const [nearest] = inLane.map((one) => [distance(one), one]).sort(([a], [b]) => a - b);
     if (nearest?.[0] <= near) choose(nearest[1]);
     else go(line.timeAt(event));
   });
   list.addEventListener('click', ({ target }) => {
     const row = target.closest('tbody tr');
-    if (row) choose(moments.find((one) => one.row === row));
+    if (row) choose(segments.find((one) => one.row === row));
   });
   section.querySelector('[name=previous]').addEventListener('click', () => step(-1));
   section.querySelector('[name=next]').addEventListener('click', () => step(1));
-  lowest.addEventListener('input', filter);
+  threshold.addEventListener('input', filter);
 
   const byKeys = (element, actions) => element.addEventListener('keydown', (event) => {
     const act = actions[event.key];
@@ -120,7 +120,7 @@ function watch(section) {
   });
   video.addEventListener('timeupdate', () => show(video.currentTime));
   video.addEventListener('error', () => { unplayed.hidden = false; });
-  // A video in a format that the browser lacks may still be heard.
+  // A video with an unsupported codec may still load as audio only.
   video.addEventListener('loadedmetadata', () => { unplayed.hidden = video.videoWidth > 0; });
   section.querySelector('[type=file]').addEventListener('change', ({ target }) => {
     if (!target.files[0]) return;
@@ -134,7 +134,7 @@ function watch(section) {
     observer.disconnect();
   }).observe(video);
 
-  if (found.length > 0) lowest.min = Math.floor(100 * Math.min(...found.map(({ score }) => score))) / 100;
+  if (found.length > 0) threshold.min = Math.floor(100 * Math.min(...found.map(({ score }) => score))) / 100;
   filter();
   return { section, keys: { n: () => step(1), p: () => step(-1), '+': () => line.zoomBy(1), '-': () => line.zoomBy(-1) } };
 }

@@ -1,4 +1,4 @@
-// The player of a video, and what to do where a browser cannot play it.
+// The video player, with instructions in case the browser cannot play the file.
 
 import path from 'node:path';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
@@ -11,14 +11,14 @@ export function playerMarkup({ name, path: file }: ShownVideo): Markup {
   const command = `ffmpeg -i ${shellWord(name)} -pix_fmt yuv420p ${shellWord(copy)}`;
   const why =
     file === null
-      ? markup`The video came by a pipe and was not kept. Choose its file to play it:`
-      : markup`This browser cannot play <code>${file}</code>. If the file was moved, choose it here. If it is there, browsers do not
-know its format: make a copy with <code>${command}</code> and choose that.`;
+      ? markup`The video was read from stdin and was not saved. Choose its file to play it:`
+      : markup`This browser cannot play <code>${file}</code>. If the file was moved, choose it here. Otherwise its format is
+unsupported: convert it with <code>${command}</code> and choose the copy.`;
   return markup`<div class="player"><video controls playsinline preload="none"${source} aria-label="${name}"></video>
-<div class="unplayed"${file === null ? null : markup` hidden`}><p>${why}</p><p><input type="file" accept="video/*" aria-label="File of the video"></p></div></div>`;
+<div class="unplayed"${file === null ? null : markup` hidden`}><p>${why}</p><p><input type="file" accept="video/*" aria-label="Video file"></p></div></div>`;
 }
 
-/** A path as an address: what has a meaning in addresses, such as # and %, stands for itself. */
+/** Converts a path to a URL, escaping characters such as # and %. */
 function addressOf(file: string): string {
   return file.split(path.sep).map(encodeURIComponent).join('/');
 }

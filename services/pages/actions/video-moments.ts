@@ -1,19 +1,19 @@
-// A video with what was found in it, as its page and its list take it.
+// A video with its action segments, as input for the segments page.
 
 import type { FoundMoment, Moment } from '@thaw/common/objectives/action-detection/found-moment.ts';
 
 export interface VideoMoments {
   readonly video: ShownVideo;
   readonly moments: readonly FoundMoment[];
-  /** The true moments, where they are known. */
+  /** The ground-truth segments, if known. */
   readonly truths?: readonly Moment[];
 }
 
 export interface ShownVideo {
   /** The file's name as the user would write it. */
   readonly name: string;
-  /** Path from the page's folder to the file, or an absolute one; null where there is no file any more. */
+  /** Absolute path, or path relative to the page. Null if the file no longer exists. */
   readonly path: string | null;
-  /** Seconds that the video lasts; null where its file does not say. */
+  /** Duration in seconds, or null if unknown. */
   readonly seconds: number | null;
 }

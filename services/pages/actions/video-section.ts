@@ -1,5 +1,5 @@
-// A video on the page of moments: its player, a time line with a track for each class, and a table of the moments. The
-// page's script lays the moments of the table on their tracks.
+// One video on the action segments page: a player, a timeline with a track per class, and a table of segments. The
+// page's script draws the table's segments on the tracks.
 
 import type { FoundMoment, Moment } from '@thaw/common/objectives/action-detection/found-moment.ts';
 import { timeText } from '@thaw/common/text/number-text.ts';
@@ -8,12 +8,12 @@ import { type Column, note, numbers, tableMarkup } from '../parts.ts';
 import { playerMarkup } from './player.ts';
 import type { VideoMoments } from './video-moments.ts';
 
-/** Id of a section, by which links reach it. `place`: the video's number on the page, from 0. */
+/** Returns the anchor id of a video's section from its zero-based index. */
 export const idOf = (place: number): string => `video-${place + 1}`;
 
 const steering = markup`<div class="steering">
 <span><button type="button" name="previous">Previous</button> <button type="button" name="next">Next</button></span>
-<label>Lowest score <input type="range" name="score" min="0" max="1" step="0.01" value="0"><output></output></label>
+<label>Confidence threshold <input type="range" name="score" min="0" max="1" step="0.01" value="0"><output></output></label>
 <label>Zoom <input type="range" name="zoom" min="0" max="1" step="any" value="0"></label></div>`;
 
 export function videoSection({ video, moments, truths = [] }: VideoMoments, place: number): Markup {
@@ -26,11 +26,11 @@ export function videoSection({ video, moments, truths = [] }: VideoMoments, plac
     return markup`<div class="track"><b title="${name}">${name}</b><div class="lane stripe-${1 + (track % 6)}"></div></div>`;
   });
   const columns = columnsOf(classes);
-  const known = momentTable(`True moments in ${video.name}`, truths, columns);
+  const known = momentTable(`Ground-truth segments in ${video.name}`, truths, columns);
   const found =
     moments.length > 0
-      ? momentTable<FoundMoment>(`Moments in ${video.name}`, moments, [...columns, scoreColumn])
-      : note('Nothing was found.');
+      ? momentTable<FoundMoment>(`Action segments in ${video.name}`, moments, [...columns, scoreColumn])
+      : note('No actions were detected.');
   const id = idOf(place);
   return markup`<section id="${id}" class="watched${truths.length > 0 ? ' checked' : ''}" data-seconds="${seconds}" aria-labelledby="${id}-heading">
 <h2 id="${id}-heading">${video.name}</h2>
@@ -39,11 +39,11 @@ ${playerMarkup(video)}
 <p class="playing" role="status"></p>
 <div class="line"><div class="long" role="slider" tabindex="0" aria-label="Time in ${video.name}" aria-valuemin="0" aria-valuemax="${Math.round(seconds)}" aria-valuenow="0">
 <div class="track"><b></b><div class="scale"></div></div>${tracks}<div class="over"><div class="head"></div></div></div></div></div>
-<div class="listed">${found}${truths.length > 0 ? numbers('True moments', known) : null}</div>
+<div class="listed">${found}${truths.length > 0 ? numbers('Ground truth', known) : null}</div>
 </section>`;
 }
 
-/** A table in the order of time. The page's script takes the moments from it, by the values behind the texts. */
+/** Renders the segments in time order. The page's script reads them from the cells' data-value attributes. */
 function momentTable<M extends Moment>(caption: string, moments: readonly M[], columns: readonly Column<M>[]): Markup {
   const rows = [...moments].sort((a, b) => a.start - b.start || a.end - b.end);
   return tableMarkup({ caption, columns, rows, isSortable: true });

@@ -1,4 +1,4 @@
-// Computes where values stand along an axis, and the round numbers at which it is labelled.
+// Computes axis scales and round tick values.
 
 export interface Axis {
   readonly low: number;
@@ -6,10 +6,7 @@ export interface Axis {
   readonly ticks: readonly number[];
 }
 
-/**
- * Smallest difference between values, relative to their size. Closer values count as equal, because no tick between
- * them could be written.
- */
+/** Minimum relative range. Closer values count as equal, because their tick labels would be identical. */
 const widthMin = 1e-8;
 
 /**
@@ -38,7 +35,7 @@ function axisOfStep(from: number, to: number, step: number): Axis {
   return { low: ticks[0] as number, high: ticks.at(-1) as number, ticks };
 }
 
-/** Whole numbers from `first` to `last`, at most `ticksMax` of them, with both ends where they fit. */
+/** Returns at most `ticksMax` integer ticks from `first` to `last`, including both ends if they fit. */
 export function wholeTicks(first: number, last: number, ticksMax: number): number[] {
   const steps = Math.max(1, Math.ceil((last - first) / Math.max(1, ticksMax - 1)));
   const step = roundStep(steps);

@@ -1,5 +1,5 @@
-// CSS of the charts, with colours as custom properties for light, dark and paper. Texts have a contrast of at least 4.5
-// to their background, lines and fills of 3. Lines differ by dash too, and no chart is read by colour alone.
+// Chart CSS, with colors as custom properties for light, dark and print. Text has a contrast ratio of at least 4.5,
+// lines and fills of at least 3. Lines also differ by dash pattern, so no chart relies on color alone.
 
 export const chartColours = {
   light: `--c1:#1d5fd1;--c2:#c2410c;--c3:#15803d;--c4:#7c3aed;--c5:#be185d;--c6:#6b7280;
@@ -11,7 +11,7 @@ export const chartColours = {
 const colours = [1, 2, 3, 4, 5, 6] as const;
 const levels = Array.from({ length: 10 }, (_, level) => level);
 
-/** Lowest fill level with the other text colour. Levels skip the range in which neither colour would be readable. */
+/** First heat level with inverted text. The levels skip opacities at which neither text color is readable. */
 const strongLevel = 7;
 
 export const chartStyle = `

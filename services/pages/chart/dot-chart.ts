@@ -1,5 +1,4 @@
-// Dots over the values of one setting: each dot is a run, its height how well it did. Values stand beside each other in
-// columns, or along an axis where they are numbers of a range.
+// Scatter plot of a metric against one setting, with a dot per run. The x axis is categorical or continuous.
 
 import { type Insert, type Markup, markup } from '../markup.ts';
 import { axisOf, scaleOf } from './axis.ts';
@@ -11,9 +10,9 @@ export interface DotChart {
   readonly title: string;
   readonly description: string;
   readonly dots: readonly Dot[];
-  /** The columns in order; null for numbers of a range. */
+  /** Category labels in order; null for a continuous axis. */
   readonly columns: readonly string[] | null;
-  /** Whether each order of magnitude takes as much room. */
+  /** Whether the x axis is logarithmic. */
   readonly isLogarithmic?: boolean;
   readonly yText: (value: number) => string;
 }

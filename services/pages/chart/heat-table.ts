@@ -1,5 +1,5 @@
-// A matrix of counts as a table whose cells are coloured by their share of the row: the numbers can be read, searched
-// and copied, and look like a heat map. The diagonal has one colour, all other cells another.
+// Renders a confusion matrix as an HTML heat map table, so that its counts can be searched and copied. Cells are shaded
+// by their share of the row, with a separate color for the diagonal.
 
 import { type Markup, markup } from '../markup.ts';
 
@@ -7,14 +7,14 @@ export interface HeatTable {
   readonly caption: string;
   readonly rowTitle: string;
   readonly columnTitle: string;
-  /** Names of the rows, which the columns have too. */
+  /** Labels of both rows and columns. */
   readonly names: readonly string[];
   readonly counts: readonly (readonly number[])[];
 }
 
 const levels = 10;
 
-/** Most characters of a column name that is written horizontally; longer ones are turned upright. */
+/** Column labels longer than this are rotated. */
 const flatCharactersMax = 4;
 
 export function heatTable({ caption, rowTitle, columnTitle, names, counts }: HeatTable): Markup {
@@ -29,13 +29,13 @@ function rowMarkup(name: string, row: number, cells: readonly number[], names: r
   const total = cells.reduce((sum, count) => sum + count, 0);
   return markup`<tr><th scope="row" class="row"><span title="${name}">${name}</span></th>${cells.map(
     (count, column) => {
-      const said = `${count} of ${total} of ${name} taken for ${names[column] ?? ''}`;
+      const said = `${name}: ${count} of ${total} predicted as ${names[column] ?? ''}`;
       return markup`<td class="${heatClass(count, total, row === column)}" title="${said}">${count}</td>`;
     },
   )}</tr>`;
 }
 
-/** CSS class of a cell. Good models make few mistakes, so their colour grows with the root of their share. */
+/** Returns a cell's CSS class. Errors use a square-root scale, because good models make few of them. */
 export function heatClass(count: number, total: number, isHit: boolean): string {
   if (count === 0 || total === 0) return 'nil';
   const share = isHit ? count / total : Math.sqrt(count / total);

@@ -1,4 +1,4 @@
-// A legend that explains the colours and dashes of a chart, as a list that wraps on a narrow page.
+// A legend that explains the colors and dashes of a chart, as a list that wraps on a narrow page.
 
 import { type Markup, markup } from '../markup.ts';
 

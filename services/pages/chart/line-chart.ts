@@ -1,5 +1,5 @@
-// Lines over epochs or steps as one SVG, with bands for the stages, a mark for the chosen epoch and a title on every
-// point. Colours are classes (chart-style.ts), so that the same text suits light, dark and paper.
+// SVG line chart over epochs or steps, with stage bands, a marker for the selected epoch and a tooltip per point.
+// Colors are CSS classes (chart-style.ts), so one SVG works in light, dark and print.
 
 import { type Insert, type Markup, markup } from '../markup.ts';
 import { type Axis, axisOf, scaleOf, wholeTicks } from './axis.ts';
@@ -9,7 +9,7 @@ export interface LineChart {
   /** Id that is unique in the whole page; the title and the description are referred to by it. */
   readonly id: string;
   readonly title: string;
-  /** What the chart shows, in one sentence, for people who cannot see it. */
+  /** One-sentence description for screen readers. */
   readonly description: string;
   readonly series: readonly Series[];
   /** Stages, in order. Points may lie before the first one. */
@@ -17,19 +17,19 @@ export interface LineChart {
   /** The epoch whose weights were chosen. */
   readonly mark: { readonly x: number; readonly label: string } | null;
   readonly yText: (value: number) => string;
-  /** Name of what x counts; epochs by default. */
+  /** Label of the x axis; "epoch" by default. */
   readonly xName?: string;
 }
 
 export interface Series {
   readonly name: string;
-  /** A colour and a dash of chart-style.ts: line-1 to line-3. */
+  /** Color and dash pattern from chart-style.ts: line-1 to line-3. */
   readonly style: 1 | 2 | 3;
   /** Points in the order of x. */
   readonly points: readonly Point[];
-  /** The x of points that stand out, which are the best epochs of the stages. */
+  /** The x values of highlighted points: the best epoch of each stage. */
   readonly highlights: readonly number[];
-  /** Whether the line stands behind the others, thin and without dots. */
+  /** Whether to draw the line in the background, thin and without dots. */
   readonly isFaint?: boolean;
 }
 
@@ -45,7 +45,7 @@ const chartHeight = 250;
 const plot = { left: 50, right: 388, top: 30, bottom: 214 } as const;
 const ticksMax = 6;
 const pointsDrawnMax = 300;
-/** Most points that get a dot each; more dots would hide the line. */
+/** Maximum number of points that get a dot. More dots would hide the line. */
 const dotsMax = 60;
 const bandCharacterWidth = 6.4;
 
@@ -113,7 +113,7 @@ function markMarkup({ x: at, label }: NonNullable<LineChart['mark']>, { x }: Fra
 }
 
 interface DrawnSeries extends Series {
-  /** The points that are drawn, the lowest and the highest of the series among them. */
+  /** The downsampled points, including the minimum and maximum. */
   readonly drawn: readonly Point[];
 }
 

@@ -1,5 +1,5 @@
-// A reliability diagram: for each tenth of confidence it shows how often the model was right, and how sure it was. On
-// the diagonal, it is as often right as it is sure. Below is the number of samples in each tenth.
+// Reliability diagram: accuracy versus mean confidence per confidence bin. The diagonal is perfect calibration. A
+// histogram below shows the number of samples per bin.
 
 import { type Markup, markup } from '../markup.ts';
 import { scaleOf } from './axis.ts';
@@ -8,7 +8,7 @@ export interface ReliabilityChart {
   readonly id: string;
   readonly title: string;
   readonly description: string;
-  /** Ranges of confidence from 0 to 1, in equal steps. */
+  /** Equal-width confidence bins from 0 to 1. */
   readonly cells: readonly { readonly count: number; readonly correct: number; readonly confidence: number }[];
 }
 
@@ -43,7 +43,7 @@ ${cells.map(({ count }, i) => {
   const number = markup`<text class="tick" x="${((left + right) / 2).toFixed(1)}" y="${(top - 4).toFixed(1)}" text-anchor="middle">${count}</text>`;
   return markup`<rect class="fill-6" x="${left.toFixed(1)}" y="${top.toFixed(1)}" width="${(right - left).toFixed(1)}" height="${(histogram.bottom - top).toFixed(1)}"/>${number}`;
 })}
-<text class="axis" x="${(plot.left + plot.right) / 2}" y="${size.height - 8}" text-anchor="middle">how sure (probability of the predicted class)</text>
+<text class="axis" x="${(plot.left + plot.right) / 2}" y="${size.height - 8}" text-anchor="middle">confidence (probability of the predicted class)</text>
 </svg>`;
 }
 
@@ -51,6 +51,6 @@ function cellMarkup(cell: ReliabilityChart['cells'][number], index: number, cell
   const { count, correct, confidence } = cell;
   if (count === 0) return null;
   const [left, right, top] = [x(index / cells) + 1, x((index + 1) / cells) - 1, y(correct / count)];
-  const said = `${count} samples, ${(confidence * 100).toFixed(1)} % sure on average, ${((correct / count) * 100).toFixed(1)} % right`;
+  const said = `${count} samples, mean confidence ${(confidence * 100).toFixed(1)} %, accuracy ${((correct / count) * 100).toFixed(1)} %`;
   return markup`<rect class="soft-1" x="${left.toFixed(1)}" y="${top.toFixed(1)}" width="${(right - left).toFixed(1)}" height="${(plot.bottom - top).toFixed(1)}"><title>${said}</title></rect>`;
 }

@@ -1,4 +1,4 @@
-// One horizontal bar for each row, divided into parts: what the time of a stage was spent on. All rows share one scale.
+// Horizontal stacked bar chart, used for the time breakdown per stage. All rows share one scale.
 
 import { type Insert, type Markup, markup } from '../markup.ts';
 import { scaleOf } from './axis.ts';
@@ -8,7 +8,7 @@ export interface StackedBars {
   readonly title: string;
   readonly description: string;
   readonly rows: readonly { readonly name: string; readonly values: readonly number[]; readonly total: string }[];
-  /** Names of the values, in their order; value i has colour i + 1 of chart-style.ts. */
+  /** Names of the values, in their order; value i has color i + 1 of chart-style.ts. */
   readonly parts: readonly string[];
   readonly text: (value: number) => string;
 }

@@ -1,5 +1,5 @@
-// Reduces the points of a line that has more of them than pixels: of each run of neighbours the lowest and the highest
-// stay, so that a spike of one epoch is still visible.
+// Min-max downsampling for lines with more points than pixels. Keeps the extremes of each bucket, so that a
+// single-epoch spike stays visible.
 
 export interface Point {
   readonly x: number;

@@ -1,5 +1,5 @@
-// Advice on what would most likely improve a finished model, from the run's own figures: the first rule that applies
-// gives it. Pure.
+// Suggests the most promising way to improve a trained model, based on the run's metrics. The first matching rule wins.
+// Pure.
 
 import type { ResolvedJob, ResolvedStage } from '@thaw/common/job/resolved-job.ts';
 import type { EpochRecord, Metrics } from '@thaw/common/results/figures.ts';
@@ -11,7 +11,7 @@ interface Finished {
   readonly job: ResolvedJob;
   readonly stage: ResolvedStage;
   readonly last: StageReport;
-  /** The epoch whose weights are the result. */
+  /** The epoch whose weights were exported. */
   readonly best: EpochRecord;
 }
 
@@ -19,7 +19,7 @@ type Figures = Pick<Report, 'stages' | 'samples'> & {
   readonly test?: Pick<Report['test'], 'classes' | 'confusedPairs' | 'accuracy'>;
 };
 
-/** Advice on a finished job; null where its figures suggest nothing. */
+/** Returns advice for a finished job, or null if its metrics suggest none. */
 export function adviceFor(job: ResolvedJob, figures: Figures): Advice | null {
   const { stages, test } = figures;
   const index = stages.findLastIndex(({ rolledBack }) => rolledBack === undefined);
@@ -37,9 +37,9 @@ export function adviceFor(job: ResolvedJob, figures: Figures): Advice | null {
   );
 }
 
-/** Smallest difference between training and validation accuracy that is unusual. */
+/** Minimum gap between training and validation accuracy that indicates overfitting. */
 const gapMin = 0.1;
-/** Training accuracy from which nearly all training samples count as known. */
+/** Training accuracy above which the training set counts as memorized. */
 const learnedMin = 0.9;
 
 function ofOverfitting({ job, best }: Finished): Advice | null {
@@ -47,18 +47,18 @@ function ofOverfitting({ job, best }: Finished): Advice | null {
   const known = validation?.accuracy ?? 1;
   const count = validation?.count ?? 1;
   const gap = accuracy - known;
-  // With few samples, a single one that is right or wrong makes a large difference.
+  // Allow two standard errors, because accuracy is noisy on few samples.
   const chance = 2 * Math.sqrt((known * (1 - known)) / count);
   if (accuracy < learnedMin || gap < Math.max(gapMin, chance)) return null;
   const points = Math.round(100 * gap);
-  const reason = `${points} points more are right in training than in validation: the samples are learned by heart`;
+  const reason = `the model is overfitting: training accuracy is ${points} points above validation accuracy`;
   const isVaried = job.data.augment.length > 0 || !('flip' in modalityOf(job.task).fields.augment);
   return isVaried
-    ? { reason: `${reason}; more of them would help most` }
+    ? { reason: `${reason}; more training data would help most` }
     : { reason, set: ['data.augment=[{crop: {}}, {flip: {}}]'] };
 }
 
-/** Smallest share of the loss that the last epoch must have gained for another one to be worth it. */
+/** Minimum relative loss improvement in the last epoch for more epochs to be worthwhile. */
 const gainMin = 0.03;
 
 function ofMoreEpochs({ job, stage, last, best }: Finished): Advice | null {
@@ -69,7 +69,7 @@ function ofMoreEpochs({ job, stage, last, best }: Finished): Advice | null {
   const [loss, earlier] = [best.validation?.loss ?? 0, before.validation.loss];
   if ((earlier - loss) / Math.max(earlier, 1e-9) < gainMin) return null;
   const epochs = 2 * last.epochs;
-  const reason = `the last epoch was still better than the one before it`;
+  const reason = 'the validation loss was still falling in the last epoch';
   const index = job.stages.indexOf(stage);
   return {
     reason,
@@ -78,13 +78,11 @@ function ofMoreEpochs({ job, stage, last, best }: Finished): Advice | null {
 }
 
 /**
- * Most texts to train on with which all layers learn in minutes. With 80 and with 320 texts that had 2 to 6 of a
- * hundred more right, and the last blocks none: a few texts for validation end their stages by chance.
+ * Up to this many training texts, full fine-tuning takes only minutes. It is preferred to unfreezing the last blocks,
+ * whose stages a small validation set stops early by chance.
  */
 const fewTexts = 1000;
-/**
- * Fewest held-out samples that say a model is perfect when all are right: even then, up to 3 of a hundred may be wrong.
- */
+/** Minimum number of held-out samples for a perfect score to be credible. Even then the error rate may be up to 3%. */
 const perfectMin = 100;
 
 function ofMoreBlocks({ job, stage, best }: Finished, { test, samples }: Figures): Advice | null {
@@ -92,31 +90,34 @@ function ofMoreBlocks({ job, stage, best }: Finished, { test, samples }: Figures
     const main = mainFigure(figures ?? {});
     return main === null || (!isLess(main.name) && main.value > 0.995);
   });
-  // What sees a long video in windows stays frozen.
+  // A backbone that processes long videos in windows stays frozen.
   const canThaw = !modalityOf(job.task).windows;
   const isHeadAlone =
     canThaw && job.stages.length === 1 && stage.select.every((pattern) => pattern.startsWith('head/'));
   const { train = 0, validation = 0, test: tested = 0 } = samples;
   const heldOut = validation + tested;
   if (!isHeadAlone || (isPerfect && heldOut >= perfectMin)) return null;
-  const doubt = isPerfect ? `that all ${heldOut} held-out samples are right may be chance: ` : '';
-  const reason = `${doubt}only the new head has learned, and`;
+  const doubt = isPerfect ? `a perfect score on ${heldOut} held-out samples may be chance: ` : '';
+  const reason = `${doubt}only the head was trained;`;
   return modalityOf(job.task).standsInLists && train <= fewTexts
-    ? { reason: `${reason} with so few texts all layers can too`, set: ['train.schedule={preset: lp-ft, epochs: 4}'] }
-    : { reason: `${reason} the last blocks can too`, set: ['train.schedule={preset: last-blocks}'] };
+    ? {
+        reason: `${reason} with so few texts, try fine-tuning all layers`,
+        set: ['train.schedule={preset: lp-ft, epochs: 4}'],
+      }
+    : { reason: `${reason} try unfreezing the last blocks`, set: ['train.schedule={preset: last-blocks}'] };
 }
 
-/** Fewest mistakes between two classes that are no chance. */
+/** Minimum number of confusions between two classes that is unlikely to be chance. */
 const mixedMin = 4;
 
-/** A share of all mistakes, eight times that of chance, from which wrong labels are the likeliest cause. */
+/** Share of all errors, eight times the chance level, above which label errors are the likeliest cause. */
 function shareOfWrongLabels(classes: number): number {
   return Math.max(0.3, 16 / (classes * (classes - 1)));
 }
 
 /**
- * Names the two classes that are mixed up most. With two classes, that says nothing. `shareMin`: the share of all
- * mistakes that they need, by the number of classes.
+ * Reports the most confused pair of classes, unless there are only two classes. `shareMin` returns the share of all
+ * errors that the pair must reach, given the number of classes.
  */
 function ofMixedClasses(
   { classes = [], confusedPairs = [] }: Figures['test'] = {},
@@ -134,17 +135,17 @@ function ofMixedClasses(
   }
   const [[both, count] = ['', 0]] = [...between].sort(([, one], [, other]) => other - one);
   if (count < mixedMin || count < shareMin(classes.length) * total) return null;
-  const reason = `${count} of ${total} mistakes in the test are between ${both}, as the report shows`;
-  return { reason: `${reason}; look for wrong labels, and add samples of both` };
+  const reason = `${count} of ${total} test errors confuse ${both} (see the report)`;
+  return { reason: `${reason}; check for wrong labels, and add samples of both classes` };
 }
 
-/** Validation samples below which figures differ by several points from one division into sets to another. */
+/** Below this many validation samples, metrics vary by several points between random splits. */
 const validationFew = 30;
 
 function ofFewSamples({ best }: Finished): Advice | null {
   const { accuracy = 1, count = validationFew } = best.validation as Metrics;
   if (accuracy > 0.995 || count >= validationFew) return null;
   return {
-    reason: `only ${count} samples decide which epoch is best, so that chance does; more samples would help most`,
+    reason: `only ${count} validation samples select the best epoch, so the choice is noisy; more samples would help most`,
   };
 }

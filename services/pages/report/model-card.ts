@@ -19,9 +19,9 @@ import { shownSelection, stagesInResult } from './trained-blocks.ts';
 interface CardFacts {
   /** Where the pretrained model comes from, in a sentence. */
   readonly origin: string;
-  /** Whether the adapters lie beside the model, as PEFT writes them. */
+  /** Whether the adapters were also exported in PEFT format. */
   readonly isForPeft?: boolean;
-  /** The formats that can hold the network. */
+  /** The export formats that support this model. */
   readonly possible?: readonly Format[];
 }
 
@@ -42,7 +42,7 @@ export function modelCard(
     '',
     `**Pretrained model.** ${markdownText(origin)}`,
     '',
-    '| on the test set | |',
+    '| test metric | value |',
     '| --- | --- |',
     ...figures.map(
       ({ name, title, value }) => `| ${title} | ${measuredText(name, value)}${beforeText(report, name)} |`,
@@ -66,12 +66,12 @@ export function modelCard(
     ...(report.test.tables ?? []).flatMap(tableLines),
     '## Training',
     '',
-    '| stage | trains | optimizer | learning rate | epochs | steps | validation |',
+    '| stage | trainable layers | optimizer | learning rate | epochs | steps | validation |',
     '| --- | --- | --- | --- | --- | --- | --- |',
     ...report.stages.map((_, i) => stageRow(job, report, i)),
     '',
     `- data: ${markdownText(job.data.source)} (${samplesSentence(report)}), digest \`${report.dataDigest}\``,
-    `- unreadable samples left out: ${Object.values(report.badSamples.counts).reduce((sum, count) => sum + count, 0)}`,
+    `- unreadable samples skipped: ${Object.values(report.badSamples.counts).reduce((sum, count) => sum + count, 0)}`,
     `- augmentation: ${job.data.augment.map(({ kind }) => kind).join(', ') || 'none'}`,
     `- seed ${report.seed}, ${report.shards} shards, ${report.steps} steps`,
     `- engine: ${report.engineClass.engine} ${report.engineClass.version} on ${report.engineClass.gpu || report.engineClass.device}`,
@@ -85,9 +85,9 @@ export function modelCard(
 function testViewLines({ testViews }: Report): string[] {
   if (!testViews) return [];
   return [
-    `**Views.** These figures are of probabilities that were averaged over ${testViewsText(testViews)} of each sample, ` +
-      'spread evenly from one end to the other. `thaw predict` and `thaw serve` answer so; an exported model answers ' +
-      'for the one view that it is given.',
+    `**Test-time augmentation.** These metrics use probabilities averaged over ${testViewsText(testViews)}, ` +
+      'evenly spaced across each sample. `thaw predict` and `thaw serve` do the same; an exported model predicts ' +
+      'from the single view that it receives.',
     '',
   ];
 }
@@ -97,13 +97,13 @@ function beforeText({ baseline }: Report, name: string): string {
   return before === undefined ? '' : ` (${measuredText(name, before)} before training)`;
 }
 
-/** A table of how the model continues beginnings of texts that it has not learned from. */
+/** Returns a table of the model's generations for held-out prompts. */
 function completionLines({ task, completions = [] }: Report): string[] {
   if (completions.length === 0) return [];
   return [
     task === 'chat'
-      ? '| a question of the test set | is answered before training | and after it |'
-      : '| a text of the test set | goes on before training | and after it |',
+      ? '| test question | reply before training | reply after training |'
+      : '| test prompt | completion before training | completion after training |',
     '| --- | --- | --- |',
     ...completions.map((one) => `| ${[one.prompt, one.before, one.after].map(markdownText).join(' | ')} |`),
     '',
@@ -117,7 +117,7 @@ function validationText(validation: Metrics): string {
 
 function classLines(perClass: readonly ReportedClass[]): string[] {
   return [
-    '## Per class',
+    '## Per-class metrics',
     '',
     '| class | precision | recall | F1 | test samples | training samples |',
     '| --- | --- | --- | --- | --- | --- |',
@@ -139,11 +139,11 @@ function classRow(one: ReportedClass): string {
   return `| ${[markdownText(one.class), ...figures, one.support, one.samples?.train ?? none].join(' | ')} |`;
 }
 
-/** PyTorch's network has no place for the layer that brings a number to the scale of the labels. */
+/** The PyTorch model has no layer for rescaling regression outputs, so the card states the factors. */
 function peftLine(head: ResolvedJob['model']['head']): string {
   const last = head.at(-1);
   const scaled = last?.kind === 'rescaling' ? ` Multiply its output by ${last.scale} and add ${last.offset}.` : '';
-  return `- What was learned alone, on the pretrained model: \`PeftModel.from_pretrained(model, "model/adapter")\`.${scaled}`;
+  return `- PEFT adapter for the pretrained model: \`PeftModel.from_pretrained(model, "model/adapter")\`.${scaled}`;
 }
 
 function useLines({ task, model, output }: ResolvedJob, isForPeft: boolean): string[] {
@@ -152,7 +152,7 @@ function useLines({ task, model, output }: ResolvedJob, isForPeft: boolean): str
   const isForTfjs = output.formats.includes('tfjs') && modalityOf(task).inputShape(model.preprocessing).length < 4;
   return [
     ...(isForTfjs ? ['- TensorFlow.js: `tf.loadLayersModel` of `model/model.json`.'] : []),
-    ...(output.formats.includes('safetensors') ? ['- Weights by name: `model/model.safetensors`.'] : []),
+    ...(output.formats.includes('safetensors') ? ['- safetensors: `model/model.safetensors`.'] : []),
     ...(output.formats.includes('keras') ? ['- Keras 3: `keras.saving.load_model("model/model.keras")`.'] : []),
     ...(output.formats.includes('h5') ? ['- Keras 2 and 3: `keras.models.load_model("model/model.h5")`.'] : []),
     ...(output.formats.includes('onnx') ? [`- onnxruntime and transformers.js: \`${onnx}\`.`] : []),
@@ -174,7 +174,7 @@ function useLines({ task, model, output }: ResolvedJob, isForPeft: boolean): str
   ];
 }
 
-/** Code that asks a classifier of pictures elsewhere; none for other networks. */
+/** Returns inference examples for other frameworks. Only image classifiers have them. */
 function codeLines({ task, model, output, train }: ResolvedJob, possible: readonly Format[]): string[] {
   const isOfPictures = modalityOf(task).inputShape(model.preprocessing).length === 3;
   if (!isOfPictures || objectiveOf(task).labels !== 'classes') return [];
@@ -188,11 +188,11 @@ function calibrationLines({ test: { calibrated } }: Report, formats: ResolvedJob
   const { temperature, samples, errorBefore, errorAfter } = calibrated;
   return [
     '',
-    `**Calibration.** Temperature ${temperature} (\`calibration.json\`), fitted on ${samples} validation samples: divide the ` +
-      'logits by it before the softmax, or raise each probability to the power of its inverse and divide by their sum. ' +
-      `\`thaw predict\` does${withIt.length > 0 ? `, and so does ${withIt.join(' and ')}` : ''}; the exported weights are without it. ` +
+    `**Calibration.** Temperature scaling with T = ${temperature} (\`calibration.json\`), fitted on ${samples} validation samples. ` +
+      'Divide the logits by T before the softmax, or raise the probabilities to the power 1/T and renormalize. ' +
+      `It is applied by ${['`thaw predict`', ...withIt].join(' and ')}, but is not folded into the exported weights. ` +
       'Expected calibration error on the test set: ' +
-      `${errorBefore.toFixed(4)} without, ${errorAfter.toFixed(4)} with it.`,
+      `${errorBefore.toFixed(4)} before scaling, ${errorAfter.toFixed(4)} after.`,
   ];
 }
 

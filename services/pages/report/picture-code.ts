@@ -1,5 +1,5 @@
-// Code for the model card that asks a classifier of pictures in Keras, PyTorch and TensorFlow.js, from a file to its
-// probabilities. test/proof/exports/model-card.ts runs the lines as they stand in a card.
+// Model card examples that run an image classifier in Keras, PyTorch and TensorFlow.js, from a file to probabilities.
+// test/proof/exports/model-card.ts runs them verbatim.
 
 import { pictureCalls } from '@thaw/common/modalities/images/resizing-text.ts';
 import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
@@ -9,17 +9,17 @@ import type { Format } from '@thaw/common/results/formats.ts';
 export const shownFormats: readonly Format[] = ['keras', 'timm', 'tfjs'];
 
 export interface CardFormats {
-  /** The formats that the result has. */
+  /** The formats that were exported. */
   readonly written: readonly Format[];
-  /** The formats that can hold the network. */
+  /** The export formats that support this model. */
   readonly possible: readonly Format[];
-  /** What turns the network's last numbers into probabilities. */
+  /** The activation that turns logits into probabilities. */
   readonly ending: 'softmax' | 'sigmoid';
 }
 
 /**
- * The section with its heading; nothing for a network that no format with code can hold. Formats that the result has
- * not yet are named with the command that writes them.
+ * Returns the section with its heading, or nothing if none of these formats supports the model. Formats that were not
+ * exported are listed with their export command.
  */
 export function pictureCode(settings: PictureSettings, { written, possible, ending }: CardFormats): string[] {
   if (!shownFormats.some((format) => possible.includes(format))) return [];
@@ -33,9 +33,9 @@ export function pictureCode(settings: PictureSettings, { written, possible, endi
     ...part('PyTorch, with `pip install timm`', 'timm', 'python', torch(ending)),
   ];
   return [
-    '## In other programs',
+    '## Use in other frameworks',
     '',
-    ...(inPython.length > 0 ? ['Python reads pictures so:', '', '```python', reading(settings), '```', ''] : []),
+    ...(inPython.length > 0 ? ['Image preprocessing in Python:', '', '```python', reading(settings), '```', ''] : []),
     ...inPython,
     ...part('TensorFlow.js, with sharp to read the file', 'tfjs', 'js', tensorflowJs(settings)),
   ];
@@ -60,7 +60,7 @@ from PIL import Image, ImageOps
 
 def read(file):
     image = ImageOps.exif_transpose(Image.open(file)).convert("RGBA")
-    # What is transparent becomes black, or white behind a drawing in black.
+    # Composite transparency onto black, or onto white if the content is black.
     *ink, opaque = image.resize((1, 1), Image.BOX).getpixel((0, 0))
     ground = Image.new("RGBA", image.size, "white" if opaque and max(ink) < 32 else "black")
     image = Image.alpha_composite(ground, image).convert("RGB")

@@ -1,11 +1,10 @@
-// What the stages trained, as reports show it: the patterns of the job, with the measured blocks in place of
-// `ranked(n)`.
+// Lists each stage's trainable layers for reports: the job's patterns, with `ranked(n)` resolved to block names.
 
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import { withRanked } from '@thaw/common/model/stages/ranked.ts';
 import type { Report } from '@thaw/common/results/report.ts';
 
-/** Number of stages that are part of the result; those that were rolled back are not. */
+/** Counts the stages that were not rolled back. */
 export function stagesInResult({ stages }: Pick<Report, 'stages'>): number {
   return stages.filter(({ rolledBack }) => rolledBack === undefined).length;
 }

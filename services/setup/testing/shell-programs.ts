@@ -1,4 +1,4 @@
-// Outside programs for tests: a few lines of shell each, which note how they are called.
+// Fake external programs for tests: short shell scripts that record their calls.
 
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -32,7 +32,7 @@ export async function shellPrograms(
   };
 }
 
-/** Such programs on this process' own PATH, until the test is over. */
+/** Puts fake programs on this process's PATH for the duration of the test. */
 export async function programsOnPath(
   context: TestContext,
   scripts: Readonly<Record<string, string>>,

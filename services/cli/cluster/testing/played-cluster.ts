@@ -1,6 +1,5 @@
-// The played kubectl in place of the program, for tests of whole commands, which start kubectl by themselves. No
-// process starts. The message of an error among the answers is what kubectl writes to stderr. Of several clusters that
-// one test plays, the newest answers.
+// Replaces the kubectl executable with a fake, for tests of commands that spawn kubectl. No process is started. If a
+// scripted response is an error, its message becomes stderr. If a test fakes several clusters, the latest one responds.
 
 import type { TestContext } from 'node:test';
 import { temporaryFolder } from '../../../../test/support/fixtures/temporary-folder.ts';
@@ -10,16 +9,16 @@ import { scriptedPrograms } from '../../testing/scripted-processes.ts';
 
 export interface PlayedCall {
   readonly args: readonly string[];
-  /** The arguments as answers are found by them: in one line, without those that choose a place. */
+  /** The key for looking up responses: the arguments joined by spaces, without --namespace and --context. */
   readonly asked: string;
-  /** What a call that ends by itself was given on its stdin. */
+  /** The stdin of a short-lived call. */
   readonly input: string;
 }
 
-/** Words by which a call goes on until it is stopped. */
+/** Arguments that make a call run until it is stopped. */
 const staying = ['serve', '--watch', '--follow', 'port-forward'];
 
-/** Plays kubectl until the test is over. Returns its calls. `workspace`: the folder that pods mount. */
+/** Fakes kubectl for the duration of the test and returns its calls. `workspace` is the folder that pods mount. */
 export function playCluster(context: TestContext, answers: Answers, workspace?: string): readonly PlayedCall[] {
   const { kubectl } = playedKubectl(answers, workspace);
   const calls: PlayedCall[] = [];
@@ -47,14 +46,14 @@ export function playCluster(context: TestContext, answers: Answers, workspace?: 
 }
 
 export interface PlayedCluster {
-  /** The world's current folder. */
+  /** The working directory. */
   readonly folder: string;
-  /** A world on whose PATH is no kubectl, so that not even a call after the test reaches the real one. */
+  /** An environment without kubectl on PATH, so that even a call after the test cannot reach the real one. */
   readonly world: CapturedWorld;
   readonly calls: readonly PlayedCall[];
 }
 
-/** Plays kubectl for commands in a new folder. */
+/** Fakes kubectl for commands that run in a new temporary folder. */
 export async function aPlayedCluster(
   context: TestContext,
   answers: Answers,

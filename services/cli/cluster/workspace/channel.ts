@@ -1,6 +1,6 @@
-// Exchanges messages and bytes in turns over a pair of streams, as between this machine and a pod. A message is one
-// line of JSON, and a side that expects bytes knows how many. Nothing depends on a stream's end, which a forwarded one
-// may not tell.
+// Exchanges messages and raw bytes over a pair of streams, such as between this machine and a pod. A message is one
+// line of JSON, and byte counts are known in advance. The protocol does not rely on EOF, which a forwarded stream may
+// not deliver.
 
 import { once } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
@@ -10,15 +10,13 @@ import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 export interface Channel {
   say(message: object): Promise<void>;
   write(bytes: Uint8Array): Promise<void>;
-  /**
-   * Waits for the next message. Throws the error that the other side has reported, and CoordinatorLost when it is gone.
-   */
+  /** Waits for the next message. Throws the peer's reported error, or ClusterFailed if the connection is lost. */
   hear<Message>(): Promise<Message>;
-  /** Waits for messages up to the one that `end` sends. */
+  /** Receives messages until the peer calls `end`. */
   hearAll<Message>(): Promise<Message[]>;
-  /** Says that the last of several messages was sent. */
+  /** Marks the end of a sequence of messages. */
   end(): Promise<void>;
-  /** The next `count` bytes, as they come. */
+  /** Streams the next `count` bytes. */
   bytes(count: number): AsyncGenerator<Buffer>;
   /** Reports an error to the other side. */
   fail(thrown: unknown): Promise<void>;
@@ -33,10 +31,7 @@ export function openChannel(input: Readable, output: Writable): Channel {
   const more = async (): Promise<Buffer> => {
     const { value, done } = await chunks.next();
     if (!done) return value;
-    throw new ThawError(
-      'ClusterFailed',
-      'the connection to the workspace broke off; the same command goes on from there',
-    );
+    throw new ThawError('ClusterFailed', 'the connection to the workspace was lost; rerun the command to resume');
   };
   const write = async (bytes: Uint8Array | string): Promise<void> => {
     if (!output.write(bytes)) await once(output, 'drain');
@@ -44,7 +39,7 @@ export function openChannel(input: Readable, output: Writable): Channel {
   const say = (message: object): Promise<void> => write(`${JSON.stringify(message)}\n`);
   const hear = async <Message>(): Promise<Message> => {
     while (!rest.includes(newline)) {
-      if (rest.length > lineBytesMax) throw new ThawError('ProtocolViolation', 'found a message without an end');
+      if (rest.length > lineBytesMax) throw new ThawError('ProtocolViolation', 'received an unterminated message');
       rest = Buffer.concat([rest, await more()]);
     }
     const end = rest.indexOf(newline);
@@ -89,6 +84,6 @@ function parsed(text: string): unknown {
     return JSON.parse(text) as unknown;
   } catch (cause) {
     const found = text.slice(0, 200);
-    throw new ThawError('ProtocolViolation', `the workspace said ${JSON.stringify(found)}; expected JSON`, { cause });
+    throw new ThawError('ProtocolViolation', `the workspace sent ${JSON.stringify(found)}; expected JSON`, { cause });
   }
 }

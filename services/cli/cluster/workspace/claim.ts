@@ -1,5 +1,5 @@
-// Finds the claim that holds the workspace of a job. Where there is none yet it is made as the operator makes it: data
-// may be uploaded before the first job.
+// Finds the PersistentVolumeClaim of a job's workspace. A missing claim is created as the operator would create it, so
+// that data can be uploaded before the first job.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { defaultClaim } from '@thaw/common/cluster/names.ts';
@@ -12,19 +12,19 @@ interface Claim {
   readonly metadata: { readonly namespace: string };
 }
 
-/** The claim's namespace, which only kubectl's context may know; null where there is no such claim. */
+/** Returns the claim's namespace, which may come from the kubectl context, or null if the claim does not exist. */
 export async function namespaceOfClaim(kubectl: Kubectl, claim: string): Promise<string | null> {
   const found = await kubectl.run(['get', 'persistentvolumeclaims', claim, '--ignore-not-found', '--output=json']);
   return found.trim() === '' ? null : (JSON.parse(found) as Claim).metadata.namespace;
 }
 
-/** Makes the claim and returns its namespace. Throws SourceNotFound for one that the operator does not make. */
+/** Creates the claim and returns its namespace. Throws SourceNotFound for any claim but the default one. */
 export async function makeClaim(kubectl: Kubectl, claim: string, settings: Settings): Promise<string> {
   if (claim !== defaultClaim) {
-    const expected = `expected the one that spec.workspace.pvc names; only ${defaultClaim} is made by itself`;
+    const expected = `create the claim named in spec.workspace.pvc; only ${defaultClaim} is created automatically`;
     throw new ThawError('SourceNotFound', `found no PersistentVolumeClaim ${claim}; ${expected}`);
   }
-  // The object's text needs no job; its namespace is the one that kubectl chooses.
+  // The manifest does not depend on a job, and kubectl chooses the namespace.
   const [object] = workspaceObjects({ spec: {}, metadata: {} } as FineTuneJob, settings);
   const made = await kubectl.run(['create', '--filename=-', '--output=json'], { input: JSON.stringify(object) });
   return (JSON.parse(made) as Claim).metadata.namespace;

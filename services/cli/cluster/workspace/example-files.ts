@@ -1,4 +1,4 @@
-// Makes the example data and weights that a job names, as files for the workspace: pods have no package registry to make them from.
+// Prepares a job's example datasets and weights for upload, because pods cannot reach a package registry to build them.
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -14,14 +14,17 @@ import { localDigests } from './local-digests.ts';
 import type { FileToSend } from './send-files.ts';
 
 export interface ExampleFiles {
-  /** The example as the job names it. */
+  /** The source string in the job file. */
   readonly source: string;
-  /** The example's folder, from the root of the workspace. */
+  /** The example's folder, relative to the workspace root. */
   readonly folder: string;
   readonly files: readonly FileToSend[];
 }
 
-/** Makes the examples that are not here yet. Images have the digits and the example network already. Throws SourceNotFound. */
+/**
+ * Builds the examples that are not cached yet. The container images already include the digits dataset and the example
+ * model. Throws SourceNotFound.
+ */
 export async function examplesOf(world: World, { job }: ParsedJob): Promise<ExampleFiles[]> {
   const { cacheDirectory } = world;
   const { data, model, retention } = job.spec;
@@ -39,7 +42,7 @@ export async function examplesOf(world: World, { job }: ParsedJob): Promise<Exam
   return found;
 }
 
-/** The name of an example; none for another source. */
+/** Returns the example's name, or an empty array for any other source. */
 function nameOf(source: string): string[] {
   return /^example:(.*)$/.exec(source)?.slice(1) ?? [];
 }

@@ -1,14 +1,14 @@
-// Lists plain files below a folder, by their paths from it with '/'. Links are passed over: in a workspace they lead
-// nowhere else.
+// Lists regular files recursively, as relative paths with '/'. Symlinks are skipped, because in a workspace they only
+// point to other workspace files.
 
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 
-/** The files, without hidden ones unless they are asked for. Throws SourceNotFound where there is no such folder. */
+/** Skips hidden files unless `withHidden` is set. Throws SourceNotFound if the folder does not exist. */
 export async function filesBelow(folder: string, { withHidden = false } = {}): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true }).catch((cause: unknown) => {
-    throw new ThawError('SourceNotFound', `${folder}: there is no such folder`, { cause });
+    throw new ThawError('SourceNotFound', `${folder}: no such folder`, { cause });
   });
   const files: string[] = [];
   for (const entry of entries) {

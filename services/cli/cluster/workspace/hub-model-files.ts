@@ -1,5 +1,5 @@
-// Fetches a job's model from the hub as files for the workspace: a cluster without internet finds it in the cache
-// folder that its coordinators share.
+// Downloads a job's hub model for upload to the workspace, so that an offline cluster finds it in the coordinators'
+// shared cache.
 
 import { workspaceCache } from '@thaw/common/cluster/names.ts';
 import type { ParsedJob } from '@thaw/common/job/parse.ts';
@@ -12,16 +12,16 @@ import type { World } from '../../world.ts';
 import type { FileToSend } from './send-files.ts';
 
 export interface HubModelFiles {
-  /** The model as the job names it. */
+  /** The source string in the job file. */
   readonly source: string;
-  /** The folder that all the files lie below. */
+  /** The common parent folder of the files. */
   readonly folder: string;
   readonly files: readonly FileToSend[];
 }
 
 /**
- * Fetches the files that are not here yet. Returns null for a job with another kind of model. `scratch`: an empty
- * folder, needed until the files are sent. Throws what the hub says.
+ * Downloads the files that are not cached yet. Returns null if the model is not from a hub. `scratch` is an empty
+ * folder that must exist until the files are sent. Throws the hub's errors.
  */
 export async function hubModelOf(world: World, { job }: ParsedJob, scratch: string): Promise<HubModelFiles | null> {
   const { source } = job.spec.model;

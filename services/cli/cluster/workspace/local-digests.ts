@@ -1,5 +1,5 @@
-// Finds digests of files for an exchange. They are kept as `thaw validate` and `thaw run` keep them, so that a file is
-// read again only after it has changed.
+// Computes file digests for a transfer. Shares the digest cache of `thaw validate` and `thaw run`, so only changed
+// files are reread.
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -9,12 +9,12 @@ import type { OfferedFile } from './send-files.ts';
 
 interface DigestPlace {
   readonly root: string;
-  /** The folder or list that the files belong to; absolute. */
+  /** Absolute path of the folder or table that the files belong to. */
   readonly source: string;
   readonly cacheDirectory: string;
 }
 
-/** The digests of files. `source`: the folder or list that they belong to; absolute. */
+/** Returns the digests of files. `source` is the absolute path of the folder or table that they belong to. */
 export async function localDigests(
   files: readonly string[],
   source: string,
@@ -23,10 +23,7 @@ export async function localDigests(
   return [...(await digestFiles(files, { source, cacheDirectory, now: systemClock.wall() }))];
 }
 
-/**
- * The digests of offered files that are here; null for a file that is not here, or has another length than the offered
- * one.
- */
+/** Returns the local digest of each offered file, or null if the file is missing or differs in size. */
 export async function digestsHere(
   offered: readonly OfferedFile[],
   { root, source, cacheDirectory }: DigestPlace,

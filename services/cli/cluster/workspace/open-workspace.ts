@@ -1,5 +1,4 @@
-// Opens the workspace for a command line: it sends requests to `thaw workspace serve` in a pod, over one `kubectl
-// exec`.
+// Workspace client: sends requests to `thaw workspace serve` in a pod over a single `kubectl exec`.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -13,9 +12,9 @@ export interface Workspace {
   readonly namespace: string;
   /** The text of a file. Throws SourceNotFound. */
   read(file: string): Promise<string>;
-  /** Uploads the files of one source, which have paths from the root of the workspace. */
+  /** Uploads the files of one source. Paths are relative to the workspace root. */
   upload(source: UploadedSource, files: readonly FileToSend[], progress?: Progress): Promise<Received>;
-  /** Downloads a folder; files that are here already are not fetched again. */
+  /** Downloads a folder, skipping files that are already present. */
   download(folder: string, withBlobs: boolean, receiver: Receiver): Promise<Exchanged>;
   results(folder: string): Promise<StoredResult[]>;
   deleteResult(folder: string): Promise<unknown>;
@@ -28,12 +27,12 @@ const lastWordsMilliseconds = 1000;
 
 function endedText(error: ThawError): ThawError {
   if (!error.message.includes("unknown command 'workspace'")) return error;
-  const expected = 'install the operator of this version, or give its --image';
+  const expected = 'install this version of the operator, or pass a matching --image';
   return new ThawError('VersionUnknown', `the workspace's image is older than this command; ${expected}`);
 }
 
 /**
- * Opens the workspace. `exec`: arguments of kubectl up to the program. Throws VersionUnknown where the image is too old
+ * Opens the workspace. `exec` contains kubectl's arguments before `--`. Throws VersionUnknown if the image is too old
  * or too new.
  */
 export async function openWorkspace(kubectl: Kubectl, namespace: string, exec: readonly string[]): Promise<Workspace> {
@@ -41,15 +40,15 @@ export async function openWorkspace(kubectl: Kubectl, namespace: string, exec: r
   const channel = openChannel(running.output, running.input);
   const spoken = <T>(work: Promise<T>): Promise<T> =>
     work.catch(async (thrown: unknown) => {
-      // kubectl can say why the connection is gone, the channel cannot.
+      // Prefer kubectl's error, which explains why the connection was lost.
       const error = await Promise.race([running.ended, delay(lastWordsMilliseconds, null, { ref: false })]);
       throw error ? endedText(error) : thrown;
     });
   const ask = (request: WorkspaceRequest): Promise<void> => channel.say(request);
   const { version } = await spoken(channel.hear<{ readonly version: number }>());
   if (version !== workspaceVersion) {
-    const expected = `this command speaks ${workspaceVersion}; install the operator of this version, or give its --image`;
-    throw new ThawError('VersionUnknown', `the workspace's image speaks version ${version}, and ${expected}`);
+    const expected = `this command uses ${workspaceVersion}; install this version of the operator, or pass a matching --image`;
+    throw new ThawError('VersionUnknown', `the workspace's image uses protocol version ${version}, but ${expected}`);
   }
   return {
     namespace,

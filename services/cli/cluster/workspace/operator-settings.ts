@@ -1,4 +1,4 @@
-// Reads from the operator's ConfigMap what it was installed with: its image, and how it makes workspaces.
+// Reads the operator's installation settings from its ConfigMap: container images and workspace defaults.
 
 import { managerName } from '@thaw/common/cluster/names.ts';
 import { type PodUsers, podUsersApi } from '@thaw/common/cluster/restricted-pod.ts';
@@ -10,19 +10,19 @@ const operatorNamespace = 'thaw-system';
 
 export interface Installation extends Settings {
   /**
-   * The processor that the images were built for, which need not be that of this machine; null where the ConfigMap
-   * names none, or could not be read.
+   * CPU architecture of the images, which may differ from this machine's. Null if the ConfigMap has none or is
+   * unreadable.
    */
   readonly architecture: string | null;
 }
 
 /**
- * Reads the settings. `image`: where the user names one, nothing else has to be known. Throws SetupMissing where there
- * is no operator, or its settings may not be read, and what podUsers() throws.
+ * Reads the settings. The ConfigMap is optional if `image` is given; otherwise this throws SetupMissing if it is
+ * missing or unreadable. Also throws the errors of podUsers().
  */
 export async function readSettings(kubectl: Kubectl, image?: string): Promise<Installation> {
   const get = ['get', 'configmap', managerName, '--output=json'];
-  // An operator of the namespace's own comes first: its images are those that the namespace can pull.
+  // Prefer an operator in the same namespace, because that namespace can pull its images.
   const own = await kubectl.run(get).catch(() => null);
   const text =
     own ??
@@ -31,7 +31,7 @@ export async function readSettings(kubectl: Kubectl, image?: string): Promise<In
       if (elsewhere !== null) return elsewhere;
       if (image !== undefined) return '{}';
       const found = `found no ConfigMap ${managerName} in ${operatorNamespace}, which names Thaw's image (${cause.message})`;
-      throw new ThawError('SetupMissing', `${found}; expected one, or --image IMAGE`, { cause });
+      throw new ThawError('SetupMissing', `${found}; install the operator, or pass --image IMAGE`, { cause });
     }));
   const { data = {}, metadata } = JSON.parse(text) as {
     readonly data?: SettingsData;
@@ -48,7 +48,9 @@ export async function readSettings(kubectl: Kubectl, image?: string): Promise<In
   return { ...settingsOf(settings, metadata?.namespace ?? operatorNamespace), architecture };
 }
 
-/** Settings of the only operator in another namespace, where its users may read them; else null. */
+/**
+ * Returns the settings of an operator in another namespace if there is exactly one and it is readable, otherwise null.
+ */
 async function settingsElsewhere(kubectl: Kubectl): Promise<string | null> {
   const named = ['--all-namespaces', `--field-selector=metadata.name=${managerName}`, '--output=json'];
   const found = await kubectl.run(['get', 'configmaps', ...named]).catch(() => '{}');
@@ -57,8 +59,8 @@ async function settingsElsewhere(kubectl: Kubectl): Promise<string | null> {
 }
 
 /**
- * Whether Thaw or the cluster chooses the users of pods, found out as the operator does it: a cluster that forbids the
- * question counts as no OpenShift. Throws every other failure, since a pod that is made on a wrong guess is not admitted.
+ * Detects, like the operator, whether Thaw or the cluster (OpenShift) assigns pod user IDs. A Forbidden response counts
+ * as not OpenShift. Other failures are thrown, because a wrong guess would fail pod admission.
  */
 export function podUsers(kubectl: Kubectl): Promise<PodUsers> {
   return kubectl.run(['get', '--raw', podUsersApi]).then(

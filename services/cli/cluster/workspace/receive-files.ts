@@ -1,5 +1,5 @@
-// The side of an exchange that receives files. A file gets its name only when it is whole and has its digest; of a
-// large one that broke off only the rest is asked for.
+// Receiving side of a file transfer. A file is renamed into place only after its digest is verified. Interrupted large
+// files are resumed.
 
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
@@ -13,19 +13,19 @@ import type { Exchanged, OfferedFile, Progress, Want } from './send-files.ts';
 
 export interface Receiver {
   readonly root: string;
-  /** Folder for parts of large files, on the same disk. */
+  /** Folder for partially received large files, on the same file system. */
   readonly unfinished: string;
-  /** The digest that each offered file has here, in hex; null for a file that has to be sent in any case. */
+  /** Returns the local hex digest of each offered file, or null if the file must be sent. */
   readonly digests: (files: readonly OfferedFile[]) => Promise<readonly (string | null)[]>;
   readonly progress?: Progress | undefined;
 }
 
-/** Bytes up to which a file is held in memory, and written while the next ones come. */
+/** Files up to this size are buffered in memory and written while the next ones arrive. */
 const smallBytesMax = 1024 * 1024;
 const writingMax = 16;
 
 /**
- * Receives the files. The last one that is offered gets its name when all others have theirs. Throws StorageFailed and
+ * Receives the files. The last offered file is renamed into place after all others. Throws StorageFailed and
  * BlobCorrupt.
  */
 export async function receiveFiles(channel: Channel, receiver: Receiver): Promise<Exchanged> {
@@ -66,7 +66,7 @@ async function wantsOf(offered: readonly OfferedFile[], { root, unfinished, dige
   return wants;
 }
 
-/** The place of an offered file. Throws ProtocolViolation for one outside of the folder. */
+/** Returns the destination of an offered file. Throws ProtocolViolation if it is outside the root folder. */
 function pathBelow(root: string, file: OfferedFile): string {
   const place = path.resolve(root, file.path);
   if (place.startsWith(path.resolve(root) + path.sep)) return place;
@@ -138,7 +138,7 @@ async function takeLarge(
   }
 }
 
-/** Checks the digest of a file that has come, and removes it where it is wrong: no part of it could be used. */
+/** Verifies the digest of a received file. On a mismatch the file is deleted, because no part of it can be trusted. */
 async function requireDigestOf(file: OfferedFile, found: string, part: string): Promise<void> {
   if (found !== file.sha256) await rm(part, { force: true });
   requireDigest(file, found);
@@ -146,5 +146,5 @@ async function requireDigestOf(file: OfferedFile, found: string, part: string): 
 
 function requireDigest({ path: name, sha256 }: OfferedFile, found: string): void {
   if (found === sha256) return;
-  throw new ThawError('BlobCorrupt', `${name} was changed while it was sent; the same command sends it anew`);
+  throw new ThawError('BlobCorrupt', `${name} changed during the transfer; rerun the command to send it again`);
 }

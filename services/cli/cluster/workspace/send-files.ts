@@ -1,37 +1,37 @@
-// The side of an exchange that sends files. It lists them with their digests, is told what the other side lacks, and
-// sends that as one stream, however many files it is.
+// Sending side of a file transfer. Offers the files with their digests, then sends everything the receiver lacks as a
+// single stream.
 
 import { createReadStream } from 'node:fs';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Channel } from './channel.ts';
 
 export interface OfferedFile {
-  /** Path from the folder's root, with '/'. */
+  /** Path relative to the root folder, with '/'. */
   readonly path: string;
   readonly bytes: number;
   /** The file's digest in hex. */
   readonly sha256: string;
 }
 
-/** The part of a file that the other side wants. */
+/** The receiver's request for the remainder of a file. */
 export interface Want {
-  /** Number of the file among those that were offered. */
+  /** Index into the offered files. */
   readonly index: number;
-  /** How many bytes of it have come before. */
+  /** Number of bytes already received. */
   readonly from: number;
 }
 
-/** What was sent. */
+/** Totals of a transfer. */
 export interface Exchanged {
   readonly files: number;
   readonly bytes: number;
 }
 
-/** Called with the bytes that were sent, and those that will be in all. */
+/** Called with the bytes sent so far and the total. */
 export type Progress = (done: number, total: number) => void;
 
 export interface FileToSend extends OfferedFile {
-  /** The file on this machine. */
+  /** Local path of the file. */
   readonly place: string;
 }
 
@@ -55,16 +55,13 @@ export async function sendFiles<Answer extends Exchanged>(
       }
     }
   };
-  // The answer is awaited while files are sent: a side whose disk is full says so, and reads no more.
+  // Listen for the response while sending: a receiver with a full disk reports the error and stops reading.
   const answer = channel.hear<Answer>();
   await Promise.race([send(), answer]);
   return answer;
 }
 
-/**
- * The bytes of a file from `from` on. Throws for a file that has become shorter, because that would shift everything
- * after it.
- */
+/** Streams a file from offset `from`. Throws if the file has shrunk, which would misalign the rest of the stream. */
 async function* restOf({ place, bytes }: FileToSend, from: number): AsyncGenerator<Buffer> {
   if (bytes === from) return;
   let left = bytes - from;
@@ -72,5 +69,5 @@ async function* restOf({ place, bytes }: FileToSend, from: number): AsyncGenerat
     left -= chunk.length;
     yield chunk;
   }
-  if (left > 0) throw new ThawError('SourceNotFound', `${place} has become shorter while it was read; try again`);
+  if (left > 0) throw new ThawError('SourceNotFound', `${place} was truncated while being read; try again`);
 }

@@ -1,5 +1,5 @@
-// Answers a command line from a pod with the workspace: it takes files in, gives results out or deletes them, and tells what
-// there is. One session is one channel; whoever can open one may do all of it.
+// Workspace server, run in a pod that mounts the workspace: receives uploads and lists, sends or deletes output
+// folders. Each session uses one channel, and anyone who can open one has full access.
 
 import { lstat, readdir, readFile, readlink, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -23,14 +23,14 @@ export const workspaceVersion = 1;
 export type WorkspaceRequest =
   | {
       readonly do: 'receive';
-      /** Folder or list that the files belong to, from the root of the workspace; they lie there, or below it. */
+      /** The folder or table that the files belong to, relative to the workspace root. */
       readonly source: string;
       /**
-       * Whether the source is a folder of classes, in which a sample that is there and was not sent would be trained on
-       * too.
+       * Whether the source is a folder of classes, where leftover samples from earlier uploads would also be trained
+       * on.
        */
       readonly isFolder: boolean;
-      /** Whether such samples are removed. */
+      /** Whether to remove such leftover samples. */
       readonly removes: boolean;
     }
   | { readonly do: 'send'; readonly folder: string; readonly withBlobs: boolean }
@@ -39,27 +39,27 @@ export type WorkspaceRequest =
   | { readonly do: 'delete'; readonly folder: string };
 
 export interface Received extends Exchanged {
-  /** How many samples lie there that were not sent; only for a folder. */
+  /** Number of leftover samples that were not part of this upload. Only counted for folders. */
   readonly others: number;
   readonly otherExample?: string | undefined;
 }
 
 export interface StoredResult {
   readonly name: string;
-  /** The job's state by the result's mark. */
+  /** The job's state according to the marker file in its output folder. */
   readonly state: string;
-  /** When the result last changed, in ISO 8601. */
+  /** When the output folder last changed, in ISO 8601. */
   readonly changedAt: string;
   readonly accuracy?: number;
 }
 
 interface Workspace {
   readonly root: string;
-  /** Folder of what can be fetched again, which coordinators use too. */
+  /** The cache folder, shared with the coordinators. */
   readonly cacheDirectory: string;
 }
 
-/** Answers requests until the other side is gone. */
+/** Handles requests until the client disconnects. */
 export async function serveWorkspace(channel: Channel, workspace: Workspace): Promise<void> {
   await channel.say({ version: workspaceVersion });
   for (;;) {
@@ -96,11 +96,11 @@ async function answer(channel: Channel, request: WorkspaceRequest, workspace: Wo
       await deleteResult(inside(root, request.folder));
       return channel.say({});
     default:
-      throw new ThawError('VersionUnknown', 'the image of the workspace does not know this request; a newer one does');
+      throw new ThawError('VersionUnknown', "the workspace's image does not support this request; use a newer image");
   }
 }
 
-/** A path inside of the workspace. Throws ProtocolViolation for any other. */
+/** Resolves a path inside the workspace. Throws ProtocolViolation if it escapes. */
 function inside(root: string, name: string): string {
   const place = path.resolve(root, name);
   if (place.startsWith(root + path.sep)) return place;
@@ -130,8 +130,8 @@ async function receive(
 }
 
 /**
- * Samples below a folder that are not among those that were sent, from the root of the workspace. Only files of the
- * same kinds count: notes beside pictures are no samples.
+ * Returns the samples in a folder that were not uploaded, relative to the workspace root. Only files of the uploaded
+ * modalities count: text notes next to images are not samples.
  */
 async function othersIn(root: string, source: string, expected: ReadonlySet<string>): Promise<string[]> {
   const kinds = modalities.filter((kind) => [...expected].some((name) => isFileOf(kind, name)));
@@ -146,7 +146,7 @@ async function remove(file: string): Promise<void> {
   });
 }
 
-/** Files that only the run itself needed: its blobs are as large as the result, and its token is secret. */
+/** Run-internal files that are not downloaded. The token is secret, and blobs are as large as the model. */
 const ownFiles = ['broker', 'token', 'coordinator.json', 'claim'];
 
 async function send(
@@ -158,7 +158,7 @@ async function send(
   const left = [...ownFiles, ...(withBlobs ? [] : ['blobs'])].map((name) => path.posix.join('.thaw', name));
   const isLeft = (name: string): boolean => left.some((one) => name === one || name.startsWith(`${one}/`));
   const names = (await filesBelow(place, { withHidden: true })).filter((name) => !isLeft(name));
-  // The report is sent last, because a result with a report counts as whole.
+  // The report is sent last, because an output folder with a report counts as complete.
   const report = path.relative(place, resultFiles(place).report);
   const ordered = [...names.filter((name) => name !== report), ...names.filter((name) => name === report)];
   const places = ordered.map((name) => path.join(place, name));
@@ -169,7 +169,7 @@ async function send(
   );
 }
 
-/** The results in a folder, the newest first. */
+/** Lists the output folders in a folder, newest first. */
 async function storedResults(folder: string): Promise<StoredResult[]> {
   const names = await readdir(folder).catch(() => []);
   const results: StoredResult[] = [];
@@ -185,28 +185,34 @@ async function storedResults(folder: string): Promise<StoredResult[]> {
   return results.sort((a, b) => b.changedAt.localeCompare(a.changedAt));
 }
 
-/** Removes a result. Its report goes first and its mark last, so that what is left of it is listed, and never whole. */
+/**
+ * Deletes an output folder: the report first and the marker last, so that a partly deleted folder is still listed but
+ * never looks complete.
+ */
 async function deleteResult(folder: string): Promise<void> {
   const { jobMark, report } = resultFiles(folder);
-  if ((await readMark(jobMark)) === null) throw new ThawError('SourceNotFound', `${folder} holds no result`);
+  if ((await readMark(jobMark)) === null) throw new ThawError('SourceNotFound', `${folder} contains no job output`);
   await requireNotServed(folder);
   try {
-    // The name of a job that repeats is a link to one of its runs, which is a result of its own.
+    // The name of a recurring job is a symlink to the output folder of one of its runs.
     if ((await lstat(folder)).isSymbolicLink()) return await rm(folder);
     const names = await filesBelow(folder, { withHidden: true });
     const others = names.map((name) => path.join(folder, name)).filter((file) => file !== jobMark);
     for (const file of [report, ...others]) await rm(file, { force: true });
     await rm(folder, { recursive: true });
   } catch (thrown) {
-    throw storageFailed(thrown, folder, 'deleting a result');
+    throw storageFailed(thrown, folder, 'deleting an output folder');
   }
 }
 
-/** Throws OutputConflict where the folder is the run to which the name of a job that repeats leads. */
+/** Throws OutputConflict if the symlink of a recurring job points to this folder. */
 async function requireNotServed(folder: string): Promise<void> {
   const { dir, base } = path.parse(folder);
   for (const entry of await readdir(dir, { withFileTypes: true })) {
     if (!entry.isSymbolicLink() || (await readlink(path.join(dir, entry.name))) !== base) continue;
-    throw new ThawError('OutputConflict', `${base} is the served run of ${entry.name}; delete that result first`);
+    throw new ThawError(
+      'OutputConflict',
+      `${base} is the served run of ${entry.name}; delete the output of ${entry.name} first`,
+    );
   }
 }

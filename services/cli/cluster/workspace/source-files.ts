@@ -1,5 +1,5 @@
-// Lists the files of one source, as the coordinator would read them: a network with its weights, a folder of classes, a
-// list with the samples that it names, or what an annotation tool wrote.
+// Lists the files that the coordinator would read for a source: a model with its weights, a folder of classes, a
+// CSV/JSONL file with the samples it references, or an annotation tool's export.
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -25,12 +25,12 @@ export interface SourceFiles {
 }
 
 interface SourcePlace extends Partial<SampleWishes> {
-  /** The job file's folder, at which relative paths begin. */
+  /** The job file's folder, against which relative paths are resolved. */
   readonly baseDirectory: string;
   readonly cacheDirectory: string;
 }
 
-/** Lists the files. Throws SourceNotFound, and what is wrong with the source. */
+/** Lists the files. Throws SourceNotFound or the source's validation errors. */
 export async function sourceFiles(
   source: JobSource,
   { baseDirectory, cacheDirectory, of = anySample, ...wishes }: SourcePlace,
@@ -68,16 +68,13 @@ async function filesToSend(
   return (await findData(place, wishes)).files();
 }
 
-/**
- * A sample's path on the cluster. Throws DataInvalid for a sample that the cluster could not have under the path in the
- * list.
- */
+/** Returns a sample's path on the cluster. Throws DataInvalid if the sample is outside the job file's folder. */
 function pathThere(
   place: string,
   { baseDirectory, main }: { readonly baseDirectory: string; readonly main: string },
 ): string {
   const inside = path.relative(baseDirectory, place);
   if (!leadsOut(inside)) return inside.split(path.sep).join('/');
-  const expected = "expected one below the job file's folder, because the cluster has only that";
+  const expected = "expected a path inside the job file's folder, because only files there are uploaded";
   throw new ThawError('DataInvalid', `${main}: found the sample ${place}; ${expected}`);
 }

@@ -1,4 +1,4 @@
-// Gives a command a workspace: finds the image, opens a pod, and deletes it whatever happens, also after Ctrl-C.
+// Gives a command access to a workspace: finds the image, starts a pod and always deletes it, even after Ctrl-C.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Settings } from '@thaw/operator/objects/settings.ts';
@@ -13,11 +13,11 @@ import { withWorkspacePod } from './workspace-pod.ts';
 
 export interface WorkspacePlace {
   readonly claim: string;
-  /** Image of the pod; absent: the operator's. */
+  /** The pod's image. Defaults to the operator's. */
   readonly image?: string | undefined;
-  /** Whether to make the claim where there is none. */
+  /** Whether to create the claim if it is missing. */
   readonly isMade?: boolean;
-  /** Called with the reason why the pod is not there yet; by default it is written to stderr. */
+  /** Called with the reason why the pod is not ready. By default the reason is written to stderr. */
   readonly waiting?: (why: string) => void;
 }
 
@@ -32,7 +32,7 @@ export async function withWorkspace<T>(
 ): Promise<T> {
   const found = await namespaceOfClaim(kubectl, claim);
   if (found === null && !isMade) {
-    throw new ThawError('SourceNotFound', `found no PersistentVolumeClaim ${claim} there, so no job has left anything`);
+    throw new ThawError('SourceNotFound', `found no PersistentVolumeClaim ${claim}, so there is no job output`);
   }
   const settings = found === null || given === undefined ? await readSettings(kubectl, given) : null;
   const image = given ?? settings?.image ?? '';
@@ -41,7 +41,7 @@ export async function withWorkspace<T>(
   const { imagePullSecrets = [], architecture = null } = settings ?? {};
   const stopping = watchSignals(world.env);
   const stopped = stopping.requested.then((signal): never => {
-    throw new ThawError('Cancelled', `${signal}; the same command goes on from there`);
+    throw new ThawError('Cancelled', `${signal}; rerun the command to resume`);
   });
   stopped.catch(() => undefined);
   try {

@@ -1,5 +1,5 @@
-// Runs a small pod that mounts a workspace, for as long as a command needs it: with the same image and the same
-// restrictions as a coordinator. It is deleted on every way out, and ends by itself when nobody speaks to it any more.
+// Runs a temporary pod that mounts a workspace, with the same image and security restrictions as a coordinator. The pod
+// is deleted on every exit path and also exits by itself when idle.
 
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -20,16 +20,16 @@ import type { Kubectl } from '../kubectl.ts';
 import { openWorkspace, type Workspace } from './open-workspace.ts';
 
 export interface PodPlace {
-  /** The pod's namespace, as the cluster has it. */
+  /** The resolved namespace of the pod. */
   readonly namespace: string;
   readonly claim: string;
   readonly image: string;
   /** Names of Secrets that the image is pulled with. */
   readonly imagePullSecrets?: readonly string[];
-  /** The processor that the image was built for, as Kubernetes names it; null where that is not known. */
+  /** The image's CPU architecture as Kubernetes names it, or null if unknown. */
   readonly architecture: string | null;
   readonly users: PodUsers;
-  /** Called with the reason why the pod is not there yet, whenever that changes. */
+  /** Called whenever the reason why the pod is not ready changes. */
   readonly waiting?: (why: string) => void;
   /** Rejects when the user asks to stop. */
   readonly stopped?: Promise<never>;
@@ -37,12 +37,12 @@ export interface PodPlace {
 
 const role = 'workspace';
 const container = 'workspace';
-/** Longest life of the pod, and so of an upload. */
+/** Maximum lifetime of the pod, and therefore of an upload. */
 const lifeSecondsMax = 24 * 3600;
 const pollMilliseconds = 500;
 /** How long to wait for a node, a volume and an image. */
 const readyMilliseconds = 600_000;
-/** Reasons that do not go away by waiting. */
+/** Failure reasons that waiting does not fix. */
 const hopeless = ['InvalidImageName', 'ErrImageNeverPull', 'CreateContainerConfigError', 'ContainerFailed'];
 
 export async function withWorkspacePod<T>(
@@ -66,7 +66,7 @@ export async function withWorkspacePod<T>(
     return await Promise.race([use(), ...(place.stopped ? [place.stopped] : [])]);
   } finally {
     for (const session of sessions) session.close();
-    await remove(name).catch(() => undefined); // then it ends by itself
+    await remove(name).catch(() => undefined); // otherwise it exits when idle
   }
 }
 
@@ -117,10 +117,10 @@ async function untilRunning(kubectl: Kubectl, name: string, waiting?: (why: stri
     const pod = JSON.parse(await kubectl.run(['get', 'pod', name, '--output=json'])) as Pod;
     const { isRunning, problem } = podFacts(pod);
     if (isRunning) return;
-    const why = problem ? `${problem.reason}: ${problem.message}` : 'a pod with the workspace is starting';
+    const why = problem ? `${problem.reason}: ${problem.message}` : 'starting a pod that mounts the workspace';
     const isOver = problem !== null && (hopeless.includes(problem.reason) || pod.status?.phase === 'Failed');
     if (isOver || performance.now() > until) {
-      throw new ThawError('ClusterFailed', `the pod that mounts the workspace does not start; ${why}`);
+      throw new ThawError('ClusterFailed', `the workspace pod failed to start; ${why}`);
     }
     if (why !== told) waiting?.(why);
     told = why;

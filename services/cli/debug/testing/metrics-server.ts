@@ -1,4 +1,4 @@
-// A server of the test's own at the address that a log names for its metrics.
+// A test server that acts as the metrics endpoint named in a log.
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';

@@ -1,4 +1,4 @@
-// Writes a file of vectors as `thaw embed` does, from rows that a test gives.
+// Writes an embeddings file in the format of `thaw embed` from a test's rows.
 
 import { vectorWriter } from '../vector-files.ts';
 import type { About, Entry } from '../vector-set.ts';
@@ -15,7 +15,7 @@ export const about: About = {
 
 export type Rows = readonly (readonly [Entry, Float32Array])[];
 
-/** `changes`: fields in place of those of the record above. */
+/** `changes` overrides fields of the metadata above. */
 export async function writeVectors(file: string, rows: Rows, changes: object = {}): Promise<void> {
   const record = { ...about, width: rows[0]?.[1].length ?? 1, ...changes };
   const writer = await vectorWriter(file, record, ['id', 'text', 'file', 'offset', 'bytes']);

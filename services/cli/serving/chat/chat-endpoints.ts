@@ -1,4 +1,4 @@
-// POST /v1/chat/completions and GET /v1/models: a chat model behind OpenAI's interface, which most clients speak.
+// OpenAI-compatible endpoints for chat models: POST /v1/chat/completions and GET /v1/models.
 
 import { randomInt, randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -12,14 +12,14 @@ import { requireRoom, type WritingQueue } from '../writing-queue.ts';
 import { chatRefusalOf } from './chat-errors.ts';
 import { type ChatRequest, chatRequestIn, wanted } from './chat-request.ts';
 
-/** A conversation with its options, in bytes. */
+/** Maximum size of a request body. */
 const bodyBytesMax = 2 ** 20;
 
 const secondsNow = (): number => Math.floor(Date.now() / 1000);
 
-/** `name`: that of the model. */
+/** `name` is the model's name. */
 export function chatEndpoints(queue: WritingQueue, name: string): Endpoint[] {
-  const bodies = createBodies(bodyBytesMax, 'no model sees so long a conversation');
+  const bodies = createBodies(bodyBytesMax, "the conversation exceeds the model's context length");
   const model = { id: name, object: 'model', created: secondsNow(), owned_by: 'thaw' };
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<Answer> => {
     requireRoom(queue);
@@ -61,7 +61,7 @@ function sent(response: ServerResponse, answer: Answer): Answer {
   return answer;
 }
 
-/** The stream begins with the first piece, so that a conversation which the model refuses still gets its status. */
+/** Opens the stream only at the first chunk, so that a rejected conversation still gets an HTTP error status. */
 async function sendChunks(
   response: ServerResponse,
   write: Write,

@@ -1,13 +1,13 @@
-// Refusals in the form of OpenAI's interface, which its clients turn into their own errors.
+// Error responses in the format of the OpenAI API, which its clients map to exceptions.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isTooLong } from '@thaw/common/modalities/texts/asked-tokens.ts';
 import { type Answer, refusalOf } from '../http-answers.ts';
 
-/** A field of a request is wrong, or asks for what Thaw cannot do. */
+/** A request field is invalid or unsupported. */
 export class WrongField extends ThawError {
   readonly field: string;
-  /** The interface's name for the kind of mistake. */
+  /** The OpenAI error code. */
   readonly mistake: 'invalid_value' | 'unsupported_parameter';
 
   constructor(field: string, message: string, mistake: WrongField['mistake'] = 'invalid_value') {
@@ -17,7 +17,7 @@ export class WrongField extends ThawError {
   }
 }
 
-/** Whether an address is one of that interface. */
+/** Whether a path belongs to the OpenAI-compatible API. */
 export function isOfChat(path: string): boolean {
   return path.startsWith('/v1/');
 }

@@ -1,5 +1,4 @@
-// Reads a request for a chat completion. Nothing that would change the answer is overlooked: what Thaw cannot do is
-// refused by its name.
+// Parses a chat completion request. Unsupported fields that would affect the reply are rejected by name, never ignored.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Turn } from '@thaw/common/modalities/texts/conversation.ts';
@@ -14,15 +13,15 @@ export interface ChatRequest {
   readonly tokens: number;
   readonly temperature: number;
   readonly topP: number;
-  /** Absent where each answer is to be another one. */
+  /** Absent for a random seed per request. */
   readonly seed: number | undefined;
   readonly stops: readonly string[];
   readonly isStreamed: boolean;
-  /** Whether a stream ends with the numbers of tokens. */
+  /** Whether the stream ends with a token usage chunk. */
   readonly streamsUsage: boolean;
 }
 
-/** Most tokens of an answer where the request does not say: small models may never end one. */
+/** Default limit on new tokens, because small models may never stop. */
 const usualTokens = 4096;
 const stopsMax = 16;
 const stopCharactersMax = 256;
@@ -35,19 +34,19 @@ const requestSchema = z.object({
   temperature: z.number().min(0).max(100).default(usualChoice.temperature),
   top_p: z.number().min(0).max(1).default(usualChoice.topP),
   // Seeds have up to 64 bits, which are more than z.int() takes.
-  seed: z.number().refine(Number.isInteger, 'expected a whole number').optional(),
+  seed: z.number().refine(Number.isInteger, 'expected an integer').optional(),
   stop: z.preprocess((value) => [value].flat(), z.array(stop).max(stopsMax)).default([]),
   stream: z.boolean().default(false),
   stream_options: z.object({ include_usage: z.boolean().nullish() }).optional(),
 });
 
-/** Fields that change no answer. There is one model, whatever a request calls it. */
+/** Fields that do not affect the reply. The server has one model, whichever name is requested. */
 const idleFields = new Set([
   ...['model', 'user', 'metadata', 'store', 'service_tier', 'safety_identifier'],
   ...['parallel_tool_calls', 'prompt_cache_key', 'prompt_cache_retention'],
 ]);
 
-/** Fields that Thaw cannot heed, with the values that ask for nothing, which many clients always send. */
+/** Unsupported fields with their no-op values, which many clients always send. */
 const idleValues = new Map<string, readonly unknown[]>([
   ['n', [1]],
   ['tools', [[]]],
@@ -110,14 +109,14 @@ function turnIn(message: unknown, place: string): Turn {
   if (typeof content === 'string') return { role, content };
   if (Array.isArray(content))
     return { role, content: content.map((part, i) => textIn(part, `${place}.content[${i}]`)).join('') };
-  throw new WrongField(`${place}.content`, `found ${shown(content)}; expected a text, or a list of text parts`);
+  throw new WrongField(`${place}.content`, `found ${shown(content)}; expected a string, or an array of text parts`);
 }
 
 function textIn(part: unknown, place: string): string {
   const { type, text } = Object(part) as Readonly<Record<string, unknown>>;
   if (type !== 'text') throw unsupported(`${place}.type`, type, '"text"');
   if (typeof text === 'string') return text;
-  throw new WrongField(`${place}.text`, `found ${shown(text)}; expected a text`);
+  throw new WrongField(`${place}.text`, `found ${shown(text)}; expected a string`);
 }
 
 function unsupported(field: string, value: unknown, expected: string): WrongField {

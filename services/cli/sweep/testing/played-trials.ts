@@ -1,4 +1,4 @@
-// Trials of the tiny job without training: each coordinator is played, and leaves the files that a real one would.
+// Fakes trials of the tiny job: each fake coordinator writes the files that a real one would, without training.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -17,10 +17,10 @@ import { quietServices } from '@thaw/coordinator/testing/quiet-services.ts';
 import { writeFiles } from '../../../../test/support/fixtures/temporary-folder.ts';
 import { playProcesses } from '../../processes/testing/run-processes.ts';
 
-/** What a coordinator was started with. */
+/** A coordinator's start options. */
 export interface TrialStart {
   readonly number: number;
-  /** Whether it was given a job file, and does not take the job that the trial was begun with. */
+  /** Whether it received a job file instead of using the trial's stored job. */
   readonly hasFile: boolean;
   readonly pause?: PausePoint;
   readonly resume: boolean;
@@ -29,14 +29,14 @@ export interface TrialStart {
   readonly trainers?: number;
 }
 
-/** The accuracy of a run, in tenths; or that it fails, or that the user presses Ctrl-C during it. */
+/** A run's accuracy in tenths, a failure, or a Ctrl-C during the run. */
 export type Outcome = number | 'fails' | 'interrupted';
 
 const task = 'imageClassification';
 const samples = 10;
 const lastEpochs = 2;
 
-/** Plays every run by `outcomeOf`. Its coordinator reports that it is in the last stage, unless `view` says otherwise. */
+/** Fakes every run according to `outcomeOf`. Coordinators report the last stage unless `view` overrides that. */
 export async function playTrials(
   context: TestContext,
   outcomeOf: (start: TrialStart) => Outcome | Promise<Outcome>,
@@ -66,7 +66,10 @@ export async function playTrials(
   return { env, starts };
 }
 
-/** Writes the events of a run up to its pause, and the result of one that has none. `right`: of ten samples. */
+/**
+ * Writes a run's events up to its pause, and its report if it has no pause. `right` is the number of correct
+ * predictions out of ten.
+ */
 export async function writeTrained(out: string, right: number, pause?: PausePoint): Promise<void> {
   const files = resultFiles(out);
   const figures = { loss: 1, accuracy: right / samples, count: samples };

@@ -1,4 +1,4 @@
-// The output folder of a sweep over the rate of the tiny job's last stage, as one that has begun leaves it.
+// Fixture: the output folder of a started sweep over the learning rate of the tiny job's last stage.
 
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,13 +11,13 @@ import { type SweepRecord, writeSweepRecord } from '../sweep-folder.ts';
 
 export const rateField = 'train.schedule.stages[1].learningRate';
 
-/** The file of the sweep. `spec`: fields in place of its own. */
+/** Returns the sweep file. `spec` overrides its fields. */
 export function aSweepFile(spec: object = {}): string {
   const parameters = { [rateField]: { values: [0.001, 0.002] } };
   return stringify({ kind: 'FineTuneSweep', spec: { job: 'job.yaml', parameters, atOnce: 1, ...spec } });
 }
 
-/** A trial that was trained to its end, and has this accuracy there. */
+/** Returns a fully trained trial with this accuracy. */
 export function aTrial(number: number, value: number, changes: Partial<Trial> = {}): Trial {
   return {
     ...{ number, settings: { [rateField]: number / 1000 }, places: {}, state: 'trained', seconds: 10 },
@@ -25,7 +25,7 @@ export function aTrial(number: number, value: number, changes: Partial<Trial> = 
   };
 }
 
-/** Writes `folder`/out/rates. `state`: that of its mark. */
+/** Writes `folder`/out/rates, with `state` in its marker file. */
 export async function storeSweep(folder: string, changes: Partial<SweepRecord> = {}, state = 'Cancelled') {
   const out = path.join(folder, 'out', 'rates');
   const record: SweepRecord = {

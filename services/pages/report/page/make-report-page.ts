@@ -1,4 +1,4 @@
-// Collects what the page shows besides the report: the event log, and the samples of the worst mistakes and of
+// Collects the page's inputs other than the report: the event log, and thumbnails of the worst mistakes and
 // near-duplicates.
 
 import { readFile } from 'node:fs/promises';
@@ -15,7 +15,7 @@ import { markedMistakes } from './marked-mistakes.ts';
 import { reportPage } from './report-page.ts';
 import { makeThumbnails, type ShownFile, type Thumbnail } from './thumbnails.ts';
 
-/** Most pairs of near-duplicates that are shown; each thumbnail takes up to 24 KiB of the page. */
+/** Maximum number of near-duplicate pairs shown. Each thumbnail adds up to 24 KiB. */
 const pairsShownMax = 8;
 
 export interface PageSources {
@@ -26,7 +26,7 @@ export interface PageSources {
   /** Folder that the manifest's relative paths start from. */
   readonly dataRoot: string;
   readonly remote?: RemoteFiles;
-  /** Files of the tokenizer, for a network for texts. */
+  /** Tokenizer files of a text model. */
   readonly tokenizer?: TokenizerFiles;
   /** Samples of the test set that the evaluation kept, in the order of the report's worst mistakes. */
   readonly kept?: readonly KeptSample[];

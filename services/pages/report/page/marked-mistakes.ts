@@ -1,4 +1,4 @@
-// Marks on the pictures with the worst mistakes: the true regions in white, and those that the model found.
+// Builds the overlays for the worst mistakes: ground truth in white, and the model's predictions.
 
 import { columnsOf, type DataManifest } from '@thaw/common/data/manifest.ts';
 import { unpackRegions } from '@thaw/common/data/regions.ts';
@@ -15,7 +15,7 @@ interface Tested {
   readonly manifest: DataManifest;
 }
 
-/** The marks of each kept sample of the test set; empty where labels have no places. */
+/** Returns the overlays of each retained test sample; empty for tasks without spatial labels. */
 export function markedMistakes(samples: readonly KeptSample[], { job, manifest }: Tested): readonly Marked[][] {
   const { regions } = columnsOf(manifest, 'test');
   const { skeleton } = manifest;
@@ -31,7 +31,7 @@ export function markedMistakes(samples: readonly KeptSample[], { job, manifest }
 
 type Regions = NonNullable<ReturnType<typeof regionsAbout>>;
 
-/** Moves regions from the network's input back to the original picture. */
+/** Maps annotations from model input coordinates back to the original image. */
 function movedBack(
   found: Regions,
   placement: Placement,

@@ -13,8 +13,8 @@ export interface PageData {
   /** When the job ended, in milliseconds since 1970. */
   readonly endedAt: number;
   readonly history: RunHistory;
-  /** Pictures of the worst mistakes, in the order of report.test.worstMistakes. */
+  /** Thumbnails of the worst mistakes, in the order of report.test.worstMistakes. */
   readonly thumbnails: readonly Thumbnail[];
-  /** Pictures of the first pairs of report.nearDuplicates.listed, in its order. */
+  /** Thumbnails of the first pairs of report.nearDuplicates.listed, in its order. */
   readonly lookAlikes: readonly (readonly [Thumbnail, Thumbnail])[];
 }

@@ -1,5 +1,5 @@
-// Thumbnails of samples for the report page. One that cannot be made is replaced by the reason: the model is trained by
-// then, and no thumbnail is worth failing for.
+// Creates sample thumbnails for the report page. A failed thumbnail is replaced by the reason, so that it cannot fail a
+// job that has finished training.
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -13,17 +13,17 @@ import { type Quote, quoteAround } from '@thaw/common/text/quote-around.ts';
 export type Thumbnail =
   | ({ readonly kind: 'made' } & Shown)
   | { readonly kind: 'quoted'; readonly text: string }
-  /** A piece of a text that was asked, and what is right there. */
+  /** A question with an excerpt of its context and the correct answer. */
   | ({ readonly kind: 'asked'; readonly question: string } & Quote)
   | { readonly kind: 'none'; readonly reason: string };
 
 export interface ThumbnailOptions {
   /** Folder where relative paths start. */
   readonly root: string;
-  /** Access to files that lie on no disk of this machine. */
+  /** Access to remote files. */
   readonly remote?: Pick<RemoteFiles, 'read'> | undefined;
   readonly modality: Pick<Modality, 'thumbnail' | 'opensFiles' | 'quote' | 'drawn'>;
-  /** How samples became rows, for samples that are quoted as text. */
+  /** Preprocessing settings, needed to decode tokenized samples. */
   readonly settings?: object;
   /** Names of the classes. */
   readonly names?: readonly string[];
@@ -33,9 +33,9 @@ export interface ShownFile {
   /** Path of the file, relative to `root`. */
   readonly path: string;
   readonly stretch?: Stretch | undefined;
-  /** Place of the sample in its file, where it is a piece of one. */
+  /** The sample's byte range, if it is part of a larger file. */
   readonly piece?: Pick<SampleFile, 'offset' | 'bytes'> | undefined;
-  /** Marks to draw on the picture. */
+  /** Overlays to draw on the image. */
   readonly marked?: readonly Marked[] | undefined;
 }
 
@@ -66,19 +66,22 @@ async function makeThumbnail(shown: ShownFile, options: ThumbnailOptions): Promi
     const { size: fileBytes } = await stat(sample.file);
     const size = sample.bytes ?? fileBytes;
     if (modality.opensFiles) return { kind: 'made', ...(await modality.thumbnail(openedPlace(sample), shown.stretch)) };
-    if (size > viewedBytesMax) return none(`its file has ${size} bytes; at most ${viewedBytesMax} are opened`);
+    if (size > viewedBytesMax) return none(`its file has ${size} bytes; the limit is ${viewedBytesMax}`);
     const bytes = await readSampleFile(sample);
     const picture = shown.marked ? await modality.drawn?.(bytes, shown.marked, options.names ?? []) : bytes;
     return { kind: 'made', ...(await modality.thumbnail(picture ?? bytes, shown.stretch)) };
   } catch (thrown) {
     const { code, message } = thrown as NodeJS.ErrnoException;
-    return none(code === 'ENOENT' ? 'its file is no longer there' : (message.split('\n')[0] ?? 'unreadable'));
+    return none(code === 'ENOENT' ? 'its file no longer exists' : (message.split('\n')[0] ?? 'unreadable'));
   }
 }
 
 const aroundAnswer = 150;
 
-/** Marks the answer where it is labelled, since the same words may stand elsewhere; nothing where the row lacks it. */
+/**
+ * Highlights the answer at its labeled position, because the same words may occur elsewhere. Highlights nothing if the
+ * window does not contain the answer.
+ */
 function quotedAnswer({ first, last, right: [right = ''] }: RightAnswer, window: AskedWindow): Thumbnail {
   const { question, text, words } = window;
   const start = words.find(({ token }) => token === first)?.start ?? 0;

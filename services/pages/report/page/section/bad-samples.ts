@@ -1,4 +1,4 @@
-// Samples that the job left out: those that could not be read, and those of a list whose files or values are missing.
+// Report section on skipped samples: unreadable ones, and table rows with a missing file or value.
 
 import { allowedText } from '@thaw/common/data/bad-sample-limit.ts';
 import { countText, groupedText } from '../../../number-text.ts';
@@ -9,7 +9,7 @@ export function badSamplesSection({ report, job }: PageData): Section {
   const { badSamples, missingSamples, samples } = report;
   const { count: missing, listed: absent } = missingSamples ?? { count: 0, listed: [] };
   const unreadable = Object.values(badSamples.counts).reduce((sum, count) => sum + count, 0);
-  const frame = { id: 'bad-samples', title: missing > 0 ? 'Samples left out' : 'Unreadable samples' };
+  const frame = { id: 'bad-samples', title: missing > 0 ? 'Skipped samples' : 'Unreadable samples' };
   const all = Object.values(samples).reduce((sum, count) => sum + count, 0);
   if (unreadable + missing === 0)
     return { ...frame, body: note(`None: all ${countText(all, 'sample')} could be read.`) };
@@ -18,12 +18,12 @@ export function badSamplesSection({ report, job }: PageData): Section {
   );
   const rows = [
     ...badSamples.listed.map(({ id, split, reason }) => ({ id, set: split as string, reason })),
-    ...absent.map((id) => ({ id, set: '', reason: 'is not there, or its row lacks a value' })),
+    ...absent.map((id) => ({ id, set: '', reason: 'its file or a value in its row is missing' })),
   ];
   const sentences = [
-    ...(unreadable > 0 ? [`${countText(unreadable, 'sample')} left out: ${bySet.join(', ')}.`] : []),
-    ...(missing > 0 ? [`${countText(missing, 'listed sample')} not there, or with a row that lacks a value.`] : []),
-    `The job allows ${allowedText(job.data.maxBadSamples)} of a set.`,
+    ...(unreadable > 0 ? [`${countText(unreadable, 'sample')} skipped: ${bySet.join(', ')}.`] : []),
+    ...(missing > 0 ? [`${countText(missing, 'listed sample')} with a missing file or value.`] : []),
+    `The job allows ${allowedText(job.data.maxBadSamples)} per split.`,
     ...(rows.length < unreadable + missing ? [`The first ${rows.length} are listed.`] : []),
   ];
   return {
@@ -36,7 +36,7 @@ export function badSamplesSection({ report, job }: PageData): Section {
         isSortable: true,
         columns: [
           { title: 'sample', cell: ({ id }) => id },
-          { title: 'set', cell: ({ set }) => set },
+          { title: 'split', cell: ({ set }) => set },
           { title: 'reason', cell: ({ reason }) => reason },
         ],
       }),

@@ -1,4 +1,4 @@
-// The section about calibration: whether the model is right as often as its confidence says.
+// Report section on calibration: whether the model's confidence matches its accuracy.
 
 import { calibrationFigures } from '@thaw/common/objectives/classification/calibration-and-mistakes.ts';
 import { type CalibrationCell, type ClassifierTest, classifierTest } from '@thaw/common/results/report.ts';
@@ -10,7 +10,7 @@ import { countText, groupedText, percentText, scoreText } from '../../../number-
 import { note, numbers, type Section, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 
-/** Mean distance below which a test set of usual size shows no difference. */
+/** Calibration errors below this are within the noise of a typical test set. */
 const smallError = 0.02;
 
 /** The section, which only classifiers have. */
@@ -23,37 +23,37 @@ function sectionOf(test: ClassifierTest): Section {
   const cells = test.calibrated?.calibration ?? test.calibration;
   const frame = { id: 'calibration', title: 'Calibration' };
   if (cells.every(({ count }) => count === 0)) {
-    return { ...frame, body: note('The trainers did not say how sure the model was.') };
+    return { ...frame, body: note('The trainers reported no confidence values.') };
   }
   const { sure, right, error } = calibrationFigures(cells);
-  const about = `The model is ${percentText(sure)} sure on average, and right in ${percentText(right)} of the cases.`;
-  const title = 'How often it is right when it is how sure';
+  const about = `The mean confidence is ${percentText(sure)} and the accuracy is ${percentText(right)}.`;
+  const title = 'Reliability diagram';
   const chart = reliabilityChart({ id: 'chart-calibration', title, description: about, cells });
   const body = markup`<div class="halves"><figure><figcaption>${title}</figcaption>${chart}${legend([
-    { name: 'right', swatch: { kind: 'soft', style: 1 } },
-    { name: 'mean confidence and share right', swatch: { kind: 'best', style: 2 } },
-    { name: 'as right as it is sure', swatch: { kind: 'mark' } },
+    { name: 'accuracy', swatch: { kind: 'soft', style: 1 } },
+    { name: 'accuracy at mean confidence', swatch: { kind: 'best', style: 2 } },
+    { name: 'perfect calibration', swatch: { kind: 'mark' } },
     { name: 'samples', swatch: { kind: 'fill', style: 6 } },
   ])}</figure><div>
 <p class="brought"><b>${scoreText(error)}</b> <span>expected calibration error</span></p><p>${about} ${verdict(sure, right, error)}</p>
 ${temperatureMarkup(test)}
-${note('The expected calibration error is the distance between confidence and accuracy in each tenth, weighted by its samples (Guo et al. 2017). 0 is perfect.')}
+${note('The expected calibration error is the gap between confidence and accuracy in ten bins, weighted by bin size (Guo et al. 2017). 0 is perfect.')}
 ${numbers('Calibration as a table', calibrationTable(cells))}</div></div>`;
   return { ...frame, body };
 }
 
-/** What fitting a temperature has changed. The chart shows the model as `thaw predict` uses it. */
+/** Describes the effect of temperature scaling. The chart shows the scaled model, as `thaw predict` uses it. */
 function temperatureMarkup({ calibrated }: PageData['report']['test']): Markup | null {
   if (calibrated === undefined) return null;
   const { temperature, samples, errorBefore, errorAfter, crossEntropyBefore, crossEntropyAfter } = calibrated;
-  return markup`<p>These are its probabilities at a temperature of <b>${String(temperature)}</b>, fitted on ${countText(samples, 'validation sample')}: logits are divided by it before the softmax, and no prediction changes. Without it the error is ${scoreText(errorBefore)} and the cross-entropy ${scoreText(crossEntropyBefore)}; with it ${scoreText(errorAfter)} and ${scoreText(crossEntropyAfter)}.</p>`;
+  return markup`<p>These probabilities use a temperature of <b>${String(temperature)}</b>, fitted on ${countText(samples, 'validation sample')}. The logits are divided by it before the softmax, which changes no predicted class. Before scaling, the calibration error is ${scoreText(errorBefore)} and the cross-entropy ${scoreText(crossEntropyBefore)}; after scaling they are ${scoreText(errorAfter)} and ${scoreText(crossEntropyAfter)}.</p>`;
 }
 
 function verdict(sure: number, right: number, error: number): string {
-  if (error < smallError) return 'Its probabilities can be taken as they are.';
-  if (sure > right + smallError) return 'It is overconfident: its probabilities should be taken with caution.';
-  if (right > sure + smallError) return 'It is underconfident: it is right more often than it says.';
-  return 'On average that fits, but not at every confidence.';
+  if (error < smallError) return 'The model is well calibrated.';
+  if (sure > right + smallError) return 'The model is overconfident: treat its probabilities with caution.';
+  if (right > sure + smallError) return 'The model is underconfident: its accuracy exceeds its confidence.';
+  return 'They match on average, but not in every confidence bin.';
 }
 
 interface CellRow extends CalibrationCell {
@@ -64,12 +64,12 @@ function calibrationTable(cells: readonly CalibrationCell[]) {
   const percent = (cell: number): number => Math.round((cell / cells.length) * 100);
   const rows = cells.map((cell, i): CellRow => ({ ...cell, range: `${percent(i)}–${percent(i + 1)} %` }));
   return tableMarkup<CellRow>({
-    caption: 'Confidence and accuracy by tenth of confidence',
+    caption: 'Confidence and accuracy per bin',
     rows,
     columns: [
       { title: 'confidence', isNumber: true, cell: ({ range }) => range },
       { title: 'samples', isNumber: true, cell: ({ count }) => groupedText(count) },
-      { title: 'right', isNumber: true, cell: ({ correct }) => groupedText(correct) },
+      { title: 'correct', isNumber: true, cell: ({ correct }) => groupedText(correct) },
       {
         title: 'mean confidence',
         isNumber: true,

@@ -1,4 +1,4 @@
-// How a model continues texts that it has not learned from, or answers questions, before and after training.
+// Report section with the model's generations for held-out prompts, before and after training.
 
 import type { Completion } from '@thaw/common/results/report.ts';
 import { type Markup, markup } from '../../../markup.ts';
@@ -7,9 +7,9 @@ import type { PageData } from '../page-data.ts';
 
 export function completionsSection({ report: { task, completions = [] } }: PageData): readonly Section[] {
   if (completions.length === 0) return [];
-  const given = task === 'chat' ? 'questions are' : 'beginnings are of texts';
-  const said = `The ${given} of the test set. Words are drawn as thaw generate draws them.`;
-  return [{ id: 'completions', title: 'What it writes', body: [note(said), ...completions.map(comparison)] }];
+  const given = task === 'chat' ? 'questions' : 'prompts';
+  const said = `The ${given} are from the test set. Tokens are sampled as in thaw generate.`;
+  return [{ id: 'completions', title: 'Sample generations', body: [note(said), ...completions.map(comparison)] }];
 }
 
 function comparison({ prompt, before, after }: Completion): Markup {

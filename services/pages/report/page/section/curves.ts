@@ -9,14 +9,14 @@ import { type Column, note, numbers, type Section, tableMarkup } from '../../../
 import type { EpochFigures } from '../../../run-history.ts';
 import type { PageData } from '../page-data.ts';
 
-/** Most rows in the table of epochs; the event log has the others. */
+/** Maximum number of rows in the epoch table. The event log has all epochs. */
 const rowsMax = 1000;
 
 export function curvesSection({ report, history }: PageData): Section {
   const { epochs, epochsMissing } = history;
   const charts: Insert =
     epochs.length === 0 ? note('No epoch was trained.') : chartsMarkup(epochCharts(chartedRun(report, epochs)));
-  const missing = epochsMissing > 0 ? note(`${countText(epochsMissing, 'epoch')} left no figures.`) : null;
+  const missing = epochsMissing > 0 ? note(`No metrics were recorded for ${countText(epochsMissing, 'epoch')}.`) : null;
   return { id: 'curves', title: 'Training', body: [charts, missing, epochTable(report, epochs)] };
 }
 
@@ -51,7 +51,7 @@ function epochTable({ stages }: PageData['report'], epochs: readonly EpochFigure
   const bests = new Set(stages.map(({ best }) => best.epoch));
   const rows = epochs.filter(({ epoch }, i) => i % every === 0 || i === epochs.length - 1 || bests.has(epoch));
   const table = tableMarkup<EpochFigures>({
-    caption: 'Figures of each epoch',
+    caption: 'Metrics per epoch',
     rows,
     columns: [
       { title: 'epoch', isNumber: true, cell: ({ epoch }) => `${epoch + 1}${bests.has(epoch) ? ' ★' : ''}` },
@@ -67,6 +67,6 @@ function epochTable({ stages }: PageData['report'], epochs: readonly EpochFigure
       { title: 'time', isNumber: true, cell: ({ seconds }) => secondsText(seconds) },
     ],
   });
-  const left = every === 1 ? null : note(`One epoch in ${every}; events.jsonl has all of them.`);
+  const left = every === 1 ? null : note(`One epoch in ${every} is shown; events.jsonl has all of them.`);
   return markup`${numbers('All epochs as a table (★ is the best of its stage)', table)}${left}`;
 }

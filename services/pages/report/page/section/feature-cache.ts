@@ -1,4 +1,4 @@
-// What the cache of frozen features saved, and what was chosen for rows that an earlier run had left on disk.
+// Report section on the feature cache: the time saved, and whether features from earlier runs were read or recomputed.
 
 import type { FeatureGain, LevelChoice } from '@thaw/common/results/report.ts';
 import { bytesText, none } from '@thaw/common/text/number-text.ts';
@@ -8,17 +8,17 @@ import { type Fact, factList, note, type Section, tableMarkup } from '../../../p
 import type { PageData } from '../page-data.ts';
 
 export function featureCacheSection({ report }: PageData): Section {
-  const frame = { id: 'feature-cache', title: 'Frozen features' };
+  const frame = { id: 'feature-cache', title: 'Feature cache' };
   const gain = report.featureCache;
   if (!gain || gain.computed + gain.fromMemory + gain.fromDisk === 0) {
     return { ...frame, body: note('No frozen layer ran in this run.') };
   }
   const { read, savedSeconds, choices } = gain;
   const body = [
-    markup`<p class="brought"><b>${secondsText(savedSeconds)}</b> <span>of computing saved, over all trainers</span></p>`,
+    markup`<p class="brought"><b>${secondsText(savedSeconds)}</b> <span>of compute saved across all trainers</span></p>`,
     factList(facts(gain)),
     note(
-      `About ${countText(read, 'sample')} would have run through the frozen layers again. The time is that number times what computing one takes less what reading one takes, as each trainer measured them; rows that were only ever stored on the way of another stage count no time.`,
+      `The cache avoided running about ${countText(read, 'sample')} through the frozen layers again. The saving is that number times the difference between compute and read time per sample, as measured by each trainer. Features that were only cached as a by-product of another stage add nothing to it.`,
     ),
     choices.length > 0 ? choicesTable(choices) : null,
   ];
@@ -31,31 +31,35 @@ function facts(gain: FeatureGain): Fact[] {
     [1, ['computed', countText(computed, 'sample')]],
     [1, ['read', `${groupedText(fromMemory)} from memory, ${groupedText(fromDisk)} from disk`]],
     [1, ['held in memory', `${bytesText(memoryBytes)} at most`]],
-    [writtenBytes, ['kept on disk', `${bytesText(writtenBytes)} more, for later runs`]],
-    [misses, ['did not fit', `${countText(misses, 'sample')} computed for one use`]],
-    [proved, ['proof', `${countText(proved, 'sample')} computed to compare what lay on disk with`]],
-    [corrupt, ['damaged', `${countText(corrupt, 'row')} on disk, computed again`]],
+    [writtenBytes, ['cached on disk', `${bytesText(writtenBytes)} more, for later runs`]],
+    [misses, ['did not fit', `${countText(misses, 'sample')} computed without caching`]],
+    [proved, ['verified', `${countText(proved, 'sample')} recomputed to verify the disk cache`]],
+    [corrupt, ['corrupt', `${countText(corrupt, 'cached sample')} on disk, recomputed`]],
   ];
   return shown.filter(([count]) => count > 0).map(([, fact]) => fact);
 }
 
 function choicesTable(choices: readonly LevelChoice[]): Markup {
   return tableMarkup<LevelChoice>({
-    caption: 'Features that an earlier run had left on disk',
+    caption: 'Features cached on disk by an earlier run',
     rows: choices,
     columns: [
-      { title: 'boundary', cell: ({ level }) => markup`<code>${level}</code>` },
-      { title: 'chosen', cell: chosenText },
-      { title: 'reading a sample', isNumber: true, cell: ({ readSeconds }) => millisecondsText(readSeconds) },
-      { title: 'computing a sample', isNumber: true, cell: ({ computeSeconds }) => millisecondsText(computeSeconds) },
-      { title: 'times', isNumber: true, cell: ({ times }) => groupedText(times) },
+      { title: 'cached layer output', cell: ({ level }) => markup`<code>${level}</code>` },
+      { title: 'decision', cell: chosenText },
+      { title: 'read time per sample', isNumber: true, cell: ({ readSeconds }) => millisecondsText(readSeconds) },
+      {
+        title: 'compute time per sample',
+        isNumber: true,
+        cell: ({ computeSeconds }) => millisecondsText(computeSeconds),
+      },
+      { title: 'count', isNumber: true, cell: ({ times }) => groupedText(times) },
     ],
   });
 }
 
 function chosenText({ chosen, otherBits }: LevelChoice): string {
-  if (otherBits) return 'computed: its bits are not those of this engine';
-  return chosen === 'read' ? 'read' : 'computed, which is faster';
+  if (otherBits) return 'recomputed: not bitwise identical on this engine';
+  return chosen === 'read' ? 'read' : 'recomputed, which is faster';
 }
 
 function millisecondsText(seconds: number): string {

@@ -1,5 +1,5 @@
-// What training cost the previous task: the accuracy of the source's own classifier on the backbone, before training
-// and after each epoch. Only jobs with retention have this section.
+// Report section on catastrophic forgetting: the accuracy of the pretrained classifier on the previous task, before
+// training and after each epoch. Only jobs with `retention` have it.
 
 import { none } from '@thaw/common/text/number-text.ts';
 import { legend } from '../../../chart/legend.ts';
@@ -18,30 +18,30 @@ export function forgettingSection({ report, history }: PageData): readonly Secti
   const epochs = history.epochs.filter(({ retention }) => retention !== null);
   const chosen = test.epoch + 1;
   const chart = oldTaskFigure(chartedRun(report, history.epochs), before);
-  const left = after ? `, and ${percentText(after.accuracy)} of them with the exported weights` : '';
+  const left = after ? `; with the exported weights it is ${percentText(after.accuracy)}` : '';
   const rule =
     maxDrop === null
-      ? 'It was only watched: no rule ended a stage by it.'
-      : `A stage ${onExceed === 'stop' ? 'ends' : 'is rolled back'} when it has fallen by more than ${(100 * maxDrop).toFixed(1)} points.`;
+      ? 'This accuracy was only monitored and could not end a stage.'
+      : `A stage ${onExceed === 'stop' ? 'ends' : 'is rolled back'} when this accuracy drops by more than ${(100 * maxDrop).toFixed(1)} points.`;
   const key = legend([
-    { name: 'old task (epoch 0: before training)', swatch: { kind: 'line', style: 2 } },
+    { name: 'previous task (epoch 0: before training)', swatch: { kind: 'line', style: 2 } },
     { name: `tested and exported (epoch ${chosen})`, swatch: { kind: 'mark' } },
   ]);
   const body = markup`<div class="halves"><div>${chart}${key}</div><div>
-<p>Before training the source's own classifier was right about ${percentText(before.accuracy)} of ${countText(before.count, 'sample')} of the old task${left}. ${rule}</p>
-${note('The old classifier stays as it was; only the backbone under it changes, so this is what training the backbone has cost. The result itself has the new classifier alone.')}
+<p>Before training, the pretrained classifier's accuracy was ${percentText(before.accuracy)} on ${countText(before.count, 'sample')} of the previous task${left}. ${rule}</p>
+${note('The pretrained classifier head is unchanged, so any drop comes from fine-tuning the backbone. The trained model contains only the new head.')}
 ${numbers('Forgetting as a table', epochTable(epochs))}</div></div>`;
   return [{ id: 'forgetting', title: 'Forgetting', body }];
 }
 
 function epochTable(epochs: readonly EpochFigures[]) {
   return tableMarkup<EpochFigures>({
-    caption: 'Accuracy on the old task after each epoch',
+    caption: 'Accuracy on the previous task after each epoch',
     rows: epochs,
     columns: [
       { title: 'epoch', isNumber: true, cell: ({ epoch }) => String(epoch + 1) },
       {
-        title: 'old task',
+        title: 'previous task',
         isNumber: true,
         cell: ({ retention }) => (retention ? percentText(retention.accuracy) : none),
       },

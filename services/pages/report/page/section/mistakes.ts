@@ -1,5 +1,5 @@
-// The test samples that the model is most sure and most wrong about, with their thumbnails: often a label is wrong, a
-// sample is unlike the others, or two classes are one.
+// Report section with thumbnails of the most confident test errors. These often reveal wrong labels, outliers or
+// overlapping classes.
 
 import { otherWords } from '@thaw/common/results/metric-text.ts';
 import type { WorstMistake } from '@thaw/common/results/report.ts';
@@ -22,7 +22,7 @@ export function mistakesSection({ report: { test }, job, thumbnails }: PageData)
   const body = [
     note(introduction({ wrong, shown: worstMistakes.length, noun, areLabelled, areMarked })),
     markup`<ul class="${areLarge ? 'mistakes large' : 'mistakes'}">${worstMistakes.map((mistake, i) => card(mistake, `test ${noun} ${mistake.id}`, thumbnails[i]))}</ul>`,
-    unseen > 0 ? note(`${countText(unseen, noun)} could not be shown; the reason stands in its place.`) : null,
+    unseen > 0 ? note(`${countText(unseen, noun)} could not be displayed; the reason is shown instead.`) : null,
   ];
   return { id: 'mistakes', title: 'Worst mistakes', body: worstMistakes.length === 0 ? body.slice(0, 1) : body };
 }
@@ -32,32 +32,32 @@ interface Shown {
   readonly shown: number;
   readonly noun: string;
   readonly areLabelled: boolean;
-  /** True when the pictures have marks for the true regions and those that were found. */
+  /** Whether the images have ground-truth and prediction overlays. */
   readonly areMarked: boolean;
 }
 
 function introduction({ wrong, shown, noun, areLabelled, areMarked }: Shown): string {
   if (areMarked)
-    return `White lines are labels, colours are what the model found: look for labels that are missing or wrong, and ${noun}s unlike the others.`;
-  if (!areLabelled) return `The ${noun}s that the model foretold worst: look for ${noun}s unlike the others.`;
-  if (wrong === null)
-    return `The answers that were furthest off: look for wrong labels, and ${noun}s unlike the others.`;
+    return `Ground truth is white and predictions are colored: look for missing or wrong labels, and unusual ${noun}s.`;
+  if (!areLabelled) return `The ${noun}s that the model predicted worst: look for outliers.`;
+  if (wrong === null) return `The predictions with the largest errors: look for wrong labels and unusual ${noun}s.`;
   if (wrong === 0) return 'The model made no mistake on the test set.';
   const all = `The model is wrong on ${countText(wrong, 'test sample')}.`;
-  if (shown === 0) return `${all} The trainers did not say which.`;
-  const which = shown === wrong ? 'Surest first' : `Here are ${shown} of those it was surest about`;
-  return `${all} ${which}: look for wrong labels, ${noun}s unlike the others, and classes that overlap.`;
+  if (shown === 0) return `${all} The trainers did not report which.`;
+  const which =
+    shown === wrong ? 'The most confident errors come first' : `These are ${shown} of the most confident errors`;
+  return `${all} ${which}: look for wrong labels, unusual ${noun}s and overlapping classes.`;
 }
 
 function verdict({ truth, prediction, figures = {} }: WorstMistake, thumbnail: Thumbnail | undefined): Markup {
   if (truth === undefined) return markup`<p>${prediction ?? otherWords(figures)}</p>`;
   if (thumbnail?.kind === 'asked')
-    return markup`<p>right: <b>${truth}</b><br>answered: <b class="wrong">${prediction ?? ''}</b></p>`;
-  return markup`<p><b>${truth}</b><br>taken for <b class="wrong">${prediction ?? ''}</b></p>`;
+    return markup`<p>expected: <b>${truth}</b><br>predicted: <b class="wrong">${prediction ?? ''}</b></p>`;
+  return markup`<p><b>${truth}</b><br>predicted as <b class="wrong">${prediction ?? ''}</b></p>`;
 }
 
 function card(mistake: WorstMistake, alternative: string, thumbnail: Thumbnail | undefined): Markup {
   const { id, probability } = mistake;
-  const sure = probability === undefined ? null : markup`<p class="sure">${percentText(probability)} sure</p>`;
+  const sure = probability === undefined ? null : markup`<p class="sure">${percentText(probability)} confidence</p>`;
   return markup`<li>${thumbnailMarkup(thumbnail, alternative)}${verdict(mistake, thumbnail)}${sure}<p class="file">${id}</p></li>`;
 }

@@ -1,4 +1,4 @@
-// Samples of one set that are alike one of an earlier set: where there are many, the test says too much.
+// Report section on near-duplicates across splits, a form of data leakage that inflates the metrics.
 
 import type { NearDuplicate } from '@thaw/common/results/report.ts';
 import { modalityOf } from '@thaw/common/tasks.ts';
@@ -10,20 +10,20 @@ import { thumbnailMarkup } from './thumbnail.ts';
 
 export function nearDuplicatesSection({ report, job, lookAlikes }: PageData): Section {
   const { noun } = modalityOf(job.task);
-  const frame = { id: 'near-duplicates', title: 'Look-alikes across the sets' };
+  const frame = { id: 'near-duplicates', title: 'Near-duplicates across splits' };
   const { nearDuplicates: check, samples } = report;
   const isCompared = Object.values(check?.compared ?? {}).some((count) => count > 0);
-  if (check === undefined || !isCompared) return { ...frame, body: note('Nobody looked.') };
+  if (check === undefined || !isCompared) return { ...frame, body: note('Not checked.') };
   const { compared, found, listed } = check;
   const looked = Object.entries(compared)
     .map(([set, count]) => `${groupedText(count)} of ${groupedText(samples[set] ?? 0)} in ${set}`)
     .join(', ');
   if (listed.length === 0) return { ...frame, body: note(`None among the ${noun}s compared: ${looked}.`) };
   const shown =
-    lookAlikes.length < found.test + found.validation ? ` The ${lookAlikes.length} most alike are shown.` : '';
-  const about = `${countText(found.test, noun)} of the test set and ${found.validation} of the validation set look like one of an earlier set, so the figures of their set are better than they would be on new ${noun}s.`;
+    lookAlikes.length < found.test + found.validation ? ` The ${lookAlikes.length} most similar pairs are shown.` : '';
+  const about = `${countText(found.test, noun)} in the test set and ${found.validation} in the validation set have a near-duplicate in another split, so these metrics overestimate the performance on new ${noun}s.`;
   const body = [
-    note(`${about} Compared were ${looked}.${shown}`),
+    note(`${about} Compared: ${looked}.${shown}`),
     markup`<ul class="mistakes">${lookAlikes.map((pair, i) => card(listed[i] as NearDuplicate, pair, noun))}</ul>`,
   ];
   return { ...frame, body };
@@ -34,5 +34,5 @@ function card(
   [one, second]: PageData['lookAlikes'][number],
   noun: string,
 ): Markup {
-  return markup`<li>${thumbnailMarkup(one, `${set} ${noun} ${id}`)}${thumbnailMarkup(second, `${other.set} ${noun} ${other.id}`)}<p class="sure">${(likeness * 100).toFixed(2)} % alike</p><p class="file">${set}: ${id}</p><p class="file">${other.set}: ${other.id}</p></li>`;
+  return markup`<li>${thumbnailMarkup(one, `${set} ${noun} ${id}`)}${thumbnailMarkup(second, `${other.set} ${noun} ${other.id}`)}<p class="sure">${(likeness * 100).toFixed(2)} % similar</p><p class="file">${set}: ${id}</p><p class="file">${other.set}: ${other.id}</p></li>`;
 }

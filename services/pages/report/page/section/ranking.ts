@@ -1,4 +1,5 @@
-// The order in which blocks thawed, and the figures that decided it. Only jobs that rank blocks have this section.
+// Report section on the order in which blocks were unfrozen, with the norms that determined it. Only jobs that rank
+// blocks have it.
 
 import type { RankedBlock } from '@thaw/common/results/figures.ts';
 import { shortText } from '@thaw/common/text/number-text.ts';
@@ -9,15 +10,15 @@ import type { PageData } from '../page-data.ts';
 export function rankingSection({ report: { ranking } }: PageData): readonly Section[] {
   if (!ranking) return [];
   const table = tableMarkup<RankedBlock>({
-    caption: 'Blocks in the order in which they thaw',
+    caption: 'Blocks in unfreezing order',
     rows: ranking.blocks,
     columns: [
       { title: 'block', cell: ({ block }) => block },
       { title: 'gradient / weights', isNumber: true, cell: ({ ratio }) => shortText(ratio) },
-      { title: 'gradient', isNumber: true, cell: ({ gradient }) => shortText(gradient) },
-      { title: 'weights', isNumber: true, cell: ({ weights }) => shortText(weights) },
+      { title: 'gradient norm', isNumber: true, cell: ({ gradient }) => shortText(gradient) },
+      { title: 'weight norm', isNumber: true, cell: ({ weights }) => shortText(weights) },
     ],
   });
-  const about = `Measured once on ${countText(ranking.samples, 'training sample')}, before the first stage that trains ranked blocks, with the best weights until then: the Euclidean norms of each block's mean gradient and of its weights. The largest ratio thaws first.`;
-  return [{ id: 'ranking', title: 'Order of the blocks', body: [note(about), table] }];
+  const about = `The L2 norms of each block's mean gradient and weights were measured once on ${countText(ranking.samples, 'training sample')}, using the best weights before the first stage that trains ranked blocks. The block with the largest ratio is unfrozen first.`;
+  return [{ id: 'ranking', title: 'Unfreezing order', body: [note(about), table] }];
 }

@@ -1,4 +1,4 @@
-// What is needed to get the same weights again, bit for bit, and how to check that they are the same.
+// Report section on how to reproduce bitwise identical weights and verify them.
 
 import { markup } from '../../../markup.ts';
 import { groupedText } from '../../../number-text.ts';
@@ -15,16 +15,16 @@ export function reproduceSection({ report, job, origin }: PageData): Section {
     ['pretrained model', markup`<code>${report.modelDigest}</code><br>${job.model.source}: ${origin}`],
     [
       'engine class',
-      `${engineClass.engine}, ${engineClass.version}, on ${engineClass.gpu || engineClass.device} (${engineClass.cpuFeatures || 'no features named'}), ${engineClass.threads} thread${engineClass.threads === 1 ? '' : 's'}`,
+      `${engineClass.engine}, ${engineClass.version}, on ${engineClass.gpu || engineClass.device} (${engineClass.cpuFeatures || 'no CPU features reported'}), ${engineClass.threads} thread${engineClass.threads === 1 ? '' : 's'}`,
     ],
-    ['probe', markup`<code>${report.probeDigest}</code>`],
+    ['determinism check', markup`<code>${report.probeDigest}</code>`],
     ['seed, shards', `${report.seed}, ${report.shards}`],
     ['trainers', report.trainers.join(', ')],
     ['run', markup`<code>${report.uid}</code>`],
   ];
-  const body = markup`<p>The same job file on the same data gives the same weights, bit for bit, on any number of trainers of the same engine class. <code>thaw plan JOB.yaml</code> shows a job's digest: it must be the one below. Then</p>
+  const body = markup`<p>Training is deterministic: the same job file and data give bitwise identical weights on any number of trainers of the same engine class. <code>thaw plan JOB.yaml</code> prints the job digest, which must match the one below. Then</p>
 <pre><code>thaw run JOB.yaml --out ANOTHER-FOLDER</code></pre>
-<p>ends with the weights' digest below. On another engine class the last bits differ, and so does the digest.</p>
+<p>produces the weights digest below. Another engine class rounds differently and gives a different digest.</p>
 ${factList(facts)}
 ${numbers('The job with every default filled in', markup`<pre tabindex="0"><code>${JSON.stringify(job, null, 2)}</code></pre>`)}`;
   return { id: 'reproduce', title: 'How to reproduce', body };

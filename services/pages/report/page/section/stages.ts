@@ -1,4 +1,4 @@
-// What each stage cost and what it gained: one card for each stage, and how their time was spent.
+// Report section with each stage's cost and gain, and a breakdown of its time.
 
 import type { Metrics, StepParts } from '@thaw/common/results/figures.ts';
 import { isLess, metricRules, metricTitle } from '@thaw/common/results/metric-text.ts';
@@ -27,7 +27,7 @@ function stageCard(data: PageData, stage: Stage, index: number): Markup {
   const resolved = data.job.stages[index];
   const own = epochsOf(data, index);
   const bytes = own.reduce((sum, { reducedBytes }) => sum + (reducedBytes ?? 0), 0);
-  // This is the epoch's number in the stage, not its place among the epochs that are kept.
+  // Number the epoch within the stage, not within the possibly incomplete history.
   const bestInStage = stage.best.epoch - epochsBefore(data, index) + 1;
   const trains = shownSelection(data.job, data.report, index).flatMap((pattern, i) => [
     i === 0 ? '' : ', ',
@@ -35,20 +35,17 @@ function stageCard(data: PageData, stage: Stage, index: number): Markup {
   ]);
   return markup`<article><h3><span class="ordinal">${index + 1}</span> ${stage.name}</h3>${broughtMarkup(data, stage, index)}
 ${factList([
-  ['trains', trains],
+  ['trainable', trains],
   [
     'optimizer',
     resolved
-      ? `${resolved.optimizer.kind}, learning rate ${shortText(resolved.learningRate)}, ${resolved.curve}`
+      ? `${resolved.optimizer.kind}, learning rate ${shortText(resolved.learningRate)}, ${resolved.curve} schedule`
       : none,
   ],
-  [
-    'epochs',
-    `${stage.epochs}${bestInStage > 0 && bestInStage <= stage.epochs ? `, the best is number ${bestInStage}` : ''}`,
-  ],
+  ['epochs', `${stage.epochs}${bestInStage > 0 && bestInStage <= stage.epochs ? `, best: epoch ${bestInStage}` : ''}`],
   ['steps', groupedText(stage.steps)],
   ...reusedFacts(stage),
-  [stage.reused ? 'time then' : 'time', secondsText(stage.seconds)],
+  [stage.reused ? 'original time' : 'time', secondsText(stage.seconds)],
   ['gradients reduced', bytesText(bytes)],
   ['ended because', stage.ended],
   ...rolledBackFacts(stage),
@@ -58,17 +55,17 @@ ${factList([
 function reusedFacts({ reused }: Stage): Fact[] {
   if (!reused) return [];
   const { job, trainedAt } = reused;
-  return [['reused', `trained by ${job} on ${dateText(Date.parse(trainedAt))}, not again in this run`]];
+  return [['reused', `trained by ${job} on ${dateText(Date.parse(trainedAt))} and loaded from the cache`]];
 }
 
 function rolledBackFacts({ rolledBack }: Stage): Fact[] {
   if (!rolledBack) return [];
   const { toEpoch } = rolledBack;
   const to = toEpoch === null ? 'the pretrained weights and an untrained head' : `the state of epoch ${toEpoch + 1}`;
-  return [['rolled back', `to ${to}: nothing of this stage is in the result`]];
+  return [['rolled back', `to ${to}: this stage is not part of the trained model`]];
 }
 
-/** What a stage gained, in the metric that decides its best epoch. */
+/** Renders a stage's gain in the metric that selects its best epoch. */
 function broughtMarkup(data: PageData, stage: Stage, index: number): Markup {
   const { metric } = stage.best;
   const text = (value: number): string => measuredText(metric, value);
@@ -76,7 +73,7 @@ function broughtMarkup(data: PageData, stage: Stage, index: number): Markup {
   const before = metricsBefore(data, index)?.[metric];
   const name = `validation ${metricTitle(metric)}`;
   if (before === undefined) {
-    return markup`<p class="brought"><b>${text(after)}</b> <span>${name}, from a head without training</span></p>`;
+    return markup`<p class="brought"><b>${text(after)}</b> <span>${name}, starting from an untrained head</span></p>`;
   }
   const isShare = metricRules.get(metric)?.shown === 'percent';
   const isBetter = isLess(metric) ? after < before : after > before;
@@ -124,34 +121,35 @@ function timeSplit(data: PageData): Insert {
     const rest = Math.max(0, stage.seconds - parts.reduce((sum, part) => sum + part, 0));
     return [{ name: stage.name, values: [...parts, rest], seconds: stage.seconds }];
   });
-  if (splits.length === 0)
-    return note('Every stage was trained before: this run only tested and exported the weights.');
+  if (splits.length === 0) return note('All stages were reused: this run only tested and exported the weights.');
   const parts = [...partNames, restName];
   const chart = stackedBars({
     id: 'chart-time',
-    title: 'Where the time of each stage went',
+    title: 'Time breakdown per stage',
     description: splits.map((split) => describedSplit(split, parts)).join(' '),
     rows: splits.map(({ name, values, seconds }) => ({ name, values, total: secondsText(seconds) })),
     parts,
     text: secondsText,
   });
   const entries = parts.map((name, i) => ({ name, swatch: { kind: 'fill', style: i + 1 } as const }));
-  return markup`<div class="halves later"><figure><figcaption>Where the time went</figcaption>${chart}${legend(entries)}</figure><div>
-${note(`Each part is that of the slowest trainer.${unknownNote(data)}`)}
-${factList(partsExplained)}${numbers('Time split as a table', splitTable(splits, parts))}</div></div>`;
+  return markup`<div class="halves later"><figure><figcaption>Time breakdown</figcaption>${chart}${legend(entries)}</figure><div>
+${note(`Each phase shows the time of the slowest trainer.${unknownNote(data)}`)}
+${factList(partsExplained)}${numbers('Time breakdown as a table', splitTable(splits, parts))}</div></div>`;
 }
 
 const partsExplained: readonly Fact[] = [
   ['data', 'reading samples for a step'],
-  ['features', 'running the frozen part, once for each sample'],
-  ['compute', 'forward and backward through the thawed part'],
-  ['exchange', 'summing gradients between the trainers'],
-  ['apply', 'the optimizer'],
+  ['features', 'forward pass through the frozen layers, once per sample'],
+  ['compute', 'forward and backward pass through the trainable layers'],
+  ['exchange', 'all-reduce of gradients between trainers'],
+  ['apply', 'optimizer step'],
 ];
 
 function unknownNote(data: PageData): string {
   const unknown = data.history.epochs.filter(({ parts }) => parts === null).length + data.history.epochsMissing;
-  return unknown === 0 ? '' : ` ${countText(unknown, 'epoch')} did not say and count as the rest.`;
+  return unknown === 0
+    ? ''
+    : ` ${countText(unknown, 'epoch')} reported no breakdown; that time counts as "${restName}".`;
 }
 
 function describedSplit({ name, values, seconds }: Split, parts: readonly string[]): string {
@@ -160,7 +158,7 @@ function describedSplit({ name, values, seconds }: Split, parts: readonly string
 
 function splitTable(splits: readonly Split[], parts: readonly string[]): Markup {
   return tableMarkup<Split>({
-    caption: 'Time of each stage by what it was for',
+    caption: 'Time breakdown per stage',
     rows: splits,
     columns: [
       { title: 'stage', cell: ({ name }) => name },

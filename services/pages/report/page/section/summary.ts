@@ -1,4 +1,4 @@
-// The top of the page: what was trained, when, and how good it is.
+// The report's header: the model, its completion time and its headline metrics.
 
 import { servingText } from '@thaw/common/repeat/serving.ts';
 import { definedTest } from '@thaw/common/results/defined-test.ts';
@@ -26,8 +26,8 @@ const lossTitles: Readonly<Record<string, string>> = {
   mse: 'mean squared error',
   mae: 'mean absolute error',
   huber: 'Huber loss',
-  nextToken: 'cross-entropy of a token, in nats',
-  focalBoxes: 'focal loss of classes, and how far what is found is off',
+  nextToken: 'cross-entropy per token, in nats',
+  focalBoxes: 'focal classification loss plus box loss',
 };
 
 export function summaryHeader({ report, origin, endedAt, history }: PageData): Markup {
@@ -56,17 +56,17 @@ function servingNote({ serving }: Report): Markup | null {
 function adviceNote({ advice }: Report): Markup | null {
   if (!advice) return null;
   const fields = (advice.set ?? []).map((field) => markup` <code>--set ${shellWord(field)}</code>`);
-  return markup`<p class="note">What may help next: ${advice.reason}.${fields}</p>`;
+  return markup`<p class="note">Suggestion: ${advice.reason}.${fields}</p>`;
 }
 
 type Tile = readonly [term: string, value: string, about: string];
 
-/** A tile for each metric of the task but the loss. Only the first names the set: long titles have no room. */
+/** Returns a tile per metric except the loss. To save space, only the first title names the split. */
 function metricTiles({ baseline, task }: Report, test: TestReport): Tile[] {
   const shown = figuresIn(test).filter(({ name }) => name !== 'loss');
   return shown.map(({ name, title, about, value }, i) => {
     const before = baseline?.[name];
-    const meaning = name === 'accuracy' ? `${groupedText(rightOf(test))} of ${groupedText(test.count)} right` : about;
+    const meaning = name === 'accuracy' ? `${groupedText(rightOf(test))} of ${groupedText(test.count)} correct` : about;
     const note = before === undefined ? meaning : `${measuredText(name, before)} before training`;
     return [i === 0 ? `test ${title}` : title, measuredText(name, value), note ?? countText(test.count, nounOf(task))];
   });
@@ -80,7 +80,7 @@ function intervalNote({ accuracy, count }: TestReport): string {
   if (count === 0) return 'No test sample could be read.';
   if (accuracy === undefined) return '';
   const [low, high] = wilsonInterval(rightOf({ accuracy, count }), count);
-  return `With ${countText(count, 'test sample')}, the accuracy on other samples of the same kind is between ${percentText(low)} and ${percentText(high)} (95 % confidence, Wilson's interval).`;
+  return `With ${countText(count, 'test sample')}, the 95 % confidence interval (Wilson) of the accuracy is ${percentText(low)} to ${percentText(high)}.`;
 }
 
 /** Wilson's confidence interval (1927) of a proportion at 95 %, without continuity correction. */

@@ -1,4 +1,4 @@
-// How the model does on the test set, class by class: which classes it confuses, and the figures of each class.
+// Report section with the test set's confusion matrix and per-class metrics.
 
 import { testViewsText } from '@thaw/common/modalities/test-views.ts';
 import type { ConfusedPair } from '@thaw/common/objectives/classification/confused-pairs.ts';
@@ -12,7 +12,7 @@ import { note, type Section, scrolled, tableMarkup } from '../../../parts.ts';
 import type { PageData } from '../page-data.ts';
 
 export const matrixClassesMax = 20;
-/** Most classes of a matrix that shares its row; a larger one gets the page's whole width. */
+/** A matrix with more classes than this gets the full page width. */
 const narrowMatrixClassesMax = 10;
 const pairsMax = 30;
 
@@ -22,7 +22,7 @@ export function testResultsSection({ report }: PageData): Section {
   return { id: 'test', title: 'Test', body: [tested(report), ...testTables(report.test)] };
 }
 
-/** What a test says beside its metrics: of classes, which were confused, and the figures of each. */
+/** Renders the test's detail tables, including the confusion matrix and per-class metrics of a classifier. */
 export function testTables(test: Omit<TestReport, 'epoch' | 'badSamples'>): Markup[] {
   const ofClasses = classifierTest(test);
   return [...(ofClasses ? [classTables(ofClasses)] : []), ...figureTables(test)];
@@ -32,13 +32,13 @@ function classTables(test: Test): Markup {
   const isMatrix = test.classes.length <= matrixClassesMax;
   const isWide = isMatrix && test.classes.length > narrowMatrixClassesMax;
   const confusion = isMatrix ? matrix(test) : pairs(test);
-  return markup`<div class="${isWide ? 'stack' : 'halves'}"><div><h3>What was taken for what</h3>${confusion}</div><div><h3>Each class</h3>${classTable(test)}</div></div>`;
+  return markup`<div class="${isWide ? 'stack' : 'halves'}"><div><h3>Confusion matrix</h3>${confusion}</div><div><h3>Per-class metrics</h3>${classTable(test)}</div></div>`;
 }
 
 function tested({ test: { epoch, count, badSamples }, testViews }: PageData['report']): Markup {
-  const sets = `The weights of epoch ${epoch + 1} on ${countText(count, 'test sample')} that no stage has seen.`;
-  const unreadable = badSamples > 0 ? ` ${countText(badSamples, 'unreadable one')} left out.` : '';
-  const seen = testViews ? ` Each answer is the mean over ${testViewsText(testViews)}.` : '';
+  const sets = `The weights of epoch ${epoch + 1}, evaluated on ${countText(count, 'held-out test sample')}.`;
+  const unreadable = badSamples > 0 ? ` ${countText(badSamples, 'unreadable sample')} skipped.` : '';
+  const seen = testViews ? ` Predictions are averaged over ${testViewsText(testViews)}.` : '';
   return note(`${sets}${seen}${unreadable}`);
 }
 
@@ -57,24 +57,24 @@ function figureTables({ tables = [] }: Pick<TestReport, 'tables'>): Markup[] {
 }
 
 function matrix({ classes, confusion }: Test): Insert {
-  const caption = 'Confusion matrix: test samples by truth and prediction';
+  const caption = 'Confusion matrix: test samples by true and predicted class';
   const table = heatTable({
     caption,
-    rowTitle: 'truth',
+    rowTitle: 'true class',
     columnTitle: 'predicted as',
     names: classes,
     counts: confusion,
   });
   return [
     scrolled(caption, table),
-    note('Blue: right. Orange: mistakes. The stronger, the larger the share of its row; mistakes are coloured sooner.'),
+    note('Blue: correct. Orange: errors. Intensity shows the share of the row, on a square-root scale for errors.'),
   ];
 }
 
 function pairs({ classes, confusedPairs: all }: Test): Insert {
-  if (all.length === 0) return note('No class was taken for another.');
+  if (all.length === 0) return note('No misclassifications.');
   const shown = all.slice(0, pairsMax);
-  const about = `A matrix of ${classes.length} classes cannot be read: these are the pairs most often confused, ${shown.length} of ${groupedText(all.length)}. report.json has the others.`;
+  const about = `The matrix of ${classes.length} classes is too large to show. These are the ${shown.length} most confused pairs of ${groupedText(all.length)}; report.json has the others.`;
   return [
     note(about),
     tableMarkup<ConfusedPair>({
@@ -82,22 +82,27 @@ function pairs({ classes, confusedPairs: all }: Test): Insert {
       rows: shown,
       isSortable: true,
       columns: [
-        { title: 'truth', cell: ({ truth }) => truth },
+        { title: 'true class', cell: ({ truth }) => truth },
         { title: 'predicted as', cell: ({ prediction }) => prediction },
         { title: 'samples', isNumber: true, cell: ({ count }) => groupedText(count), value: ({ count }) => count },
-        { title: 'of its class', isNumber: true, cell: ({ share }) => percentText(share), value: ({ share }) => share },
+        {
+          title: 'share of class',
+          isNumber: true,
+          cell: ({ share }) => percentText(share),
+          value: ({ share }) => share,
+        },
       ],
     }),
   ];
 }
 
-type ClassRow = Test['perClass'][number] & { readonly takenFor: string };
+type ClassRow = Test['perClass'][number] & { readonly confusedWith: string };
 
 function classTable({ perClass, confusedPairs }: Test): Markup {
   // The list is reversed, so that the most frequent pair of a class is the one that stays.
   const mostly = new Map([...confusedPairs].reverse().map((pair) => [pair.truth, pair]));
   const rows = perClass.map(
-    (one): ClassRow => ({ ...one, ...definedOfClass(one), takenFor: takenFor(mostly.get(one.class)) }),
+    (one): ClassRow => ({ ...one, ...definedOfClass(one), confusedWith: confusedWith(mostly.get(one.class)) }),
   );
   const ratio = (title: string, of: (row: ClassRow) => number) => ({
     title,
@@ -121,24 +126,24 @@ function classTable({ perClass, confusedPairs }: Test): Markup {
         value: ({ support }) => support,
       },
       ...(perClass.some(({ samples }) => samples) ? [trainedOn] : []),
-      { title: 'mostly taken for', cell: (row) => row.takenFor },
+      { title: 'most confused with', cell: (row) => row.confusedWith },
     ],
   });
 }
 
 const trainedOn = {
-  title: 'trained on',
+  title: 'training samples',
   isNumber: true,
   cell: ({ samples }: ClassRow) => (samples ? groupedText(samples.train) : none),
   value: ({ samples }: ClassRow) => samples?.train ?? 0,
 };
 
-/** An F1 score with a bar below it, as long as the score is high. */
+/** Renders an F1 score with a proportional bar. */
 function f1Cell(f1: number): Insert {
   if (Number.isNaN(f1)) return none;
   return markup`${scoreText(f1)}<svg class="bar" viewBox="0 0 100 4" preserveAspectRatio="none" aria-hidden="true"><rect class="rail" width="100" height="4"/><rect class="fill-1" width="${(f1 * 100).toFixed(1)}" height="4"/></svg>`;
 }
 
-function takenFor(pair: ConfusedPair | undefined): string {
+function confusedWith(pair: ConfusedPair | undefined): string {
   return pair === undefined ? none : `${pair.prediction} (${pair.count})`;
 }

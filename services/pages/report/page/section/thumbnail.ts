@@ -10,7 +10,7 @@ export function thumbnailMarkup(thumbnail: Thumbnail | undefined, alternative: s
     return markup`<blockquote><b>${question}</b>\n${before}<mark>${found}</mark>${after}</blockquote>`;
   }
   if (thumbnail?.kind !== 'made') {
-    return markup`<div class="picture"><span>no picture: ${thumbnail?.reason ?? 'none was made'}</span></div>`;
+    return markup`<div class="picture"><span>no image: ${thumbnail?.reason ?? 'no thumbnail was created'}</span></div>`;
   }
   const { jpeg, width, height } = thumbnail;
   const data = Buffer.from(jpeg).toString('base64');
