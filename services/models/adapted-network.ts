@@ -1,4 +1,4 @@
-// The job's network with its adapters: chosen by the job's rules, or read from what PEFT has written.
+// Adds LoRA adapters to the job's model: new ones from the job's settings, or trained ones from a PEFT folder.
 
 import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
 import type { ResolvedModel } from '@thaw/common/job/resolved-job.ts';
@@ -10,7 +10,7 @@ import type { ModelSource } from './sources/model-source.ts';
 
 export interface AdaptedNetwork {
   readonly graph: Graph;
-  /** The weights of adapters that have learned before. */
+  /** Weights of previously trained adapters. */
   readonly learned?: Learned;
 }
 
@@ -19,7 +19,7 @@ interface Learned {
   readonly digest: Digest;
 }
 
-/** The source with what its adapters begin with. */
+/** Adds the initial adapter weights to a model source and updates its digest. */
 export function withLearned(source: ModelSource, { weights, digest }: Learned): ModelSource {
   return {
     ...source,
@@ -28,7 +28,7 @@ export function withLearned(source: ModelSource, { weights, digest }: Learned): 
   };
 }
 
-/** Throws JobInvalid, and what reading adapters throws. */
+/** Throws JobInvalid, or any error of readPeftAdapters(). */
 export async function adaptedNetwork(
   graph: Graph,
   rules: NonNullable<ResolvedModel['adapters']>,

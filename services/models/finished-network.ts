@@ -1,4 +1,4 @@
-// A finished network with all that other programs have to know of it: what every exported format is written from.
+// A trained model with the metadata that other tools need. Every export format is written from this type.
 
 import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
 import type { Graph, Weights } from '@thaw/common/model/graph.ts';
@@ -6,18 +6,18 @@ import type { TaskName } from '@thaw/common/task-names.ts';
 
 export interface FinishedNetwork {
   readonly task: TaskName;
-  /** The network without adapters, which are part of its weights now. */
+  /** The graph without adapters, which have been merged into the weights. */
   readonly graph: Graph;
   readonly weights: Weights;
   readonly weightsDigest: string;
   /** Class names, in the order of the outputs. */
   readonly classes: readonly string[];
-  /** Settings by which the network reads its samples. */
+  /** Input preprocessing settings. */
   readonly preprocessing: object;
-  /** The number that divides the logits of a calibrated classifier; 1 for others. */
+  /** Temperature that divides the logits of a calibrated classifier; 1 for other models. */
   readonly temperature: number;
-  /** Files of the tokenizer, which a network for texts has. */
+  /** Tokenizer files, for text models. */
   readonly tokenizer?: TokenizerFiles | undefined;
-  /** Content of config.json as the source has it, for a network of transformers. */
+  /** The source's config.json, for transformers models. */
   readonly transformersConfig?: object | undefined;
 }

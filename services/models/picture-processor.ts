@@ -1,4 +1,4 @@
-// Says how pictures are prepared in the form of transformers, whose programs do it then, in Python and in browsers.
+// Exports the image preprocessing as an image processor config for transformers and transformers.js.
 
 import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
 
@@ -6,9 +6,9 @@ import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts
 const bicubic = 3;
 
 /**
- * The content of preprocessor_config.json, which readPictureProcessor() reads back. Null where no processor of
- * transformers prepares pictures so. Channels are red, green and blue; a network that takes them in another order has
- * to turn them. `kind`: the class of transformers, where it is not one for classifiers.
+ * Returns the content of preprocessor_config.json, which readPictureProcessor() reads back, or null if no transformers
+ * processor matches. Channels are RGB; a model that needs another order must reorder them itself. `kind` overrides the
+ * default processor class, which is for classifiers.
  */
 export function pictureProcessor(settings: PictureSettings, kind?: string): object | null {
   const { height, width, resize, cropFraction = 1, channelOrder, scale, mean, std } = settings;

@@ -1,15 +1,13 @@
-// Counts what a network multiplies, by which times are reckoned before anything has run. Pure.
+// Counts a model's multiply-accumulate operations (MACs), to estimate run time before anything runs. Pure.
 
 import { kindOf } from '@thaw/common/layers/layers.ts';
 import type { Graph, Layer, Partition, Weights } from '@thaw/common/model/graph.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 
-/** Products and sums that one thread computes in a second, as measured of distilgpt2 on a processor at 2 GHz. */
+/** FLOPs per second of one thread, measured with distilgpt2 on a 2 GHz CPU. */
 export const usualPace = 25e9;
 
-/**
- * Multiplications for one sample: forward, back to what was trained before the layer, and to the layer's own kernel.
- */
+/** MACs of a training step for one sample: forward pass, input gradients where needed, and weight gradients. */
 export function productsOfStep(graph: Graph, { suffix }: Partition, trained: ReadonlySet<string>): number {
   const wanted = new Set(suffix);
   const reached = new Set<string>();
@@ -25,8 +23,8 @@ export function productsOfStep(graph: Graph, { suffix }: Partition, trained: Rea
 }
 
 /**
- * Multiplications for one sample, forward. `frozen`: the weights, where they never change: a kernel that is the same at
- * each place in time is applied once.
+ * Forward MACs of a layer for one sample. Pass `frozen` if the weights never change: a kernel that is constant over
+ * time is then counted once.
  */
 export function productsOf(
   { layers }: Graph,
@@ -34,7 +32,7 @@ export function productsOf(
   frozen?: Weights,
 ): number {
   const places = elementsOf(outputShape.slice(0, -1));
-  // It has no table of its own, and an attention multiplies all places with each other, twice.
+  // A tied LM head has no weights of its own. Attention has two matmuls over all pairs of positions.
   if (kind === 'TiedDense') {
     const table = layers.find((layer) => layer.path === config.of)?.weights[0]?.shape ?? [];
     return places * elementsOf(table);

@@ -1,4 +1,4 @@
-// Refuses formats that cannot hold a model, or would compute something else, before anything is trained for them.
+// Rejects export formats that cannot represent a model or would compute different outputs, before training starts.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { HeadChoice } from '@thaw/common/job/schema/head-layer.ts';
@@ -17,44 +17,42 @@ import { timmProblem, transformersProblem } from './torch/torch-files.ts';
 
 /** Activations that Keras or TensorFlow.js does not have under that name. */
 const ownActivations = new Set<unknown>(['hard_sigmoid6', 'hard_swish', 'mish', 'quick_gelu']);
-/** Formats that list a model's layers. */
+/** Formats that store a model as layers. */
 const layerFormats = new Set<Format>(['tfjs', 'h5', 'keras']);
-/** Formats that list the operations of a model, in one file. */
+/** Formats that store a model as a graph of operations in one file. */
 const operationFormats = new Set<Format>(['onnx', 'savedModel']);
-/** Formats for other programs, which Thaw does not read itself. */
+/** Export-only formats, from which Thaw does not load a trained model. */
 const unreadFormats = new Set<Format>([...operationFormats, 'timm', 'transformers', 'gguf']);
-/** Formats that hold some networks only, with what tells why they do not hold one. */
+/** Formats that support only some models, each with a function that returns why a model is unsupported. */
 const problems = [
   ['timm', timmProblem],
   ['transformers', transformersProblem],
   ['gguf', ggufProblem],
 ] as const;
 
-/**
- * Formats in which a result is written when its job names none. `head`: the layers that the job puts on the network.
- */
+/** Default export formats for a job that specifies none. `head` lists the layers that the job adds to the backbone. */
 export function usualFormats(graph: Graph, head: readonly HeadChoice[] = []): Format[] {
   if (sourceInput(graph)) return ['onnx', 'safetensors'];
   const isOwn = graph.layers.some((layer) => ownPartOf(layer) !== null) || head.some((layer) => layer.attentivePooling);
   return isOwn ? ['safetensors'] : ['tfjs', 'safetensors'];
 }
 
-/** The formats with one that Thaw reads, for predictions and for the next job. */
+/** Adds safetensors if Thaw can read none of the formats, so that prediction and later jobs can load the model. */
 export function withReadable(formats: readonly Format[]): readonly Format[] {
   return formats.every((format) => unreadFormats.has(format)) ? [...formats, 'safetensors'] : formats;
 }
 
 type Network = Pick<FinishedNetwork, 'graph' | 'task' | 'preprocessing' | 'tokenizer' | 'transformersConfig'>;
 
-/** Throws NotSupported, naming the field, when a wanted format cannot hold the model. */
+/** Throws NotSupported, naming the field, if a requested format cannot represent the model. */
 export function requireFormats({ graph, ...others }: Network, formats: readonly Format[]): void {
   const network = { ...others, graph: withOneText(graph) };
   requireLayers(network.graph, formats);
   for (const [name, problemOf] of problems) {
     const problem = formats.includes(name) ? problemOf(network) : null;
     if (problem === null) continue;
-    const found = `found ${name} for a model ${problem}`;
-    throw new ThawError('NotSupported', `spec.output.formats: ${found}; expected safetensors`);
+    const found = `${name} cannot store a model ${problem}`;
+    throw new ThawError('NotSupported', `spec.output.formats: ${found}; use safetensors`);
   }
   for (const format of formats.filter((wanted) => operationFormats.has(wanted))) requireOperations(network, format);
 }
@@ -63,8 +61,8 @@ function requireOperations(network: Network, format: Format): void {
   const writes = format === 'onnx' && isWriter(network);
   const bytes = Float32Array.BYTES_PER_ELEMENT * parametersOf(network.graph.layers);
   if (bytes > protobufBytesMax && !writes) {
-    const found = `found ${format} for a model of ${(bytes / 1e9).toFixed(1)} GB`;
-    throw new ThawError('NotSupported', `spec.output.formats: ${found}; it holds at most 2 GB, expected safetensors`);
+    const found = `${format} cannot store a model of ${(bytes / 1e9).toFixed(1)} GB`;
+    throw new ThawError('NotSupported', `spec.output.formats: ${found} (the limit is 2 GB); use safetensors`);
   }
   try {
     const model = { ...network, weights: new Map(), temperature: 1 };
@@ -72,12 +70,12 @@ function requireOperations(network: Network, format: Format): void {
     else modelProgram(model, 'prepared');
   } catch (thrown) {
     if (!(thrown instanceof ThawError) || thrown.code !== 'NotSupported') throw thrown;
-    const found = `found ${format}, which has no form for ${thrown.message}`;
-    throw new ThawError('NotSupported', `spec.output.formats: ${found}; expected safetensors`, { cause: thrown });
+    const found = `${format} cannot represent ${thrown.message}`;
+    throw new ThawError('NotSupported', `spec.output.formats: ${found}; use safetensors`, { cause: thrown });
   }
 }
 
-/** Leaves out the formats that cannot hold the model. */
+/** Filters out the formats that cannot represent the model. */
 export function possibleFormats(network: Network, formats: readonly Format[]): Format[] {
   return formats.filter((format) => {
     try {
@@ -96,8 +94,8 @@ function requireLayers(graph: Graph, formats: readonly Format[]): void {
   if (own && unable) {
     throw new ThawError(
       'NotSupported',
-      `spec.output.formats: found ${unable} for a model whose layer ${own.path} ${ownPartOf(own)}; ` +
-        'expected safetensors, onnx or savedModel',
+      `spec.output.formats: ${unable} cannot store a model whose layer ${own.path} ${ownPartOf(own)}; ` +
+        'use safetensors, onnx or savedModel',
     );
   }
   const format = formats.find((wanted) => wanted === 'h5' || wanted === 'keras');
@@ -105,15 +103,17 @@ function requireLayers(graph: Graph, formats: readonly Format[]): void {
   if (!format || !layer) return;
   throw new ThawError(
     'NotSupported',
-    `spec.output.formats: found ${format} for a model whose layer ${layer.path} has the activation hard_sigmoid, which is ` +
-      'another function in Keras 3; expected tfjs or safetensors',
+    `spec.output.formats: ${format} cannot store a model whose layer ${layer.path} has the activation hard_sigmoid, ` +
+      'which Keras 3 defines differently; use tfjs or safetensors',
   );
 }
 
-/** What keeps a layer out of the formats that list layers, in words that follow its name; null where nothing does. */
+/** Returns why layer-based formats cannot store a layer, as a phrase that follows its name, or null if they can. */
 function ownPartOf(layer: Layer): string | null {
   const { kind, config } = layer;
-  if (kindOf(layer).isOwn) return `is of the class ${kind}, which neither Keras nor TensorFlow.js has`;
-  if (ownActivations.has(config.activation)) return `has the activation ${config.activation}, which only Thaw calls so`;
-  return kind === 'Conv2D' && (config.groups ?? 1) !== 1 ? 'has groups of channels, which TensorFlow.js ignores' : null;
+  if (kindOf(layer).isOwn) return `has the class ${kind}, which neither Keras nor TensorFlow.js supports`;
+  if (ownActivations.has(config.activation)) return `has the Thaw-specific activation ${config.activation}`;
+  return kind === 'Conv2D' && (config.groups ?? 1) !== 1
+    ? 'is a grouped convolution (TensorFlow.js ignores groups)'
+    : null;
 }

@@ -1,4 +1,4 @@
-// Writes OUT/model: the graph, and the model in each wanted format. Every file is written completely or not at all.
+// Writes OUT/model: the graph, and the model in each requested format. Every file is written atomically.
 
 import { copyFile, readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -32,7 +32,7 @@ export interface WrittenAs {
 
 const doing = 'writing the model';
 
-/** Writes the network that Thaw reads, with the tokenizer, and the model in the formats. */
+/** Writes Thaw's own graph file, the tokenizer and the requested formats. */
 export async function writeModel(out: string, network: FinishedNetwork, as: WrittenAs): Promise<void> {
   const { task, graph, tokenizer } = network;
   const files = resultFiles(out);
@@ -42,20 +42,20 @@ export async function writeModel(out: string, network: FinishedNetwork, as: Writ
     await writeTokenizerConfig(tokenizer, files.tokenizerConfig, objectiveOf(task).labels === 'replies');
   }
   const { chat } = network.preprocessing as Partial<TextSettings>;
-  // The source's wishes for drawing tokens are left out: with them other programs would answer otherwise than Thaw.
+  // Omit the source's sampling settings, which would make other runtimes generate different text than Thaw.
   if (chat) await writeJsonWhole(files.generationConfig, { eos_token_id: answerEnds(chat) }, doing);
   await writeFormats(out, network, as);
 }
 
-/** Writes tokenizer_config.json, with what the source lacks for transformers to make the tokens that Thaw makes. */
+/** Writes tokenizer_config.json, with the changes that transformers needs to tokenize exactly like Thaw. */
 async function writeTokenizerConfig(source: TokenizerFiles, file: string, isChat: boolean): Promise<void> {
   const { openTokenizer } = await import('@thaw/common/modalities/texts/tokenize.ts');
   const { endToken, dividesNumbers } = await openTokenizer(source);
   const settings = JSON.parse(await readFile(source.config, 'utf8')) as { readonly tokenizer_class?: string };
-  // transformers 5 makes a tokenizer of this class anew, and leaves out that digits stand alone, as SmolLM2's do.
+  // transformers 5 rebuilds tokenizers of this class and drops per-digit splitting, which SmolLM2 uses.
   const isMadeAnew = dividesNumbers && /^GPT2Tokenizer(Fast)?$/.test(settings.tokenizer_class ?? '');
   const changes = {
-    // A chat template may write the named token too. The model has learned conversations as it wrote them without.
+    // Not for chat: the template might render eos_token, but the model was trained on conversations without it.
     ...(endToken && !endToken.isNamed && !isChat && { eos_token: endToken.name }),
     ...(isMadeAnew && {
       tokenizer_class: 'PreTrainedTokenizerFast',
@@ -66,7 +66,7 @@ async function writeTokenizerConfig(source: TokenizerFiles, file: string, isChat
   await writeJsonWhole(file, { ...settings, ...changes }, doing);
 }
 
-/** Writes the model in each of the formats, beside those that are there. */
+/** Writes the model in each format. Existing files of other formats remain. */
 export async function writeFormats(
   out: string,
   network: FinishedNetwork,
@@ -76,7 +76,7 @@ export async function writeFormats(
   const files = resultFiles(out);
   const metadata = { labels: classes, preprocessing, cut: kerasName(headInput(graph)), weightsDigest };
   const content = { graph, weights, metadata };
-  // ONNX comes last, because it adds to the config.json that safetensors has too.
+  // ONNX comes last, because it extends the config.json that the safetensors export also writes.
   for (const format of [...new Set(formats)].sort((a, b) => Number(a === 'onnx') - Number(b === 'onnx'))) {
     switch (format) {
       case 'tfjs': {

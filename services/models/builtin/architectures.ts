@@ -1,5 +1,4 @@
-// The networks that `builtin:NAME` names, with what their users have to know: how they want their pixels, and for which
-// size of picture their published weights were made.
+// The `builtin:NAME` architectures, with their pixel normalization and the image size of their published weights.
 
 import type { BuiltinName } from '@thaw/common/job/builtin-networks.ts';
 import { type PixelValues, pixelPresets } from '@thaw/common/modalities/images/settings.ts';
@@ -14,20 +13,20 @@ import { resnet50 } from './resnet50.ts';
 import { vgg16, vgg19 } from './vgg.ts';
 
 export interface Architecture {
-  /** Builds the graph for pictures of that size: padding depends on whether a length is odd. Throws ModelInvalid. */
+  /** Builds the graph for an image size (padding depends on whether a dimension is odd). Throws ModelInvalid. */
   readonly build: (options: BuildOptions & { readonly published?: boolean }) => Graph;
   readonly preprocessing: PixelValues;
-  /** Height and width of the pictures that the published weights were made for. */
+  /** Image height and width that the published weights were trained at. */
   readonly size: number;
   /** Whether weights need the graph that `published` builds. */
   readonly arePublished?: (weights: Weights) => boolean;
-  /** The same network as torchvision builds it, for weights that come from there. */
+  /** The torchvision variant of the architecture, used for torchvision weights. */
   readonly torch?: TorchVariant;
 }
 
 export interface TorchVariant extends Pick<Architecture, 'preprocessing'> {
   readonly build: TorchNetwork;
-  /** A tensor by which a file of this network is told from one of another. */
+  /** Name of a tensor that identifies a weights file of this architecture. */
   readonly typical: string;
 }
 
@@ -54,7 +53,7 @@ export const architectures = {
   },
 } as const satisfies Readonly<Record<BuiltinName, Architecture>>;
 
-/** The network of that name; undefined where there is none. */
+/** Returns the architecture with this name, or undefined. */
 export function architectureOf(name: string): Architecture | undefined {
   const known: Readonly<Record<string, Architecture>> = architectures;
   return Object.hasOwn(known, name) ? known[name] : undefined;

@@ -1,5 +1,5 @@
-// Opens `builtin:NAME`: a topology that Thaw knows, with weights from the user's file or random ones. No weights come
-// with Thaw.
+// Opens `builtin:NAME`: a built-in architecture with weights from the user's file, or random weights. Thaw ships no
+// weights.
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { builtinNames } from '@thaw/common/job/builtin-networks.ts';
@@ -20,7 +20,7 @@ export interface BuiltinTopology
   readonly size: { readonly height: number; readonly width: number };
 }
 
-/** Builds a network that Thaw knows, without weights. Throws JobInvalid (unknown name) or ModelInvalid. */
+/** Builds a built-in architecture without weights. Throws JobInvalid (unknown name) or ModelInvalid. */
 export function builtinTopology(name: string, inputShape: OpenOptions['inputShape'] = []): BuiltinTopology {
   const architecture = architectureOf(name);
   if (!architecture) {
@@ -42,8 +42,8 @@ export function builtinTopology(name: string, inputShape: OpenOptions['inputShap
 }
 
 /**
- * Opens a network that Thaw knows, with the weights that the job names. Throws JobInvalid (unknown name, no weights),
- * SourceNotFound or ModelInvalid.
+ * Opens a built-in architecture with the job's weights. Throws JobInvalid (unknown name, no weights), SourceNotFound or
+ * ModelInvalid.
  */
 export async function openBuiltinModel(name: string, options: OpenOptions): Promise<ModelSource> {
   const { weights } = options;
@@ -68,9 +68,9 @@ export async function openBuiltinModel(name: string, options: OpenOptions): Prom
   if (weights?.none === undefined) {
     throw new ThawError('JobInvalid', `spec.model: found builtin:${name} without weights; expected source or none`);
   }
-  invariant(options.seed !== undefined, 'random weights are drawn from a seed');
+  invariant(options.seed !== undefined, 'random weights need a seed');
   const values = initialWeights(graph.layers, options.seed);
-  const warning = `builtin:${name} starts from random weights (spec.model.weights: none): nothing in it is pretrained, and a layer that stays frozen stays random`;
+  const warning = `builtin:${name} starts from random weights (spec.model.weights: none): the model is not pretrained, and frozen layers stay random`;
   const origin = `${name} as in keras.applications, from random weights (seed ${options.seed}): not pretrained`;
   return { ...common, graph, weights: values, digest: digestOfNetwork(graph, values), origin, warnings: [warning] };
 }
@@ -82,15 +82,15 @@ interface TorchModel {
   readonly what: string;
 }
 
-/** Weights from torchvision belong to torchvision's variant of the network, and to its preprocessing. */
+/** Loads torchvision weights, which need torchvision's variant of the architecture and its preprocessing. */
 function torchModel(name: string, { architecture, inputSize, torch, what }: TorchModel): ModelSource {
   const variant = architecture.torch;
   if (!variant || !torch.has(variant.typical)) {
     const known = builtinNames.filter((one) => architectureOf(one)?.torch).map((one) => `builtin:${one}`);
     throw new ThawError(
       'NotSupported',
-      `${what}: found PyTorch's names (${[...torch.keys()].slice(0, 2).join(', ')}, …) for builtin:${name}; expected the ` +
-        `weights of torchvision's resnet50 for ${known.join(', ')}, or weights as Keras names them`,
+      `${what}: found PyTorch tensor names (${[...torch.keys()].slice(0, 2).join(', ')}, …) for builtin:${name}; ` +
+        `expected torchvision's resnet50 weights for ${known.join(', ')}, or weights with Keras names`,
     );
   }
   const built = variant.build(inputSize);
@@ -106,7 +106,7 @@ function torchModel(name: string, { architecture, inputSize, torch, what }: Torc
   };
 }
 
-/** Makes errors of the readers of model files name the field of the weights, as that is what they read here. */
+/** Attributes errors from the model file readers to `spec.model.weights.source` instead of `spec.model.source`. */
 async function aboutWeights<T>(read: () => Promise<T>): Promise<T> {
   try {
     return await read();
@@ -117,7 +117,7 @@ async function aboutWeights<T>(read: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Leaves out the classifier, which a file may hold too and the new head replaces. */
+/** Drops the file's classifier, if any, because the new head replaces it. */
 function withoutClassifier(stored: readonly StoredLayer[], { build, size }: Architecture): StoredLayer[] {
   const names = (graph: Graph): string[] => graph.layers.map(({ path }) => lastName(path));
   const square = { height: size, width: size };

@@ -1,5 +1,4 @@
-// Reads the file that `spec.model.weights` names: weights by the names of their layers. If it has a topology too, that
-// is ignored.
+// Reads the `spec.model.weights` file and groups its weights by layer name. Any topology in the file is ignored.
 
 import path from 'node:path';
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
@@ -20,18 +19,18 @@ import { isTorchBuffer } from '../torch/torch-weights.ts';
 
 export interface StoredWeights {
   readonly layers: readonly StoredLayer[];
-  /** Tensors with PyTorch's names, given instead of layers: only the network can tell which layers they belong to. */
+  /** Tensors with PyTorch names, set instead of `layers`: mapping them to layers requires the architecture. */
   readonly torch?: Weights;
-  /** What the user must not overlook, one sentence each. */
+  /** Warnings for the user, one sentence each. */
   readonly warnings?: readonly string[];
-  /** What error messages call the file. */
+  /** Name of the file in error messages. */
   readonly what: string;
 }
 
 export interface WeightsPlaces extends MayFetch {
-  /** Folder where relative `file:` paths start. */
+  /** Folder against which relative `file:` paths are resolved. */
   readonly baseDirectory: string;
-  /** Folder that keeps examples and fetched files. */
+  /** Cache folder for examples and downloads. */
   readonly cacheDirectory?: string | undefined;
   readonly s3?: S3Environment | undefined;
 }
@@ -46,7 +45,7 @@ export async function readStoredWeights(source: string, places: WeightsPlaces): 
     return { ...(await readStoredWeights(`file:${file}`, places)), what: source };
   }
   if (isRemote(source)) {
-    invariant(cacheDirectory !== undefined, 'what is fetched lies in a cache folder');
+    invariant(cacheDirectory !== undefined, 'downloads need a cache folder');
     const { file, shown, warning } = await fetchSource(source, { cacheDirectory, s3, fetching });
     return { ...(await readStoredWeights(`file:${file}`, places)), what: shown, warnings: warning ? [warning] : [] };
   }
@@ -64,7 +63,7 @@ export async function readStoredWeights(source: string, places: WeightsPlaces): 
   return { layers: byLayer(decodeWeights(weightSpecs, weightBytes, weightsName), location), what: location };
 }
 
-/** Whether names are PyTorch's: parts between dots, the last one a parameter's. */
+/** Whether these are PyTorch state_dict keys: dotted paths that end in a parameter or buffer name. */
 export function areTorchNames(names: readonly string[]): boolean {
   return (
     names.length > 0 &&
@@ -72,14 +71,14 @@ export function areTorchNames(names: readonly string[]): boolean {
   );
 }
 
-/** The tensors without the prefix that all names have after training in parallel. */
+/** Strips the `module.` prefix that DataParallel and DDP add to every name. */
 function unwrapped(tensors: Weights): Weights {
   return new Map([...tensors].map(([name, tensor]) => [name.replace(/^module\./, ''), tensor]));
 }
 
 /**
- * Groups tensors by layer. A tensor's name is that of its layer and then its own; in files that Thaw wrote it begins
- * with `backbone/`, or with `head/`, which is left out.
+ * Groups tensors named `layer/weight` by layer. In files written by Thaw, the `backbone/` prefix is stripped and
+ * `head/` tensors are skipped.
  */
 function byLayer(tensors: Weights, file: string): StoredLayer[] {
   const layers = new Map<string, StoredLayer['arrays'][number][]>();

@@ -1,28 +1,24 @@
 // EfficientNetB0 (Tan and Le, 2019), as in keras.applications.efficientnet. It takes bytes 0..255 and scales them
-// itself.
-//
-// The published ImageNet weights hold the standard deviation where Normalization wants the variance, so Keras puts one
-// more Rescaling behind it, with those weights and no others. `published` says that it is to be there.
-//
-// timm's EfficientNet-B0 takes pixels that are scaled already, has zeros on every side of a picture and an epsilon of
-// 1e-5.
+// itself. The published ImageNet weights store the standard deviation where Normalization expects the variance, so
+// Keras adds a second Rescaling for those weights only; `published` enables that layer. timm's EfficientNet-B0 takes
+// normalized pixels, pads symmetrically and uses an epsilon of 1e-5.
 
 import type { Graph, Weights } from '@thaw/common/model/graph.ts';
 import { type BuildOptions, correctPad, evenPad, type Network, network } from './network.ts';
 
-/** What the published weights hold as the variance of their input: ImageNet's standard deviation. */
+/** The input "variance" in the published weights, which is really ImageNet's standard deviation. */
 const publishedVariance = [0.229, 0.224, 0.225] as const;
 
-/** Whether these weights are the published ones, or were trained on from them. */
+/** Whether these are the published weights, or were fine-tuned from them. */
 export function arePublished(weights: Weights): boolean {
   const found = weights.get('backbone/normalization/variance')?.data ?? [];
   return publishedVariance.every((value, channel) => Math.abs((found[channel] ?? 0) - value) < 1e-3);
 }
 
-/** What differs between the network of Keras and that of timm. */
+/** Differences between the Keras and timm variants. */
 interface Variant {
   readonly normalization: object;
-  /** The zeros around a picture before a convolution of stride 2. */
+  /** Zero padding before a stride-2 convolution. */
   readonly pad: typeof correctPad;
 }
 

@@ -1,7 +1,7 @@
-// InceptionV3 (Szegedy et al., 2015), as in keras.applications.inception_v3. Only the joins have names of their own;
-// the other layers are counted in the order of these lines, as a fresh Keras session does: conv2d, conv2d_1, …
-// Published files count from 1 and other sessions from elsewhere; in all of them the numbers rise in this order, so
-// that matchLayers() gives the n-th of a file to the n-th here. Normalisations have no scale, convolutions no bias.
+// InceptionV3 (Szegedy et al., 2015), as in keras.applications.inception_v3. Only concatenations have explicit names.
+// Other layers are numbered in creation order, as in a fresh Keras session: conv2d, conv2d_1, … Published files count
+// from 1 and other sessions from any number, but always in this order, so matchLayers() pairs the n-th layer of a file
+// with the n-th here. Batch normalization has no scale, and convolutions have no bias.
 
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { type BuildOptions, type Network, network } from './network.ts';
@@ -27,10 +27,10 @@ export function inceptionV3(options: BuildOptions): Graph {
   return net.graph(x);
 }
 
-/** A convolution's filters and window. Stride 2 goes with `valid`, as everywhere in this network. */
+/** Filter count and kernel size of a convolution. Stride 2 implies `valid` padding throughout this model. */
 type Convolution = readonly [filters: number, rows: number, columns: number, how?: 'valid' | 2];
 
-/** Adds convolutions one after the other, each as Keras' conv2d_bn. */
+/** Adds a sequence of convolutions, each like Keras' conv2d_bn. */
 function convolve(net: Network, input: string, ...convolutions: readonly Convolution[]): string {
   let x = input;
   for (const [filters, rows, columns, how] of convolutions) {
@@ -65,7 +65,7 @@ function mixed5x5(net: Network, x: string, { pooled, name }: { pooled: number; n
   return join(net, [branch1x1, branch5x5, branch3x3, branchPool], name);
 }
 
-/** The block mixed 3, which leads to 17 x 17. */
+/** The block mixed 3, which downsamples to 17 x 17. */
 function mixed3(net: Network, x: string): string {
   const branch3x3 = convolve(net, x, [384, 3, 3, 2]);
   const branchTwice = convolve(net, x, [64, 1, 1], [96, 3, 3], [96, 3, 3, 2]);
@@ -81,14 +81,14 @@ function mixed7x7(net: Network, x: string, { inner, name }: { inner: number; nam
   return join(net, [branch1x1, branch7x7, branchTwice, branchPool], name);
 }
 
-/** The block mixed 8, which leads to 8 x 8. */
+/** The block mixed 8, which downsamples to 8 x 8. */
 function mixed8(net: Network, x: string): string {
   const branch3x3 = convolve(net, x, [192, 1, 1], [320, 3, 3, 2]);
   const branch7x7 = convolve(net, x, [192, 1, 1], [192, 1, 7], [192, 7, 1], [192, 3, 3, 2]);
   return join(net, [branch3x3, branch7x7, maxPool(net, x)], 'mixed8');
 }
 
-/** The blocks mixed 9 and 10, at 8 x 8, with branches that part once more. */
+/** The blocks mixed 9 and 10, at 8 x 8, whose branches split again. */
 function mixedSplit(net: Network, x: string, index: number): string {
   const branch1x1 = convolve(net, x, [320, 1, 1]);
   const parted = (from: string): string[] => [convolve(net, from, [384, 1, 3]), convolve(net, from, [384, 3, 1])];

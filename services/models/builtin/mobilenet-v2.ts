@@ -1,6 +1,6 @@
-// MobileNetV2 (Sandler et al., 2018), as in keras.applications.mobilenet_v2 at width 1.0, and as timm builds it at
-// several widths and depths: there zeros lie on every side of a picture, and epsilon is 1e-5. Layers have the same
-// names in both. Momentum decides nothing in inference and is kept for whoever trains the normalisations.
+// MobileNetV2 (Sandler et al., 2018), as in keras.applications.mobilenet_v2 at width 1.0, and as in timm at several
+// widths and depths. timm pads symmetrically and uses an epsilon of 1e-5. Layer names are the same in both. Momentum
+// only matters when batch normalization is trained.
 
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { type BuildOptions, correctPad, evenPad, type Network, network, roundedFilters } from './network.ts';
@@ -8,16 +8,16 @@ import { type BuildOptions, correctPad, evenPad, type Network, network, roundedF
 const relu6 = { max_value: 6, negative_slope: 0, threshold: 0 };
 const pointwise = { kernel_size: [1, 1], use_bias: false };
 
-/** What differs between the variants of the network. */
+/** Differences between the variants. */
 interface Variant {
-  /** Factor on the numbers of filters. */
+  /** Width multiplier: scales the number of filters. */
   readonly width: number;
-  /** Factor on the numbers of blocks. */
+  /** Depth multiplier: scales the number of blocks. */
   readonly depth: number;
-  /** Whether the first and the last layers keep their size in a deeper or wider network. */
+  /** Whether the first and last layers keep their size in a deeper or wider variant. */
   readonly keepsEnds: boolean;
   readonly normalization: object;
-  /** The zeros around a picture before a convolution of stride 2. */
+  /** Zero padding before a stride-2 convolution. */
   readonly pad: typeof correctPad;
 }
 
@@ -30,7 +30,7 @@ const keras: Variant = {
 };
 const torch: Variant = { ...keras, normalization: { axis: -1, epsilon: 1e-5, momentum: 0.9 }, pad: evenPad };
 
-/** The variants that timm has weights for, by its names. */
+/** Variants with pretrained timm weights, by timm name. */
 export const timmMobilenets = {
   mobilenetv2_050: { ...torch, width: 0.5 },
   mobilenetv2_100: torch,

@@ -1,5 +1,5 @@
-// Builds a graph as the source of keras.applications builds a model: one call a layer, in the same order, with the
-// names that a fresh Keras session would give to the layers that have none.
+// Builds a graph the way keras.applications builds a model: one call per layer, in the same order. Unnamed layers get
+// the names that a fresh Keras session would assign.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { type Graph, graphVersion, type Layer } from '@thaw/common/model/graph.ts';
@@ -9,15 +9,13 @@ import { snakeCase } from '../keras/stored-layer.ts';
 export interface BuildOptions {
   readonly height: number;
   readonly width: number;
-  /**
-   * How many outputs the classifier has. Without one the network ends with its last feature map (`include_top=False`).
-   */
+  /** Number of classifier outputs. If absent, the model ends at its last feature map (`include_top=False`). */
   readonly classes?: number | undefined;
-  /** Is told each layer when it has been added, and may end the building by throwing. */
+  /** Called after each layer is added. It may throw to abort the build. */
   readonly onLayer?: (layer: Layer) => void;
 }
 
-/** A layer's Keras config, with keys in snake_case. The name is left out where Keras counts: `conv2d`, `conv2d_1`, … */
+/** A layer's Keras config, with snake_case keys. Omit `name` for an automatic one: `conv2d`, `conv2d_1`, … */
 export type LayerSettings = Readonly<Record<string, unknown>> & { readonly name?: string };
 
 export interface Network {
@@ -28,7 +26,7 @@ export interface Network {
   layerAt(path: string): Layer;
   /** Output shape of a layer for one sample: [height, width, channels] or [features]. */
   shapeOf(path: string): readonly number[];
-  /** The network with the layers that were added so far, ending in `output`. */
+  /** Returns the graph of the layers added so far, ending in `output`. */
   graph(output: string): Graph;
 }
 
@@ -37,7 +35,7 @@ export function network({ height, width, onLayer }: BuildOptions): Network {
   const counts = new Map<string, number>();
   const add: Network['add'] = (kind, inputs, { name, ...config } = {}) => {
     const path = `backbone/${name ?? countedName(counts, kind)}`;
-    invariant(!layers.has(path), `two layers are called ${path}`);
+    invariant(!layers.has(path), `duplicate layer path ${path}`);
     const layer = addLayer(layers, { path, kind, config, inputs: [inputs].flat() });
     onLayer?.(layer);
     return path;
@@ -60,19 +58,19 @@ function countedName(counts: Map<string, number>, kind: string): string {
   return count === 0 ? base : `${base}_${count}`;
 }
 
-/** The zeros around an image before a `valid` convolution of stride 2, as in Keras' imagenet_utils.correct_pad. */
+/** Zero padding before a `valid` stride-2 convolution, as in Keras' imagenet_utils.correct_pad. */
 export function correctPad([height = 0, width = 0]: readonly number[], kernelSize: number): number[][] {
   const half = Math.floor(kernelSize / 2);
   return [height, width].map((size) => [half - (1 - (size % 2)), half]);
 }
 
-/** The zeros around an image as PyTorch's networks have them: as many on every side, whatever the size. */
+/** Symmetric zero padding as in PyTorch, independent of the image size. */
 export function evenPad(_size: readonly number[], kernelSize: number): number[][] {
   const half = Math.floor(kernelSize / 2);
   return [0, 1].map(() => [half, half]);
 }
 
-/** A number of filters as the nearest multiple of 8, but no less than the share `kept` of it. */
+/** Rounds a filter count to the nearest multiple of 8, but not below `kept` times the count (make_divisible). */
 export function roundedFilters(wanted: number, kept = 0.9): number {
   const rounded = Math.max(8, Math.floor((wanted + 4) / 8) * 8);
   return rounded < kept * wanted ? rounded + 8 : rounded;

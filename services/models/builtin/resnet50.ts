@@ -1,6 +1,6 @@
 // ResNet50 (He et al., 2015), as in keras.applications.resnet: the stride of a block is in its first 1x1 convolution
 // and in its shortcut, convolutions have biases, epsilon is 1.001e-5. The order of a layer's settings is part of the
-// network's digest.
+// model's digest.
 
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { type BuildOptions, evenPad, type Network, network } from './network.ts';

@@ -1,9 +1,9 @@
-// The container of llama.cpp, GGUF in version 3: settings with their types, the list of tensors, and then their numbers,
-// each tensor at a multiple of 32 bytes. All numbers are little-endian.
+// Writes GGUF version 3, the llama.cpp container: typed metadata, the tensor index, then the tensor data aligned to 32
+// bytes. All numbers are little-endian.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 
-/** A setting. GGUF tells whole numbers from others, and readers refuse the wrong type. */
+/** A metadata value. GGUF distinguishes integers from floats, and readers reject the wrong type. */
 export type GgufValue =
   | string
   | boolean
@@ -17,9 +17,9 @@ export type GgufSettings = Readonly<Record<string, GgufValue>>;
 
 export interface GgufTensor {
   readonly name: string;
-  /** The shape as PyTorch has it: the last size is that of a row. */
+  /** Shape in PyTorch order: the last dimension is the row length. */
   readonly shape: readonly number[];
-  /** Makes the numbers, in pieces. It is called when they are written, so that one tensor is held at a time. */
+  /** Yields the values in chunks. Called during writing, so only one tensor is in memory at a time. */
   values(): Iterable<Float32Array>;
 }
 
@@ -28,7 +28,7 @@ const alignmentBytes = 32;
 const valueTypes = { uint32: 4, int32: 5, float32: 6, bool: 7, string: 8, array: 9 } as const;
 const float32Tensor = 0;
 
-/** The bytes of a file, piece by piece. */
+/** Yields the bytes of the file in chunks. */
 export function* ggufPieces(settings: GgufSettings, tensors: readonly GgufTensor[]): Generator<Uint8Array> {
   const entries = Object.entries(settings);
   const head = [Buffer.from('GGUF'), uint32(version), uint64(tensors.length), uint64(entries.length)];
@@ -48,7 +48,7 @@ export function* ggufPieces(settings: GgufSettings, tensors: readonly GgufTensor
       yield new Uint8Array(buffer, byteOffset, byteLength);
       written += byteLength;
     }
-    invariant(written === bytesOf(shape), `${name} has as many numbers as its shape says`);
+    invariant(written === bytesOf(shape), `the data length of ${name} matches its shape`);
     yield padding(written);
   }
 }

@@ -1,5 +1,5 @@
-// Writes a language model as GGUF for llama.cpp, with a Modelfile for Ollama. Weights keep their 32 bits, so that the
-// file answers as the result does; llama.cpp's own tool makes smaller ones of it.
+// Exports a language model as GGUF for llama.cpp, with a Modelfile for Ollama. Weights stay float32, so outputs match
+// the trained model's. llama.cpp's own tool can quantize the file.
 
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -23,7 +23,7 @@ const allFloat32 = 0;
 
 type Network = Pick<FinishedNetwork, 'graph' | 'transformersConfig' | 'tokenizer'>;
 
-/** What keeps a model from being written, as the end of "a model …"; null where nothing does. */
+/** Returns why the model cannot be exported, as a clause that follows "a model …", or null if it can. */
 export function ggufProblem(network: Network): string | null {
   const form = formOf(network);
   if (typeof form === 'string') return form;
@@ -34,22 +34,22 @@ export function ggufProblem(network: Network): string | null {
 function formOf({ graph, transformersConfig: source }: Network): { facts: TextFacts; layout: GgufLayout } | string {
   const facts = (source && exportedConfig(graph, source, [])?.facts) as TextFacts | undefined;
   const layout = facts?.family.gguf?.(facts);
-  if (typeof layout === 'string') return `with ${layout}, which llama.cpp lacks for ${facts?.family.title}`;
+  if (typeof layout === 'string') return `with ${layout}, which llama.cpp does not support for ${facts?.family.title}`;
   if (facts && layout) return { facts, layout };
   const titles = families.filter((family) => 'gguf' in family && family.gguf).map(({ title }) => title);
-  return `that is no whole language model of the families ${titles.join(', ')}`;
+  return `that is not a complete language model of a supported family (${titles.join(', ')})`;
 }
 
-/** Writes both files of a model in which ggufProblem() finds nothing. */
+/** Writes both files. The model must have passed ggufProblem(). */
 export async function writeGguf(out: string, network: FinishedNetwork): Promise<void> {
   const form = formOf(network);
-  invariant(typeof form !== 'string' && network.tokenizer !== undefined, 'GGUF holds the model');
+  invariant(typeof form !== 'string' && network.tokenizer !== undefined, 'the model can be exported as GGUF');
   const { facts, layout } = form;
   const { ggufTokenizer } = await import('./gguf-tokenizer.ts');
   const { chat } = network.preprocessing as TextSettings;
   const tokenizer = await ggufTokenizer(network.tokenizer, facts.tokens, chat);
   const ofNetwork = Object.entries({
-    context_length: { whole: facts.places },
+    context_length: { whole: facts.maxPositions },
     block_count: { whole: facts.blocks },
     embedding_length: { whole: facts.width },
     feed_forward_length: { whole: facts.inner },

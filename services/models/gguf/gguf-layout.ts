@@ -1,4 +1,4 @@
-// How llama.cpp knows a network, which the file of its family says, and the tensors that follow from that.
+// Maps a model to llama.cpp's architecture and tensor names. Each family's file provides its layout.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor, WeightSpec, Weights } from '@thaw/common/model/graph.ts';
@@ -6,15 +6,15 @@ import { transposed } from '@thaw/common/tensors/layouts.ts';
 import type { GgufSettings, GgufTensor } from './gguf-file.ts';
 
 export interface GgufLayout {
-  /** The name of llama.cpp's code for such networks. */
+  /** Architecture name in llama.cpp. */
   readonly architecture: string;
-  /** Settings that only some architectures have, without the architecture's name before them. */
+  /** Architecture-specific metadata, with keys that omit the architecture prefix. */
   readonly settings: GgufSettings;
-  /** Names of tensors by the last part of a layer's path. Layers of one name become one tensor, row after row. */
+  /** Tensor names, keyed by the last part of the layer path. Layers that share a name are concatenated by rows. */
   readonly names: Readonly<Record<string, string>>;
-  /** Tensors that are no weights of the graph. */
+  /** Extra tensors that are not weights of the graph. */
   readonly constants?: Readonly<Record<string, Tensor>>;
-  /** Returns other numbers for a tensor, [out, in] or [out], where llama.cpp wants them. `layer`: as in `names`. */
+  /** Converts a tensor, [out, in] or [out], to llama.cpp's convention. `layer` is a key of `names`. */
   convert?(layer: string, tensor: Tensor): Tensor;
 }
 
@@ -22,7 +22,7 @@ interface Part extends WeightSpec {
   readonly layer: string;
 }
 
-/** The tensors of the file. A table of tokens that also tells the next one is written once: llama.cpp ties it again. */
+/** Lists the file's tensors. An embedding tied to the LM head is written once, and llama.cpp ties it again. */
 export function ggufTensors(graph: Graph, weights: Weights, layout: GgufLayout): GgufTensor[] {
   const joined = new Map<string, Part[]>();
   for (const spec of graph.layers.flatMap((layer) => layer.weights)) {
@@ -47,7 +47,7 @@ export function ggufTensors(graph: Graph, weights: Weights, layout: GgufLayout):
   return [...constants.map(([name, { shape, data }]) => ({ name, shape, values: () => [data] })), ...learned];
 }
 
-/** The only place where this format reads the values of a weight. */
+/** The only function of the GGUF export that reads weight values. */
 function valuesOf(part: Part, weights: Weights, { convert }: GgufLayout): Float32Array {
   const held = weights.get(part.name);
   invariant(held !== undefined, `${part.name} has a value`);

@@ -1,5 +1,5 @@
-// What GGUF and a Modelfile say of a result's tokenizer: its tokens, how texts begin and end, and the chat template.
-// Where llama.cpp has a switch, it is set by what Thaw's own tokenizer does.
+// Tokenizer metadata for GGUF and the Modelfile: vocabulary, BOS and EOS tokens, and chat template. llama.cpp's
+// tokenizer flags are derived from the observed behavior of Thaw's tokenizer.
 
 import { readFile } from 'node:fs/promises';
 import type { TokenizerFiles } from '@thaw/common/modalities/modality.ts';
@@ -15,7 +15,7 @@ export interface GgufTokenizer extends Omit<ModelfileFacts, 'file'> {
   readonly settings: GgufSettings;
 }
 
-/** `rows`: how many the network's table of tokens has. `chat`: absent for a model that continues texts. */
+/** `rows` is the size of the model's embedding table. `chat` is absent for a text completion model. */
 export async function ggufTokenizer(
   files: TokenizerFiles,
   rows: number,
@@ -30,13 +30,13 @@ export async function ggufTokenizer(
   const asked = template ? encodePart(template(turnsBefore('a', chat), true)) : encode('a');
   const [whole, part] = [encode('a'), encodePart('a')];
   const added = whole[0] === part[0] ? undefined : whole[0];
-  // A conversation has what its template writes, and no more. llama.cpp leaves out the one of two that would be double.
+  // A conversation contains only the tokens that its template renders. llama.cpp drops a duplicate BOS token.
   const begin = added !== undefined && asked[0] === added ? added : undefined;
-  // The first is the one that templates call eos_token.
+  // The first entry is the template's eos_token.
   const ends = [...new Set([end, ...(chat ? answerEnds(chat) : [])])].filter((id) => id !== undefined);
-  // In a conversation words follow a special token, where some tokenizers put no space.
+  // In a conversation, text follows a special token, and some tokenizers add no prefix space there.
   const letter = encodePart(`${chat ? (names[ends[0] ?? -1] ?? '') : ''}a`).slice(chat ? 1 : 0);
-  // llama.cpp has keys for three ends, and knows the usual ones by their names; Ollama reads the whole list.
+  // llama.cpp has keys for three stop tokens and recognizes common ones by name. Ollama reads the whole list.
   const special = {
     bos: added ?? idOf(signOf(config.bos_token)) ?? end,
     ...{ eos: ends[0], eot: ends[1], eom: ends[2] },

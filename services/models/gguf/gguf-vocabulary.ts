@@ -1,10 +1,10 @@
-// The tokens of a tokenizer.json as GGUF lists them. llama.cpp has no general tokenizer, but code for the known ways of
-// dividing a text, each under a name: another way would give other tokens without a word, and is refused.
+// Converts the vocabulary of a tokenizer.json to GGUF. llama.cpp implements only a fixed set of named pre-tokenizers.
+// Any other one would silently produce different tokens, so it is rejected.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { GgufSettings } from './gguf-file.ts';
 
-/** A step of a normaliser or of the division into words. */
+/** A normalizer or pre-tokenizer step. */
 interface Step {
   readonly type: string;
   readonly normalizers?: readonly Step[];
@@ -32,7 +32,7 @@ export interface TokenizerJson {
   };
 }
 
-/** SentencePiece's sign for a space. */
+/** The character that SentencePiece uses for a space. */
 export const spaceSign = '▁';
 
 const endings = "(?i:'s|'t|'re|'ve|'m|'ll|'d)";
@@ -43,7 +43,10 @@ const spaces = String.raw`\s*[\r\n]+|\s+(?!\S)|\s+`;
 const wordsWith = (number: string): string => String.raw`${endings}|${lead}\p{L}+|${number}|${signs}[\r\n]*|${spaces}`;
 const casedWords = String.raw`${lead}${upper}*${lower}+|${lead}${upper}+${lower}*|\p{N}|${signs}[\r\n/]*|${spaces}`;
 
-/** The ways of dividing bytes, by llama.cpp's names. `areWordsWhole`: a word that is a token is taken without merging. */
+/**
+ * Byte-level pre-tokenizers, by llama.cpp name. `areWordsWhole` is BPE's `ignore_merges`: a word that is in the
+ * vocabulary skips merging.
+ */
 const divisions = [
   { name: 'gpt-2', steps: ['words'], areWordsWhole: false },
   { name: 'smollm', steps: ['each digit', 'words'], areWordsWhole: false },
@@ -55,23 +58,23 @@ const divisions = [
 
 const tokenTypes = { normal: 1, unknown: 2, control: 3, added: 4, unused: 5, byte: 6 } as const;
 
-/** What llama.cpp cannot do of a tokenizer, as a part of a sentence; null where it can do all. */
+/** Returns why llama.cpp cannot run the tokenizer, as a clause that follows "a model …", or null if it can. */
 export function vocabularyProblem(json: TokenizerJson): string | null {
   const { type = 'BPE' } = json.model;
-  if (type !== 'BPE') return `whose tokenizer is of the type ${type}, not BPE`;
+  if (type !== 'BPE') return `whose tokenizer type is ${type}, not BPE`;
   const normalising = stepsOf(json.normalizer);
   const dividing = stepsOf(json.pre_tokenizer);
   const isOfPieces = hasPieces(json);
-  // Keyboards write composed letters, which NFC leaves as they are.
+  // NFC is accepted because typed text is already composed, so NFC does not change it.
   const odd = normalising.find((step) => !(isOfPieces ? isOfSpaces(step) : step.type === 'NFC'));
-  if (odd) return `whose tokenizer.json has the normalizer ${odd.type}, which llama.cpp lacks`;
+  if (odd) return `whose tokenizer.json has the normalizer ${odd.type}, which llama.cpp does not support`;
   if (isOfPieces ? dividing.every(isOfSpaces) : divisionOf(json)) return null;
   const found = dividing.map((step) => step.type).join(', ') || 'none';
   const known = "GPT-2's, SmolLM's, Qwen2's, Llama 3's, Tekken's or SentencePiece's";
   return `whose tokenizer.json has a pre_tokenizer (${found}) that is not ${known}`;
 }
 
-/** Whether tokens are pieces of text, with bytes for what has none, as SentencePiece makes them. */
+/** Whether this is a SentencePiece-style vocabulary, with byte fallback. */
 export function hasPieces({ model }: TokenizerJson): boolean {
   return model.byte_fallback === true;
 }
@@ -81,7 +84,7 @@ function stepsOf(step: Step | null | undefined): readonly Step[] {
   return step.type === 'Sequence' ? (step.normalizers ?? step.pretokenizers ?? []).flatMap(stepsOf) : [step];
 }
 
-/** Whether a step only deals with spaces as SentencePiece does. */
+/** Whether a step only implements SentencePiece's whitespace handling. */
 function isOfSpaces({ type, pattern }: Step): boolean {
   return type === 'Metaspace' || type === 'Prepend' || (['Replace', 'Split'].includes(type) && pattern?.String === ' ');
 }
@@ -96,7 +99,7 @@ function divisionOf({ pre_tokenizer: dividing, model }: TokenizerJson): string |
   return divisions.find((one) => one.areWordsWhole === areWordsWhole && isDeepStrictEqual(one.steps, steps))?.name;
 }
 
-/** The name of each row of a table of tokens. Tables are often longer than the tokenizer's list. */
+/** Returns the token for each embedding row. The embedding table is often larger than the vocabulary. */
 export function tokenNames({ model, added_tokens: added = [] }: TokenizerJson, rows: number): (string | undefined)[] {
   const names = Array<string | undefined>(rows).fill(undefined);
   for (const [name, id] of Object.entries(model.vocab)) if (id < rows) names[id] = name;
@@ -104,7 +107,7 @@ export function tokenNames({ model, added_tokens: added = [] }: TokenizerJson, r
   return names;
 }
 
-/** The settings of a tokenizer in which vocabularyProblem() finds nothing. */
+/** Returns the GGUF metadata of a tokenizer that has passed vocabularyProblem(). */
 export function vocabularySettings(json: TokenizerJson, names: readonly (string | undefined)[]): GgufSettings {
   const isOfPieces = hasPieces(json);
   const added = new Map(json.added_tokens?.map(({ id, special }) => [id, special]));
@@ -126,7 +129,7 @@ export function vocabularySettings(json: TokenizerJson, names: readonly (string 
   };
 }
 
-/** SentencePiece joins first what gives the token of the highest score, so that a score is the place of its merge. */
+/** SentencePiece merges the highest-scoring token first, so a token's score is its negated merge rank. */
 function scoresOf(names: readonly (string | undefined)[], merges: readonly (readonly string[])[]): number[] {
   const places = new Map(merges.map((pair, place) => [pair.join(''), place] as const).reverse());
   return names.map((name) => -(places.get(name ?? '') ?? merges.length));

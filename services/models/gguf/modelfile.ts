@@ -1,17 +1,17 @@
-// The Modelfile by which Ollama takes a GGUF file. Ollama's templates are Go's, not Jinja, so one is made of what the
-// model's own template writes between the turns.
+// Writes the Modelfile that imports a GGUF file into Ollama. Ollama uses Go templates instead of Jinja, so the template
+// is rebuilt from the delimiters that the model's chat template renders between turns.
 
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
 import type { ChatTemplate } from '@thaw/common/modalities/texts/chat-template.ts';
 
 export interface ModelfileFacts {
-  /** Name of the GGUF file, which lies beside the Modelfile. */
+  /** Name of the GGUF file, in the same folder as the Modelfile. */
   readonly file: string;
-  /** Names of the tokens that end an answer. */
+  /** Stop tokens. */
   readonly ends: readonly string[];
-  /** The template of a model that has learned conversations. */
+  /** Chat template, for chat models. */
   readonly template?: ChatTemplate | undefined;
-  /** The token that Ollama puts before every text by itself; empty where there is none. */
+  /** BOS token that Ollama prepends automatically; empty if there is none. */
   readonly begin: string;
   readonly system?: string | undefined;
 }
@@ -19,27 +19,27 @@ export interface ModelfileFacts {
 export function modelfile({ file, ends, template, begin, system }: ModelfileFacts): string {
   const written = template ? goTemplate(template, begin) : '{{ .Prompt }}';
   const lacking = [
-    '# The chat template does more than put fixed words between the turns, so that it has no TEMPLATE here.',
-    '# Ollama takes one of its own: `ollama show --template` shows whether that is the right one.',
+    '# No TEMPLATE: the chat template cannot be expressed as fixed delimiters between turns.',
+    '# Ollama selects its own template. Check it with `ollama show --template`.',
   ];
-  // A Modelfile has no way of writing three quotes within a text, or one at its end.
+  // A Modelfile string cannot contain three quotes in a row or end with a quote.
   const isQuotable = system !== undefined && !`${system}""`.includes('"""');
   return [
     `FROM ./${file}`,
     ...(written === null ? lacking : [`TEMPLATE """${written}"""`]),
     ...(isQuotable ? [`SYSTEM """${system}"""`] : []),
-    ...(system !== undefined && !isQuotable ? [`# Ask with this system message: ${JSON.stringify(system)}`] : []),
+    ...(system !== undefined && !isQuotable ? [`# Use this system message: ${JSON.stringify(system)}`] : []),
     ...ends.map((end) => `PARAMETER stop "${end}"`),
-    '# Thaw has no penalty for repeated tokens.',
+    '# Thaw applies no repetition penalty.',
     'PARAMETER repeat_penalty 1',
     '',
   ].join('\n');
 }
 
-/** Words of a turn that no template has itself. */
+/** Placeholder content for a turn, marked with a private-use character that no template contains. */
 const said = (place: number): string => `\u{e000}${place}\u{e000}`;
 
-/** What a template writes around the words of these speakers; null where it refuses them, or moves them. */
+/** Returns the delimiters around turns with these roles, or null if the template rejects or reorders the turns. */
 function around(template: ChatTemplate, roles: readonly string[]): string[] | null {
   try {
     const turns = roles.map((role, place) => ({ role, content: said(place) }));
@@ -52,7 +52,7 @@ function around(template: ChatTemplate, roles: readonly string[]): string[] | nu
   }
 }
 
-/** The template in Go's language; null where fixed words between the turns would not write what the model's own does. */
+/** Builds the Go template. Returns null if fixed delimiters cannot reproduce the model's chat template. */
 function goTemplate(template: ChatTemplate, begin: string): string | null {
   const turns = ['user', 'assistant', 'user'];
   const [first = '', answer = '', later = '', asking = ''] = around(template, turns) ?? [];
@@ -63,7 +63,7 @@ function goTemplate(template: ChatTemplate, begin: string): string | null {
     [['system', ...turns], [system, afterSystem, answer, later, asking]],
   ]; // biome-ignore format: a table
   if (fixed.some(([roles, words]) => JSON.stringify(around(template, roles)) !== JSON.stringify(words))) return null;
-  // Go reads JSON's strings, in which no words of the template count as an action, or end the Modelfile's quotes.
+  // Go accepts JSON string literals. Quoted this way, a delimiter cannot start an action or end the Modelfile string.
   const put = (words: string): string => `{{ ${JSON.stringify(words)} }}`;
   const opening = (words: string): string => put(words.startsWith(begin) ? words.slice(begin.length) : words);
   return [

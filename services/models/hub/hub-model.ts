@@ -1,5 +1,5 @@
-// Opens `hf:OWNER/NAME[@REVISION]`: a pretrained network from the Hugging Face hub, with its classifier, its
-// preprocessing and the digests of all files taken from there.
+// Opens `hf:OWNER/NAME[@REVISION]`: a pretrained model from the Hugging Face Hub, with its classifier, its
+// preprocessing and the digests of all downloaded files.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PretrainedFiles } from '@thaw/common/results/report.ts';
@@ -15,7 +15,7 @@ import { openTransformer } from '../transformers/open-transformer.ts';
 import { openHubOnnx } from './hub-onnx.ts';
 
 const configName = 'config.json';
-/** All files that may be read of a model; a model for texts also has a tokenizer. */
+/** Files that Thaw may read from a model repository, including the tokenizer files of text models. */
 export const hubModelFiles: readonly string[] = [
   configName,
   'preprocessor_config.json',
@@ -28,10 +28,7 @@ export const hubModelFiles: readonly string[] = [
   'vocab.txt',
 ];
 
-/**
- * Opens a model of the hub. Throws JobInvalid, SetupMissing, SourceNotFound, NotSupported, ModelInvalid or
- * StorageFailed.
- */
+/** Opens a Hub model. Throws JobInvalid, SetupMissing, SourceNotFound, NotSupported, ModelInvalid or StorageFailed. */
 export async function openHubModel(
   source: string,
   { inputShape = [], frames, arePairs, isChat, ...options }: OpenOptions & { readonly cacheDirectory: string },
@@ -56,10 +53,10 @@ export async function openHubModel(
   return { ...model, origin: originOf(snapshot, kind), pretrained, ...(warnings.length > 0 && { warnings }) };
 }
 
-/** Throws where the hub has no such model, or Thaw does not know its network. It fetches no weights. */
+/** Throws if the model is not on the Hub or its architecture is unsupported. Downloads no weights. */
 export async function requireKnownModel(source: string, options: Parameters<typeof openSnapshot>[1]): Promise<void> {
   const snapshot = await openSnapshot(source, options);
-  // The graph of a file of ONNX comes with its weights.
+  // An ONNX graph cannot be checked without downloading its weights.
   if (parseHubName(source).file !== undefined) return;
   const config = await readModelJson((await required(snapshot, configName, source)).file);
   if (!transformerFacts(config, source)) readTorchConfig(config, source);
@@ -70,7 +67,8 @@ async function required(snapshot: Snapshot, name: string, what: string): Promise
   if (file) return file;
   throw new ThawError(
     'NotSupported',
-    `${what}: found no ${name} at commit ${snapshot.commit}; expected a model with one, or a file of ONNX as hf:OWNER/NAME/FILE.onnx`,
+    `${what}: found no ${name} at commit ${snapshot.commit}; ` +
+      `expected a repository with ${name}, or an ONNX file given as hf:OWNER/NAME/FILE.onnx`,
   );
 }
 
@@ -79,8 +77,8 @@ function filesOf({ repository, commit, licence }: Snapshot, files: readonly (Sna
   return { source: `hf:${repository}`, commit, licence, files: taken };
 }
 
-/** Says where the model comes from, in a sentence. */
+/** Describes the model's origin in one line. */
 function originOf({ repository, commit, licence }: Snapshot, kind?: string): string {
-  const facts = [...(kind === undefined ? [] : [kind]), licence ? `licence ${licence}` : 'the hub names no licence'];
-  return `${repository} of the Hugging Face hub (${facts.join(', ')}), commit ${commit}`;
+  const facts = [...(kind === undefined ? [] : [kind]), licence ? `license ${licence}` : 'no license specified'];
+  return `${repository} from the Hugging Face Hub (${facts.join(', ')}), commit ${commit}`;
 }

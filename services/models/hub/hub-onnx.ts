@@ -1,4 +1,4 @@
-// Opens `hf:OWNER/NAME/FILE.onnx`: a file of ONNX in a model of the hub.
+// Opens `hf:OWNER/NAME/FILE.onnx`: an ONNX file in a Hugging Face Hub repository.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -10,15 +10,15 @@ import { type OnnxNetwork, openOnnx } from '../onnx/reading/open-onnx.ts';
 
 const namesShownMax = 5;
 
-/** Names the files that opening the source may read; null for a source that names no file of ONNX. */
+/** Lists the files that opening the source may read. Returns null if the source is not an ONNX file. */
 export function hubOnnxFiles({ files }: Snapshot, source: string): string[] | null {
   const { file } = parseHubName(source);
   if (file === undefined) return null;
-  // Exporters begin the names of the files with weights with that of the graph.
+  // Exporters prefix the names of external data files with the name of the graph file.
   return [processorName, ...files.map(({ name }) => name).filter((name) => name.startsWith(file))];
 }
 
-/** Opens the network, and lists the files that were taken for it. */
+/** Opens the model and lists the files that were downloaded for it. */
 export async function openHubOnnx(
   snapshot: Snapshot,
   name: string,
@@ -36,7 +36,9 @@ export async function openHubOnnx(
     if (file !== null) return file;
     const others = snapshot.files.map((listed) => listed.name).filter((other) => other.endsWith('.onnx'));
     const expected =
-      others.length > 0 ? `one such as ${others.slice(0, namesShownMax).join(', ')}` : 'a model with one';
+      others.length > 0
+        ? `an existing file such as ${others.slice(0, namesShownMax).join(', ')}`
+        : 'a repository with an ONNX file';
     throw new ThawError(
       'SourceNotFound',
       `${what}: found no file ${wanted} at commit ${snapshot.commit}; expected ${expected}`,

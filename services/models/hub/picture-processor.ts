@@ -1,16 +1,16 @@
-// Reads the preprocessor_config.json of transformers, which says how a network wants its pictures. It has two forms.
-// ConvNext's gives a size and the part of the picture to keep, and squashes pictures from 384 pixels on; the others
-// give a size and, if they crop, the size to crop to.
+// Reads the image processor settings in transformers' preprocessor_config.json. There are two variants. ConvNext's has
+// a size and a crop fraction, and from 384 pixels up resizes without keeping the aspect ratio. The others have a size
+// and an optional crop size.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { StatedSettings } from '@thaw/common/modalities/images/settings.ts';
 import { z } from 'zod';
 
 export interface PictureProcessor {
-  /** Height and width of the network's pictures, in pixels. */
+  /** Height and width of the model's input images, in pixels. */
   readonly size: number;
   readonly preprocessing: StatedSettings;
-  /** How pictures were scaled in training, in words. */
+  /** Name of the interpolation used to resize images in pretraining. */
   readonly interpolation: string;
 }
 
@@ -44,16 +44,16 @@ const processorSchema = z.object({
 });
 type Processor = z.infer<typeof processorSchema>;
 
-/** Names of PIL's filters; the place of each is its number in PIL. */
+/** PIL's resampling filters, indexed by their number in PIL. */
 const interpolations = ['nearest', 'lanczos', 'bilinear', 'bicubic', 'box', 'hamming'];
-/** Size in pixels from which ConvNext's processor squashes pictures instead of cropping them. */
+/** Size in pixels from which ConvNext's processor squashes images instead of cropping them. */
 const squashedFrom = 384;
 
 /** Reads a parsed preprocessor_config.json; `what` names the file in errors. Throws NotSupported. */
 export function readPictureProcessor(file: unknown, what: string): PictureProcessor {
   if (file === null) {
-    const remedy = '`processor.save_pretrained(FOLDER)` writes it in transformers';
-    throw new ThawError('NotSupported', `${what}: found no such file beside config.json; ${remedy}`);
+    const remedy = 'create it with `processor.save_pretrained(FOLDER)` in transformers';
+    throw new ThawError('NotSupported', `${what}: file not found next to config.json; ${remedy}`);
   }
   const { success, data, error } = processorSchema.safeParse(withoutNulls(file));
   if (!success) {
@@ -75,16 +75,16 @@ export function readPictureProcessor(file: unknown, what: string): PictureProces
   };
 }
 
-/** Some versions of transformers write each field that a processor could have, and null where it has none. */
+/** Some transformers versions write every possible field, with null for the unused ones. */
 function withoutNulls(file: unknown): unknown {
   if (typeof file !== 'object' || file === null || Array.isArray(file)) return file;
   return Object.fromEntries(Object.entries(file).filter(([, value]) => value !== null));
 }
 
-/** Warns of a network whose pictures were scaled by another rule than Thaw's; `name` is the network's. */
+/** Returns a warning if the model `name` was pretrained with a different interpolation than Thaw uses. */
 export function scaledOtherwise(name: string, interpolation: string): string[] {
   if (interpolation === 'bicubic') return [];
-  return [`${name} was trained on pictures that were scaled ${interpolation}; Thaw scales them bicubic`];
+  return [`${name} was pretrained with ${interpolation} interpolation; Thaw resizes images with bicubic`];
 }
 
 type Fit = Pick<StatedSettings, 'resize' | 'cropFraction'> & { readonly size: number };
@@ -108,7 +108,7 @@ function fitOfOthers({ size, crop_size: crop, do_center_crop: isCropped = crop !
   if (!isCropped && typeof size === 'object' && 'shortest_edge' in size) return { size: scaled, resize: 'crop' };
   if (!isCropped) return { size: scaled, resize: 'squash' };
   const kept = crop === undefined ? scaled : lengthOf(crop);
-  // Squashing first and then cropping would be a third way, but pictures as wide as that are rare.
+  // Squashing followed by cropping would be a third mode, but images wide enough for that to matter are rare.
   return { size: kept, resize: 'crop', ...(kept < scaled && { cropFraction: kept / scaled }) };
 }
 

@@ -1,12 +1,12 @@
-// Writes an HDF5 file. The library writes into a descriptor that is open already, and sees no other file. Only one
-// array at a time is held in memory.
+// Writes an HDF5 file. The HDF5 library writes to an open file descriptor and has no access to other files. Only one
+// array is in memory at a time.
 
 import { ftruncateSync, readSync, writeSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import type * as hdf5 from 'h5wasm';
 
-/** Most bytes of one attribute: the library keeps attributes in an object's header, which is no longer than this. */
+/** Maximum size of one attribute. HDF5 stores attributes in the object header, which has this limit. */
 const headerBytesMax = 64_000;
 
 export interface GroupWriter {
@@ -15,11 +15,11 @@ export interface GroupWriter {
   array(name: string, tensor: Tensor): void;
   count(name: string, value: number): void;
   text(name: string, value: string): void;
-  /** Writes a list of texts as Keras does: in as many attributes `name0`, `name1`, … as it needs. */
+  /** Writes a list of strings as Keras does, split across attributes `name0`, `name1`, … if needed. */
   list(name: string, values: readonly string[]): void;
 }
 
-/** Writes a file, replacing what it held before. Throws the errors of the file system. */
+/** Writes or overwrites a file. File system errors are rethrown. */
 export async function writeHdf5File(file: string, write: (root: GroupWriter) => void): Promise<void> {
   const handle = await open(file, 'w+');
   try {
@@ -29,9 +29,9 @@ export async function writeHdf5File(file: string, write: (root: GroupWriter) => 
   }
 }
 
-/** Writes into an empty `descriptor` that is open to read and write. Throws the errors of the file system. */
+/** Writes to an empty file whose `descriptor` is open for reading and writing. File system errors are rethrown. */
 export async function writeHdf5(descriptor: number, write: (root: GroupWriter) => void): Promise<void> {
-  const { File, ready } = await import('h5wasm'); // WebAssembly is compiled, so only when it is needed
+  const { File, ready } = await import('h5wasm'); // imported lazily because it compiles WebAssembly
   const library = await ready;
   library.activate_throwing_error_handler();
   const mounted = mount(library, descriptor);
@@ -91,8 +91,8 @@ interface Node {
 let files = 0;
 
 /**
- * Lets the library write to a descriptor under a file name of its own. An error of the file system is kept, because the
- * library would reduce it to a number.
+ * Mounts a descriptor in the library's virtual file system. The first file system error is saved, because the library
+ * would reduce it to an errno.
  */
 function mount({ FS }: typeof hdf5.Module, descriptor: number): { name: string; failure: () => Error | null } {
   const name = `/written-${files++}.h5`;

@@ -1,13 +1,13 @@
-// Rewrites a network in layers that Keras has, for files that others read. Keras pads a clip with nothing but zeros:
-// where a Conv3D repeats the first and the last frame (`time_padding`), they are cut out and joined to the others
-// before it.
+// Rewrites a graph with standard Keras layers for export. Keras only has zero padding for clips, so the replicate
+// padding of a Conv3D (`time_padding`) becomes layers that crop the first and last frames and concatenate them to the
+// input.
 
 import { axesOf, type ConfiguredLayer, paddingOf, repeatsFrames, sizesOf } from '@thaw/common/layers/layer-config.ts';
 import { edgesOf, sameSliding } from '@thaw/common/layers/window.ts';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import { addLayer } from '@thaw/common/model/infer.ts';
 
-/** The rewritten network, or the same graph where Keras knows all of it. Names of weights stay. */
+/** Returns the rewritten graph, or the same graph if nothing needs rewriting. Weight names do not change. */
 export function inKerasLayers(graph: Graph): Graph {
   if (!graph.layers.some((layer) => axesOf(layer) === 3 && repeatsFrames(layer))) return graph;
   const layers = new Map<string, Layer>();
@@ -37,7 +37,7 @@ function addPadded(layers: Map<string, Layer>, layer: Layer): void {
   addLayer(layers, { path, kind, config: { ...settings, padding: 'valid' }, inputs: [x] });
 }
 
-/** How far a window reaches from its first position to its last, along each axis. */
+/** Effective kernel size along each axis, including dilation. */
 function extentsOf(layer: ConfiguredLayer): readonly number[] {
   const dilation = sizesOf(layer, 'dilation_rate', 1);
   return sizesOf(layer, 'kernel_size').map((size, axis) => (size - 1) * (dilation[axis] as number) + 1);

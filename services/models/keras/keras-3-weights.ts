@@ -5,13 +5,10 @@
 import type { Group } from './keras-hdf5.ts';
 import { type StoredLayer, splitCounter } from './stored-layer.ts';
 
-/** Groups that hold no layers: what training left there, and the state of random layers. */
+/** Groups that contain no layers: training state and random generator state. */
 const notWeights = new Set(['optimizer', 'metrics', '_metrics', 'compile_metrics', 'loss_tracker', 'seed_generator']);
 
-/**
- * Names of layers by the path of their group (`layers/functional/layers/conv2d_3`), for files that do not give the
- * names themselves.
- */
+/** Layer names by group path (`layers/functional/layers/conv2d_3`), for files that do not store the names. */
 export type GroupNames = ReadonlyMap<string, string>;
 
 /** The layers that have weights; null if the group is not in Keras 3's layout. */
@@ -27,7 +24,7 @@ interface Walk {
   readonly found: StoredLayer[];
 }
 
-/** Adds a group's layers to those found. `path` has the names of the models around it, null for one without. */
+/** Appends a group's layers to `found`. `path` lists the names of the enclosing models, with null for unnamed ones. */
 function walk(group: Group, path: readonly (string | null)[], { names, found }: Walk): void {
   const vars = group.group('vars');
   if (vars) found.push(...layerOf(group.place, vars, path));

@@ -1,6 +1,6 @@
-// Opens a `.keras` archive: a zip of config.json, metadata.json and model.weights.h5. The entries' number, names, sizes
-// and ratios are checked before anything is unpacked, their checksums afterwards. Nothing is written to disk: stored
-// weights are read from their place in the archive, compressed ones are unpacked into memory.
+// Opens a `.keras` archive: a zip of config.json, metadata.json and model.weights.h5. Entry count, names, sizes and
+// compression ratios are checked before extraction, and checksums afterwards. Nothing is written to disk: uncompressed
+// weights are read in place, and compressed weights are extracted into memory.
 
 import { crc32 } from 'node:zlib';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -11,13 +11,13 @@ import { type Bytes, bytesInMemory, type OpenFile } from './keras-bytes.ts';
 const entriesMax = 1000;
 const textBytesMax = 64 * 1024 * 1024;
 const unpackedBytesMax = 4 * 1024 * 1024 * 1024 - 1;
-/** Largest ratio between an entry's size and its packed size. JSON shrinks to a thirtieth, weights hardly at all. */
+/** Maximum compression ratio of an entry. JSON compresses about 30:1, weights hardly at all. */
 const ratioMax = 200;
 const readBytes = 1024 * 1024;
 
 export interface KerasArchive {
   readonly config: unknown;
-  /** Version of Keras, and whatever else the writer of the file noted. */
+  /** The Keras version and any other metadata of the file. */
   readonly metadata: unknown;
   /** The HDF5 file, which can be read while `file` is open. */
   readonly weights: Bytes;
@@ -56,12 +56,12 @@ async function checkedEntries(zip: yauzl.ZipFile, what: string): Promise<Map<str
     if (entries.has(fileName)) throw invalid(`${what}: found two entries called ${fileName}; expected one`);
     if (uncompressedSize > compressedSize * ratioMax) {
       throw invalid(
-        `${what}: ${fileName}: found ${uncompressedSize} bytes packed into ${compressedSize}; expected at most ${ratioMax} times as many`,
+        `${what}: ${fileName}: found ${uncompressedSize} bytes compressed to ${compressedSize}; expected a ratio of at most ${ratioMax}`,
       );
     }
     if (!entry.canDecodeFileData()) {
       throw invalid(
-        `${what}: ${fileName}: found an encrypted entry or an unknown packing; expected stored or deflated`,
+        `${what}: ${fileName}: found an encrypted entry or an unknown compression method; expected stored or deflated`,
       );
     }
     entries.set(fileName, entry);
@@ -108,7 +108,7 @@ async function damageIsSaid<T>(what: string, read: () => Promise<T>): Promise<T>
     return await read();
   } catch (cause) {
     if (cause instanceof ThawError) throw cause;
-    throw new ThawError('ModelInvalid', `${what} is no sound zip archive: ${(cause as Error).message}`, { cause });
+    throw new ThawError('ModelInvalid', `${what} is not a valid zip archive: ${(cause as Error).message}`, { cause });
   }
 }
 

@@ -1,23 +1,22 @@
-// The bytes of a file, or of an entry of an archive, which can be read from any position without holding all of them in
-// memory.
+// Random access to a file or archive entry without loading all of it into memory.
 
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 
 export interface Bytes {
   readonly length: number;
-  /** Fills `into` from `position` and returns how many bytes there were. */
+  /** Fills `into` from `position` and returns the number of bytes read. */
   read(into: Uint8Array, position: number): number;
 }
 
 export interface OpenFile extends Bytes {
   readonly descriptor: number;
-  /** The bytes from `start` on, fewer than `length` if the file ends before. */
+  /** Returns a view from `start`, shorter than `length` if the file ends earlier. */
   part(start: number, length: number): Bytes;
   close(): void;
 }
 
-/** Opens a file; `asWritten` is how the user names it. Throws SourceNotFound. */
+/** Opens a file; `asWritten` is the path as the user wrote it. Throws SourceNotFound. */
 export function openBytes(file: string, asWritten: string): OpenFile {
   const descriptor = opened(file, asWritten);
   const length = fstatSync(descriptor).size;
@@ -40,14 +39,14 @@ function opened(file: string, asWritten: string): number {
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
     const found = code === 'ENOENT' ? 'does not exist' : `cannot be read: ${message}`;
-    throw new ThawError('SourceNotFound', `spec.model.source: file:${asWritten} ${found} (looked at ${file})`, {
+    throw new ThawError('SourceNotFound', `spec.model.source: file:${asWritten} ${found} (resolved to ${file})`, {
       cause,
     });
   }
-  throw new ThawError('SourceNotFound', `spec.model.source: file:${asWritten} is no file (looked at ${file})`);
+  throw new ThawError('SourceNotFound', `spec.model.source: file:${asWritten} is not a file (resolved to ${file})`);
 }
 
-/** Gives bytes in memory the interface of a file's. */
+/** Wraps an in-memory buffer as Bytes. */
 export function bytesInMemory(bytes: Uint8Array): Bytes {
   return {
     length: bytes.length,

@@ -1,6 +1,5 @@
-// Reads Keras files without Python: whole models (`.h5`, `.keras`) and weights alone (`.weights.h5`, and the older
-// `.h5` that keras.applications publishes). The kind of a file is told by its first bytes and its content, not by its
-// ending.
+// Reads Keras files without Python: full models (`.h5`, `.keras`) and weights-only files (`.weights.h5`, and the older
+// `.h5` that keras.applications publishes). The format is detected from the content, not the extension.
 
 import { createHash } from 'node:crypto';
 import path from 'node:path';
@@ -18,15 +17,15 @@ import { legacyLayers } from './keras-legacy-weights.ts';
 import type { StoredLayer } from './stored-layer.ts';
 
 export interface KerasWeights {
-  /** Config of the network; null in a file of weights alone. */
+  /** The model config; null in a weights-only file. */
   readonly topology: unknown;
   /** Layers that have weights. Older files list them in `layer_names`; Keras 3 files have no order of their own. */
   readonly layers: readonly StoredLayer[];
-  /** What Thaw noted in the file, if it wrote it. */
-  readonly said: ThawMetadata;
+  /** Thaw's metadata, if Thaw wrote the file. */
+  readonly metadata: ThawMetadata;
   /** Digest of topology, names, shapes and values, which does not depend on the file's format. */
   readonly digest: Digest;
-  /** What error messages call the file. */
+  /** Name of the file in error messages. */
   readonly what: string;
 }
 
@@ -36,38 +35,38 @@ export interface KerasModel extends KerasWeights {
 
 const archiveStart = 'PK';
 
-/** Whether a source names a Keras file by its ending. */
+/** Whether a source has a Keras file extension. */
 export function isKerasFile(source: string): boolean {
   return /^file:.*\.(h5|hdf5|keras)$/i.test(source);
 }
 
-/** Reads a file that must hold a whole model. Throws SourceNotFound or ModelInvalid. */
+/** Reads a file that must contain a full model. Throws SourceNotFound or ModelInvalid. */
 export async function readKerasModel(location: string, baseDirectory: string): Promise<KerasModel> {
   const read = await readKerasWeights(path.resolve(baseDirectory, location), location);
   const { topology } = read;
   if (typeof topology === 'object' && topology !== null) return { ...read, topology };
   throw new ThawError(
     'ModelInvalid',
-    `spec.model.source: ${read.what} holds weights without the network that they belong to; expected a whole model, as model.save() writes it`,
+    `spec.model.source: ${read.what} contains weights but no architecture; expected a full model saved with model.save()`,
   );
 }
 
-/** Reads any Keras file; `asWritten` is how the user names it. Throws SourceNotFound or ModelInvalid. */
+/** Reads any Keras file; `asWritten` is the path as the user wrote it. Throws SourceNotFound or ModelInvalid. */
 export async function readKerasWeights(file: string, asWritten = file): Promise<KerasWeights> {
   const bytes = openBytes(file, asWritten);
   try {
     const what = path.basename(file);
-    const { withHdf5 } = await import('./keras-hdf5.ts'); // brings WebAssembly, so only when it is needed
-    const { topology, layers, said } = startsAs(bytes, archiveStart)
+    const { withHdf5 } = await import('./keras-hdf5.ts'); // imported lazily because it loads WebAssembly
+    const { topology, layers, metadata } = startsAs(bytes, archiveStart)
       ? await readArchive(bytes, what)
       : await withHdf5(bytes, what, (root) => readHdf5(root, what));
-    return { topology, layers, said, digest: digestOf(topology, layers), what };
+    return { topology, layers, metadata, digest: digestOf(topology, layers), what };
   } finally {
     bytes.close();
   }
 }
 
-type Content = Pick<KerasWeights, 'topology' | 'layers' | 'said'>;
+type Content = Pick<KerasWeights, 'topology' | 'layers' | 'metadata'>;
 
 async function readArchive(bytes: OpenFile, what: string): Promise<Content> {
   const { config, metadata, weights } = await openKerasArchive(bytes, what);
@@ -76,11 +75,8 @@ async function readArchive(bytes: OpenFile, what: string): Promise<Content> {
   const names = groupNames(config);
   const { withHdf5 } = await import('./keras-hdf5.ts');
   const layers = await withHdf5(weights, what, (root) => keras3Layers(root, names));
-  if (layers) return { topology: config, layers, said: thawMetadata(thaw, `${what}: metadata.json: thaw`) };
-  throw new ThawError(
-    'ModelInvalid',
-    `${what}: model.weights.h5: found no group "layers"; expected weights of Keras 3`,
-  );
+  if (layers) return { topology: config, layers, metadata: thawMetadata(thaw, `${what}: metadata.json: thaw`) };
+  throw new ThawError('ModelInvalid', `${what}: model.weights.h5: found no group "layers"; expected Keras 3 weights`);
 }
 
 function readHdf5(root: Group, what: string): Content {
@@ -91,7 +87,7 @@ function readHdf5(root: Group, what: string): Content {
   const layers = legacyLayers(root, what) ?? keras3Layers(root, groupNames(topology));
   if (layers) {
     const stored = typeof thaw === 'string' ? parseModelJson(thaw, `${what}: thaw`) : null;
-    return { topology, layers, said: thawMetadata(stored, `${what}: thaw`) };
+    return { topology, layers, metadata: thawMetadata(stored, `${what}: thaw`) };
   }
   throw new ThawError(
     'ModelInvalid',
@@ -100,14 +96,13 @@ function readHdf5(root: Group, what: string): Content {
 }
 
 /**
- * Refuses hard_sigmoid from Keras 3, the one activation that kept its name and became another function: Thaw computes
- * that of Keras 2.
+ * Rejects Keras 3's hard_sigmoid, the only activation whose definition changed. Thaw implements the Keras 2 version.
  */
 function requireKnownFunctions(topology: unknown, version: unknown, what: string): void {
   if (!String(version).startsWith('3.') || !/"activation":"hard_sigmoid"/.test(JSON.stringify(topology))) return;
   throw new ThawError(
     'ModelInvalid',
-    `${what}: found the activation hard_sigmoid of Keras ${version}, which is another function than that of Keras 2; ` +
+    `${what}: found the activation hard_sigmoid of Keras ${version}, which differs from the Keras 2 version; ` +
       'expected a model without it',
   );
 }

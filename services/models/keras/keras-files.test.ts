@@ -113,7 +113,7 @@ it('what Thaw notes of a model comes back from both formats', async () => {
   await writeKerasH5(inFolder('noted.h5'), content);
   await writeKerasArchive(inFolder('noted.keras'), content, new Date(0));
   for (const name of ['noted.h5', 'noted.keras']) {
-    assert.deepEqual((await readKerasWeights(inFolder(name))).said, content.metadata, name);
+    assert.deepEqual((await readKerasWeights(inFolder(name))).metadata, content.metadata, name);
   }
 });
 

@@ -1,5 +1,5 @@
-// Tells which layer of a model's config each numbered group of a Keras 3 file belongs to: Keras walks the layers in the
-// config's order and numbers each class within its model.
+// Maps the numbered groups of a Keras 3 file to the layers in the model config. Keras visits the layers in config order
+// and numbers each class within its model.
 
 import type { GroupNames } from './keras-3-weights.ts';
 import { snakeCase } from './stored-layer.ts';

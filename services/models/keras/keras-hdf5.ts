@@ -1,5 +1,5 @@
-// Reads an HDF5 file that anybody may have written: links, depth, sizes and types are checked before memory is taken,
-// and arrays are read from disk one after the other, in pieces. The HDF5 library sees this one file and no other.
+// Reads an untrusted HDF5 file. Links, depth, sizes and types are checked before memory is allocated, and arrays are
+// read from disk one at a time, in chunks. The HDF5 library has access to this file only.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
@@ -11,17 +11,17 @@ const pieceBytes = 16 * 1024 * 1024;
 const attributeBytesMax = 64 * 1024 * 1024;
 const depthMax = 32;
 const openedMax = 200_000;
-/** How many times as large as the file its unpacked arrays may be. */
+/** Maximum ratio of decompressed array size to file size. */
 const inflationMax = 100;
 
 export interface Group {
-  /** Path from the root, without a slash before it; empty for the root. */
+  /** Path from the root, without a leading slash; empty for the root. */
   readonly place: string;
   keys(): string[];
   has(key: string): boolean;
   /** The group with this name; null if there is none. Throws ModelInvalid for anything but a group. */
   group(key: string): Group | null;
-  /** A text or a list of texts, which may be spread over `key0`, `key1`, … if it is long; null if there is none. */
+  /** Returns a string or a list of strings, or null if absent. A long list may be split across `key0`, `key1`, … */
   attribute(key: string): string | readonly string[] | null;
   isArray(key: string): boolean;
   /** The array's float32 values. Throws ModelInvalid, naming the array. */
@@ -66,7 +66,7 @@ function mount({ FS }: typeof hdf5.Module, bytes: Bytes): string {
   return name;
 }
 
-/** Turns what the library throws into ModelInvalid. Only the last line of its message tells a user anything. */
+/** Converts library errors to ModelInvalid. Only the last line of the HDF5 error stack is useful to a user. */
 function damageIsSaid<T>(what: string, read: () => T): T {
   try {
     return read();
@@ -75,11 +75,11 @@ function damageIsSaid<T>(what: string, read: () => T): T {
     const lines = (cause instanceof Error ? cause.message : String(cause)).split('\n');
     const deepest = lines.findLast((line) => /^ *#\d+: /.test(line)) ?? lines[0] ?? '';
     const reason = deepest.replace(/^ *#\d+: .*?\(\): /, '');
-    throw new ThawError('ModelInvalid', `${what} is no whole HDF5 file: ${reason}`, { cause });
+    throw new ThawError('ModelInvalid', `${what} is not a valid HDF5 file: ${reason}`, { cause });
   }
 }
 
-/** What reading one file may still take. */
+/** Resource limits for reading one file. */
 interface Budget {
   readonly what: string;
   opened: number;
@@ -98,7 +98,9 @@ class CheckedGroup implements Group {
     budget.opened += 1;
     if (budget.opened > openedMax) throw invalid(`${budget.what}: found over ${openedMax} groups; expected fewer`);
     if (place.split('/').length > depthMax) {
-      throw invalid(`${budget.what}: ${place}: found groups ${depthMax} deep; expected fewer`);
+      throw invalid(
+        `${budget.what}: ${place}: found groups nested over ${depthMax} levels deep; expected fewer levels`,
+      );
     }
   }
 
@@ -133,7 +135,7 @@ class CheckedGroup implements Group {
     if (shape?.includes(0)) return [];
     const isText = (one: unknown): one is string => typeof one === 'string';
     if (isText(value) || (Array.isArray(value) && value.every(isText))) return value;
-    throw this.#unfit(key, 'an attribute that is no text', 'text');
+    throw this.#unfit(key, 'a non-string attribute', 'a string');
   }
 
   isArray(key: string): boolean {
@@ -144,21 +146,22 @@ class CheckedGroup implements Group {
     const found = this.#group.get(key);
     if (!(found instanceof hdf5.Dataset)) throw this.#unfit(key, kindOf(found), 'an array');
     const { type, size, littleEndian, virtual_sources: elsewhere } = found.metadata;
-    // The number of samples that a Normalization has seen is the one whole number among the weights.
+    // A Normalization layer's sample count is the only integer among the weights.
     if (type === hdf5.Module.H5T_class_t.H5T_INTEGER.value && found.shape?.length === 0) {
       return { shape: [], data: Float32Array.of(Number(found.value)) };
     }
     if (type !== hdf5.Module.H5T_class_t.H5T_FLOAT.value || size !== 4 || !littleEndian) {
       throw this.#unfit(key, `type ${typeof found.dtype === 'string' ? found.dtype : 'compound'}`, 'float32 (<f)');
     }
-    if (elsewhere && elsewhere.length > 0) throw this.#unfit(key, 'an array that lies in other files', 'its values');
+    if (elsewhere && elsewhere.length > 0)
+      throw this.#unfit(key, 'an array stored in other files', 'values in this file');
     const { shape } = found;
     if (!shape) throw this.#unfit(key, 'an array without a shape', 'float32 values');
     const count = shape.reduce((product, length) => product * length, 1);
     const bytes = count * 4;
     this.#budget.bytesLeft -= found.filters.length > 0 ? bytes / inflationMax : bytes;
     if (this.#budget.bytesLeft < 0) {
-      throw this.#unfit(key, `shape [${shape}], ${bytes} bytes`, 'what the file can hold');
+      throw this.#unfit(key, `shape [${shape}], ${bytes} bytes`, 'an array that fits in the file');
     }
     const data = readFloats(found, shape, count);
     requireFinite(data, `${this.#budget.what}: ${this.#below(key)}`);
@@ -174,15 +177,15 @@ class CheckedGroup implements Group {
   }
 }
 
-/** What an entry is, in words. Links are only named: what they lead to is never opened. */
+/** Describes an entry for error messages. Links are never followed. */
 function kindOf(found: hdf5.Entity | null): string {
   if (found instanceof hdf5.ExternalLink) return `a link into the file ${found.filename}`;
-  if (found instanceof hdf5.BrokenSoftLink) return 'a link that leads nowhere';
+  if (found instanceof hdf5.BrokenSoftLink) return 'a broken link';
   if (found instanceof hdf5.Group) return 'a group';
   return found instanceof hdf5.Dataset ? 'an array' : 'nothing';
 }
 
-/** Reads an array piece by piece along its first axis, so that the library holds only one piece (or one row). */
+/** Reads an array in chunks along its first axis, so that the library holds only one chunk (or one row). */
 function readFloats(dataset: hdf5.Dataset, shape: readonly number[], count: number): Float32Array {
   const [rows = 1] = shape;
   const data = new Float32Array(count);

@@ -44,7 +44,7 @@ function layersOf(outer: string, group: Group): StoredLayer[] {
 }
 
 /**
- * Tells which layer a stored name belongs to. `conv1/kernel:0` is the kernel of `conv1` in the group `conv1`, and that
+ * Finds the layer that a stored name belongs to. `conv1/kernel:0` is the kernel of `conv1` in the group `conv1`, and that
  * of `backbone/conv1` in the group `backbone`. A name without a layer, as Keras 1 wrote them (`block1_conv1_W_1:0`),
  * belongs to the group's own layer.
  */

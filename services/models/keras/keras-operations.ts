@@ -1,5 +1,5 @@
-// Replaces operations in the topology of a Keras model, as `x / 127.5 - 1` and keras.applications' preprocess_input
-// leave them, by layers that compute the same. Keras 3 names a class for each, Keras 2 a function of TensorFlow.
+// Replaces raw operations in a Keras topology, such as `x / 127.5 - 1` or keras.applications' preprocess_input, with
+// equivalent layers. Keras 3 stores each operation as a class, Keras 2 as a TensorFlow function.
 
 export interface KerasLayer {
   readonly class_name: string;
@@ -8,21 +8,21 @@ export interface KerasLayer {
   readonly name?: string;
   readonly config: Record<string, unknown>;
   readonly inbound_nodes?: unknown;
-  /** How a class that is not Keras' own is registered, in Keras 3; null, or the class again, for Keras' own. */
+  /** Registered name of a custom class in Keras 3. Built-in classes have null or the class name. */
   readonly registered_name?: unknown;
 }
 
-/** Class of a step that Keras has no layer for: its config's `order` names the channel that comes to each place. */
+/** Pseudo-class for a channel permutation, which has no Keras layer. `config.order` lists the source channels. */
 export const channelOrderKind = 'order of channels';
 
 interface Operation {
   readonly name: string;
-  /** What the operation does, spelled as TensorFlow's functions are: `truediv`. */
+  /** The operation's TensorFlow function name, such as `truediv`. */
   readonly does: string;
   readonly operands: readonly unknown[];
 }
 
-/** The model's layers with operations replaced. Those that no layer computes stay as they are. */
+/** Returns the layers with operations replaced. Operations without an equivalent layer are unchanged. */
 export function withoutOperations(listed: readonly KerasLayer[]): readonly KerasLayer[] {
   const operations = new Map(listed.flatMap((layer) => operationOf(layer) ?? []).map((one) => [one.name, one]));
   if (operations.size === 0) return listed;
@@ -75,7 +75,7 @@ function layer(kind: string, name: string, from: string, config: object): KerasL
 
 type Scaling = (constant: number) => { readonly scale: number; readonly offset: number };
 
-/** The scaling that an operation is, by its name, for x and a constant in this order. */
+/** Scale and offset equivalent to `x op constant`, by operation name. */
 const scalings: Readonly<Record<string, Scaling>> = {
   add: (constant) => ({ scale: 1, offset: constant }),
   bias_add: (constant) => ({ scale: 1, offset: constant }),
@@ -85,7 +85,7 @@ const scalings: Readonly<Record<string, Scaling>> = {
   divide: (constant) => ({ scale: 1 / constant, offset: 0 }),
 };
 
-/** The scaling that an operation is, for a constant and x. */
+/** Scale and offset equivalent to `constant op x`. */
 const turnedScalings: typeof scalings = {
   add: scalings.add as Scaling,
   multiply: scalings.multiply as Scaling,
@@ -110,7 +110,7 @@ function rescaling({ name, does, operands }: Operation): KerasLayer | null {
   return layer('Rescaling', name, from, { scale: values('scale'), offset: values('offset') });
 }
 
-/** Functions that become an Activation layer. Softmax is called like its layer, and read as that. */
+/** Functions that become an Activation layer. Softmax has the same name as its layer and is read as that layer. */
 const activations = new Set(['relu', 'relu6', 'sigmoid', 'tanh', 'silu', 'elu']);
 
 function activation({ name, does, operands }: Operation): KerasLayer | null {
@@ -120,7 +120,7 @@ function activation({ name, does, operands }: Operation): KerasLayer | null {
     : null;
 }
 
-/** The step that x[..., ::-1] stands for. */
+/** Recognizes x[..., ::-1] as a channel permutation. */
 function reversed({ name, does, operands }: Operation): KerasLayer | null {
   const [x, slices] = operands;
   const from = sourceOf(x);
@@ -149,10 +149,7 @@ function channelOf({
     : null;
 }
 
-/**
- * The step that channels stand for which are taken one by one and put together again. `joined` gets the names of the
- * operations that took them.
- */
+/** Recognizes a stack of single-channel slices as a channel permutation, and adds the slices' names to `joined`. */
 function stacked(
   { name, does, operands: [parts] }: Operation,
   operations: ReadonlyMap<string, Operation>,

@@ -1,6 +1,6 @@
-// The order in which Keras lists the layers of a functional model: by depth from the output, then by when a walk back
-// from the output first meets a layer. Files whose layers have counters and no names count in this order. Source:
-// keras/src/ops/function.py, map_graph().
+// The order in which Keras lists the layers of a functional model: by depth from the output, then by first visit in a
+// traversal from the output. Files with numbered, unnamed layers use this order. Source: keras/src/ops/function.py,
+// map_graph().
 
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 
@@ -20,7 +20,7 @@ export function kerasOrder(graph: Graph): Layer[] {
     .sort((a, b) => rank(b) - rank(a) || (met.get(a.path) as number) - (met.get(b.path) as number));
 }
 
-/** Layers that lead to the output, each with its number in a depth-first walk back from it. */
+/** Numbers the output and its ancestors in depth-first order. */
 function meetings(graph: Graph, byPath: ReadonlyMap<string, Layer>): Map<string, number> {
   const met = new Map<string, number>();
   const waiting = [graph.output];

@@ -1,6 +1,5 @@
-// Reads a tfjs layers-model from disk: model.json (or the folder that holds it, or a result of Thaw) and the weight
-// files (shards) that it names. A model that Thaw wrote also says how its samples were prepared and where its head
-// begins.
+// Reads a tfjs layers-model from disk: model.json (given directly, by its folder or by a Thaw output folder) and the
+// weight shards that it lists. A model written by Thaw also records its preprocessing and where its head starts.
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,7 +10,7 @@ import { type ThawMetadata, thawMetadata } from '../sources/thaw-metadata.ts';
 import type { RawLayersModel } from './raw-layers-model.ts';
 import type { StoredWeight } from './weights-manifest.ts';
 
-/** Most bytes that all weight files of a model may have together, as one array has to hold them. */
+/** Maximum total size of a model's weight files, which must fit in one array. */
 const weightBytesMax = 2 ** 32 - 1;
 
 interface ManifestGroup {
@@ -35,14 +34,14 @@ export async function readLayersModelFile(location: string, baseDirectory: strin
   };
 }
 
-/** Paths of the model.json that `resolved` leads to and of its weight files. Throws what reading them throws. */
+/** Returns the paths of the model.json at `resolved` and of its weight files. Throws if model.json cannot be read. */
 export async function layersModelFiles(resolved: string, asWritten: string): Promise<string[]> {
   const file = await modelJsonAt(resolved, asWritten);
   const shards = await weightFileNames(file);
   return [file, ...shards.map((name) => path.resolve(path.dirname(file), name))];
 }
 
-/** Names of the weight files, as a model.json lists them. Throws ModelInvalid if the file is no layers-model. */
+/** Returns the weight file names listed in a model.json. Throws ModelInvalid if it is not a layers-model. */
 export async function weightFileNames(file: string): Promise<readonly string[]> {
   return pathsOf(modelOf(await readModelJson(file), file).weightsManifest);
 }
@@ -85,28 +84,28 @@ async function modelJsonAt(resolved: string, asWritten: string): Promise<string>
   if (!found) {
     throw new ThawError(
       'SourceNotFound',
-      `spec.model.source: file:${asWritten} does not exist (looked at ${resolved})`,
+      `spec.model.source: file:${asWritten} does not exist (resolved to ${resolved})`,
     );
   }
   if (found.isDirectory()) return modelJsonIn(resolved);
   if (resolved.endsWith('.json')) return resolved;
   throw new ThawError(
     'NotSupported',
-    `spec.model.source: "${asWritten}" is not supported yet; give a tfjs layers-model (model.json or its folder)`,
+    `spec.model.source: "${asWritten}" is not supported yet; use a tfjs layers-model (model.json or its folder)`,
   );
 }
 
-/** Finds model.json in the folder itself, or in `model`, where `thaw run` leaves it. */
+/** Finds model.json in the folder itself, or in `model`, where `thaw run` writes it. */
 async function modelJsonIn(folder: string): Promise<string> {
   const places = ['model.json', path.join('model', 'model.json')].map((place) => path.join(folder, place));
   for (const place of places) if (await stat(place).catch(() => null)) return place;
   throw new ThawError(
     'SourceNotFound',
-    `${folder}: found neither model.json nor model/model.json; expected a tfjs layers-model or a result of \`thaw run\``,
+    `${folder}: found neither model.json nor model/model.json; expected a tfjs layers-model or the output folder of \`thaw run\``,
   );
 }
 
-/** Reads the weight files one after the other, so that a model that is too large is refused before it is in memory. */
+/** Reads the weight files one at a time, so that an oversized model is rejected before it is fully loaded. */
 async function readShards(directory: string, names: readonly string[]): Promise<readonly Uint8Array[]> {
   const shards: Uint8Array[] = [];
   let bytes = 0;
@@ -124,11 +123,11 @@ async function readShards(directory: string, names: readonly string[]): Promise<
   return shards;
 }
 
-/** Reads a weight file from the folder of model.json; a name that leads elsewhere is refused. */
+/** Reads a weight file from the folder of model.json. Rejects paths outside that folder. */
 async function readShard(directory: string, name: string): Promise<Uint8Array> {
   const file = path.resolve(directory, name);
   if (!file.startsWith(directory + path.sep)) {
-    throw new ThawError('ModelInvalid', `weight file "${name}" lies outside of the model's folder ${directory}`);
+    throw new ThawError('ModelInvalid', `weight file "${name}" is outside the model's folder ${directory}`);
   }
   return readModelFile(file, `the model's weight file ${file}`);
 }

@@ -1,6 +1,5 @@
 // Reads the topology of a tfjs layers-model (Keras functional or Sequential, as in model.json) into a Graph. Nested
-// models are inlined: their layers are `backbone/outer/inner`. Layers that do nothing outside of training are passed
-// over. Values of weights are read elsewhere.
+// models are inlined as `backbone/outer/inner`. Training-only layers are skipped. Weight values are read elsewhere.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isOnlyInTraining } from '@thaw/common/layers/only-in-training.ts';
@@ -12,19 +11,19 @@ import { channelOrderKind, type KerasLayer, withoutOperations } from './keras-op
 export interface ReadOptions {
   /** First part of every layer path. */
   readonly prefix: string;
-  /** Shape of one sample, for sizes that the model's input leaves open. */
+  /** Shape of one sample, used for the dynamic dimensions of the model's input. */
   readonly inputShape?: readonly number[] | undefined;
 }
 
 export interface ReadModel {
   readonly graph: Graph;
-  /** Paths of layers that do nothing outside of training, and so are not in the graph. */
+  /** Paths of the training-only layers, which are omitted from the graph. */
   readonly passedOver: readonly string[];
-  /** Orders of channels that the graph leaves out: withChannelOrder() applies them to the weights. */
+  /** Channel permutations omitted from the graph. withChannelOrder() folds them into the weights. */
   readonly channelOrders: readonly ChannelOrder[];
 }
 
-/** Most layers of a model; known networks have about a thousand. */
+/** Maximum number of layers. Known models have up to about a thousand. */
 const layersMax = 10_000;
 
 const nestedKinds = new Set(['Model', 'Functional', 'Sequential']);
@@ -51,7 +50,7 @@ interface Scope {
   /** Paths of the layers that feed a nested model; empty for the outermost one. */
   readonly inputs: readonly string[];
   readonly inputShape?: ReadOptions['inputShape'];
-  /** Collects layers and orders of channels that do not become a layer of the graph. */
+  /** Collects the layers and channel permutations that are omitted from the graph. */
   readonly left: { readonly passedOver: string[]; readonly channelOrders: ChannelOrder[] };
 }
 
@@ -90,7 +89,7 @@ function inlineFunctional(model: KerasLayer, scope: Scope): string {
   while (waiting.length > 0) {
     const index = waiting.findIndex(({ inbound }) => inbound.every((name) => outputs.has(name)));
     const [next] = index < 0 ? [] : waiting.splice(index, 1);
-    if (!next) throw invalid(`${scope.path}: layers feed each other in a circle, or an input is missing`);
+    if (!next) throw invalid(`${scope.path}: the layers form a cycle, or an input is missing`);
     const { layer, inbound } = next;
     const name = nameOf(layer, scope.path);
     const fed = scope.inputs[inputNames.indexOf(name)];
@@ -104,7 +103,7 @@ function inlineFunctional(model: KerasLayer, scope: Scope): string {
   if (output === undefined) throw invalid(`${scope.path}: found no output_layers; expected 1`);
   if (more.length > 0) throw invalid(`${scope.path}: found ${more.length + 1} outputs; expected 1`);
   const found = outputs.get(output);
-  if (found === undefined) throw invalid(`${scope.path}: its output "${output}" is no layer`);
+  if (found === undefined) throw invalid(`${scope.path}: its output "${output}" is not a layer`);
   return found;
 }
 
@@ -129,7 +128,7 @@ function place(layer: KerasLayer, scope: Scope, inputs: readonly string[]): stri
   return path;
 }
 
-/** The class of a layer, by which somebody's own class is told from one of Keras' with the same name. */
+/** Returns a layer's class. The registered name distinguishes a custom class from a Keras class of the same name. */
 function classOf({ class_name: name, registered_name: registered }: KerasLayer): string {
   return typeof registered === 'string' ? registered : name;
 }
@@ -137,13 +136,13 @@ function classOf({ class_name: name, registered_name: registered }: KerasLayer):
 function withShape(config: Record<string, unknown>, wanted: ReadOptions['inputShape']): Record<string, unknown> {
   const shape: unknown = config.batch_input_shape ?? config.batch_shape;
   if (!wanted || !Array.isArray(shape)) return config;
-  // A network for pictures may be wanted for clips, whose frames are left out here.
+  // An image model may be used for clips. The frame axis is dropped here.
   const own = wanted.slice(-(shape.length - 1));
   if (shape.length !== own.length + 1) return config;
   return { ...config, batch_input_shape: [null, ...own.map((size, axis) => (shape[axis + 1] as unknown) ?? size)] };
 }
 
-/** Names of the layers whose outputs a layer takes, in order. A layer called twice is refused. */
+/** Returns the names of a layer's inputs, in order. Rejects shared layers (called more than once). */
 function inboundOf(layer: KerasLayer, where: string): string[] {
   const path = `${where}/${nameOf(layer, where)}`;
   const nodes = layer.inbound_nodes ?? [];
@@ -161,16 +160,13 @@ function inboundOf(layer: KerasLayer, where: string): string[] {
 
 const isOptions = (part: unknown): boolean => typeof part === 'object' && part !== null && 'training' in part;
 
-/**
- * Throws for a layer that was called with `training=True`: it keeps dropping, or normalises by its batch, when the
- * model predicts.
- */
+/** Rejects a layer called with `training=True`, which would apply dropout or batch statistics during inference. */
 function requireInference(options: unknown, path: string): void {
   if ((options as { training?: unknown } | null | undefined)?.training !== true) return;
-  throw invalid(`${path}: found a call with training=True; expected one that follows the model`);
+  throw invalid(`${path}: found a call with training=True; expected a call that follows the model's training mode`);
 }
 
-/** Names in references, ["name", 0, 0], one or a list of them. */
+/** Extracts the layer names from a reference, ["name", 0, 0], or a list of references. */
 function namesOf(references: unknown, path: string): string[] {
   if (!Array.isArray(references)) return [];
   if (typeof references[0] === 'string') return [references[0]];

@@ -1,7 +1,7 @@
-// Gives the layers of a Keras file to the layers of a graph. Names that somebody chose are matched as they are. Names
-// that Keras made (`conv2d_7`) depend on what else its session built, so they count only when both sides have the same
-// ones; else the n-th of a class is the n-th. Layers without names follow Keras' own order. Every shape is checked, and
-// all layers that are missing, surplus or misshapen are reported at once.
+// Matches the layers of a Keras file to the layers of a graph. Explicit names are matched exactly. Automatic names
+// (`conv2d_7`) depend on the Keras session, so they are used only if both sides have the same ones; otherwise layers of
+// a class are matched in order. Unnamed layers follow Keras' layer order. All missing, unexpected and mismatched layers
+// are reported together.
 
 import type { Graph, Layer, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { misfit } from '@thaw/common/model/weights/match-weights.ts';
@@ -31,7 +31,7 @@ export function matchLayers(graph: Graph, stored: readonly StoredLayer[], what: 
     if (found) problems.push(...takeArrays(layer, found, matched));
     else problems.push(`${layer.path} is missing (${layer.weights.map(({ name }) => lastName(name)).join(', ')})`);
   }
-  for (const { name, place } of left) problems.push(`${name ?? place} belongs to no layer`);
+  for (const { name, place } of left) problems.push(`${name ?? place} matches no layer`);
   if (problems.length > 0) throw misfit(what, problems);
   return matched;
 }
@@ -39,8 +39,8 @@ export function matchLayers(graph: Graph, stored: readonly StoredLayer[], what: 
 type Pair = readonly [Layer, StoredLayer];
 
 /**
- * Pairs for layers without names: the n-th of a class is the graph's n-th in Keras' order. In nested models there is
- * more than one n-th.
+ * Pairs the n-th unnamed layer of a class with the graph's n-th in Keras order. Skips counters that nested models make
+ * ambiguous.
  */
 function unnamed(graph: Graph, stored: ReadonlySet<StoredLayer>): Pair[] {
   const nameless = [...stored].filter(({ name }) => name === null);
@@ -80,8 +80,8 @@ function byCounter<T>(layers: readonly T[], name: (layer: T) => string): (readon
 type NameTest = (wanted: readonly string[], found: readonly string[]) => boolean;
 
 /**
- * Tests whether two names mean the same layer, tried in this order: by the whole path; by outermost model and layer,
- * because files leave out what lies between; by the layer alone.
+ * Name comparisons, tried in order: the full path; the outermost model and the layer, because files omit the levels in
+ * between; the layer name alone.
  */
 const nameTests: readonly NameTest[] = [
   (wanted, found) => wanted.join('/') === found.join('/'),
@@ -97,10 +97,7 @@ function byName({ path }: Layer, stored: ReadonlySet<StoredLayer>, test: NameTes
   return others.length === 0 ? found : undefined;
 }
 
-/**
- * Takes a layer's arrays by name where the file's names are ours, else by place: Keras lists a layer's weights in one
- * fixed order.
- */
+/** Assigns a layer's arrays by name if the names match, otherwise by position: Keras' weight order is fixed. */
 function takeArrays(layer: Layer, stored: StoredLayer, into: Map<string, Tensor>): string[] {
   const arrays = layer.kind === 'Normalization' ? stored.arrays.filter(isNoCounter) : stored.arrays;
   const expected = layer.weights.map(({ name }) => lastName(name));
@@ -117,10 +114,7 @@ function takeArrays(layer: Layer, stored: StoredLayer, into: Map<string, Tensor>
   });
 }
 
-/**
- * Whether an array is a weight. Keras counts the samples of a Normalization beside its statistics, and computes nothing
- * from that.
- */
+/** Whether an array is a weight rather than the sample count of a Normalization layer, which Keras never uses. */
 function isNoCounter({ tensor }: StoredArray): boolean {
   return tensor.shape.length > 0;
 }

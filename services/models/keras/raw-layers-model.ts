@@ -6,12 +6,12 @@ export interface RawLayersModel {
   readonly topology: unknown;
   readonly weightSpecs: readonly StoredWeight[];
   readonly weightBytes: Uint8Array;
-  /** What error messages call the file of the weights. */
+  /** Name of the weights file in error messages. */
   readonly weightsName: string;
   readonly origin: string;
   readonly preprocessing?: object;
-  /** Name of the layer that its head was put on, if the source says so. */
+  /** Name of the layer that the head was attached to, if recorded. */
   readonly cut?: string;
-  /** Names of its classes, if the source says so. */
+  /** Class names, if recorded. */
   readonly labels?: readonly string[];
 }

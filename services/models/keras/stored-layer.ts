@@ -1,20 +1,18 @@
-// A layer's weights as a Keras file holds them, before they are given to the layers of a graph.
+// A layer's weights as stored in a Keras file, before they are matched to a graph.
 
 import type { Tensor } from '@thaw/common/model/graph.ts';
 
 export interface StoredLayer {
   /**
-   * The layer's name with those of the models around it, from the outermost inwards: `conv1`, `backbone/conv1`. Null
-   * where the file has none: Keras 3 once stored counters of classes only.
+   * Layer name, prefixed with its enclosing models: `conv1`, `backbone/conv1`. Null in early Keras 3 files, which
+   * stored only per-class counters.
    */
   readonly name: string | null;
-  /**
-   * Keras class in snake case, as files spell it (`conv2d`, `batch_normalization`); null where the file says nothing.
-   */
+  /** Keras class in snake case (`conv2d`, `batch_normalization`); null if the file does not store it. */
   readonly kind: string | null;
-  /** The layer's number among those of its class in its model; 0 where the file does not count. */
+  /** Index among the layers of this class in its model; 0 if the file has no counters. */
   readonly counter: number;
-  /** Where the layer stands in the file, for errors. */
+  /** Location of the layer in the file, for error messages. */
   readonly place: string;
   /** The layer's weights in the file's order, which is Keras' own. */
   readonly arrays: readonly StoredArray[];
@@ -37,7 +35,7 @@ export function snakeCase(className: string): string {
     .toLowerCase();
 }
 
-/** Divides a name into base and counter: `conv2d_3` is `conv2d` and 3, `conv2d` is `conv2d` and 0. */
+/** Splits a name into base and counter: `conv2d_3` is `conv2d` and 3, `conv2d` is `conv2d` and 0. */
 export function splitCounter(name: string): { readonly base: string; readonly counter: number } {
   const [, base = name, counter = '0'] = /^(.*?)_(\d+)$/.exec(name) ?? [];
   return { base, counter: Number(counter) };

@@ -51,7 +51,7 @@ function listed({ path, kind }: Layer, config: object): object {
   return { class_name: kind, name, config: { name, dtype: 'float32', ...config } };
 }
 
-/** Settings of a layer in the form of Keras 2, which knows SiLU by its older name. */
+/** Returns a layer's config in Keras 2 format, where SiLU is called swish. */
 function legacyConfig(layer: Layer): object {
   const settings = kindOf(layer).keras(layer);
   if (layer.kind === 'InputLayer') return { batch_input_shape: [null, ...layer.outputShape], sparse: false };

@@ -1,5 +1,5 @@
-// Reads and writes the weights of a tfjs layers-model: named tensors one after the other in one byte string, float32,
-// float16, or quantised to 8 or 16 bits with a scale and a minimum per tensor.
+// Decodes the weights of a tfjs layers-model: named tensors concatenated in one buffer, as float32, float16, or
+// quantized to 8 or 16 bits with a scale and a minimum per tensor.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
@@ -20,8 +20,8 @@ const bytesPerElement: ReadonlyMap<string, number> = new Map([
 ]);
 
 /**
- * Decodes the weights of a file, which `what` names in errors. Throws ModelInvalid when bytes are missing or left over,
- * or a weight is no number.
+ * Decodes the weights of a file; `what` names it in errors. Throws ModelInvalid if bytes are missing or left over, or a
+ * weight is not finite.
  */
 export function decodeWeights(stored: readonly StoredWeight[], bytes: Uint8Array, what: string): Weights {
   const weights = new Map<string, Tensor>();
@@ -32,7 +32,7 @@ export function decodeWeights(stored: readonly StoredWeight[], bytes: Uint8Array
     const type = weight.quantization?.dtype ?? weight.dtype;
     const size = bytesPerElement.get(type);
     if (size === undefined)
-      throw invalid(`${what}: ${weight.name}: found type ${type}; expected float32 or a quantised one`);
+      throw invalid(`${what}: ${weight.name}: found type ${type}; expected float32 or a quantized type`);
     const count = weight.shape.reduce((product, length) => product * length, 1);
     const end = offset + count * size;
     if (end > bytes.length) {
@@ -50,7 +50,7 @@ export function decodeWeights(stored: readonly StoredWeight[], bytes: Uint8Array
   return weights;
 }
 
-/** Checks a weight's entry in the manifest, which anybody may have written. */
+/** Validates an untrusted manifest entry. */
 function requireSound(weight: StoredWeight | null, what: string): void {
   const { name, shape, dtype } = weight ?? {};
   const isSize = (size: unknown): boolean => Number.isSafeInteger(size) && (size as number) >= 0;

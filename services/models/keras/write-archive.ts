@@ -18,9 +18,7 @@ import { arraysOf, type KerasModelContent } from './write-h5.ts';
 /** The version of Keras whose format is written. */
 const kerasVersion = '3.15.1';
 
-/**
- * Writes the archive to `file`, a name that is free to write to. The weights lie beside it for as long as this takes.
- */
+/** Writes the archive to `file`. The weights go through a temporary file next to it. */
 export async function writeKerasArchive(file: string, content: KerasModelContent, savedAt: Date): Promise<void> {
   const { weights, metadata } = content;
   const graph = inKerasLayers(content.graph);

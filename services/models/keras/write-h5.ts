@@ -21,7 +21,7 @@ export interface KerasModelContent {
   readonly metadata: object;
 }
 
-/** Writes the model to `file`, a name that is free to write to. */
+/** Writes the model to `file`, overwriting it. */
 export function writeKerasH5(file: string, content: KerasModelContent): Promise<void> {
   const { weights, metadata } = content;
   const graph = inKerasLayers(content.graph);

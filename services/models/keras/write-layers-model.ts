@@ -1,5 +1,5 @@
 // Writes a graph and its weights as a tfjs layers-model: one functional Keras model that stock tfjs loads. Layer paths
-// become names with '_' for '/', because Keras refuses slashes in some places.
+// become names with '_' for '/', because Keras rejects slashes in some names.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Layer, Tensor, Weights } from '@thaw/common/model/graph.ts';
@@ -10,7 +10,7 @@ import { inKerasLayers } from './in-keras-layers.ts';
 export interface LayersModelFiles {
   /** Content of model.json. */
   readonly modelJson: object;
-  /** Content of the one shard that it names, in pieces that each hold only until the next one is asked for. */
+  /** Content of the single weight shard, in chunks. Each chunk is valid only until the next one is requested. */
   readonly weightPieces: Iterable<Uint8Array>;
 }
 
@@ -62,9 +62,9 @@ function modelConfig(graph: Graph): object {
 }
 
 /**
- * A layer's class and config as tfjs knows them: it has `swish` and not its other name, flattens no vector, and has no
- * Normalization, which becomes a BatchNormalization with nothing but statistics, or a Rescaling where the config holds
- * them.
+ * Returns a layer's class and config for tfjs, which has `swish` but not `silu`, cannot flatten a vector and has no
+ * Normalization. A Normalization becomes a statistics-only BatchNormalization, or a Rescaling if its statistics are in
+ * the config.
  */
 function stockLayer(graph: Graph, { path, kind, config, inputs }: Layer): { class_name: string; config: object } {
   const name = kerasName(path);
@@ -87,7 +87,7 @@ function stockNormalization(name: string, { mean, variance }: Layer['config']): 
   return { class_name: 'Rescaling', config: { name, scale, offset } };
 }
 
-/** Name of a weight within its layer, as tfjs has it. */
+/** Returns the tfjs name of a weight within its layer. */
 function stockWeight({ path, kind }: Layer, name: string): string {
   const own = name.slice(path.length + 1);
   return kind === 'Normalization' ? `moving_${own}` : own;

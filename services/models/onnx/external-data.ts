@@ -1,10 +1,10 @@
-// Weights that lie beside a file of ONNX, which cannot have more than 2 GB itself. They fill one file after the other,
-// under the names by which transformers.js looks for them: model.onnx_data, model.onnx_data_1 and so on.
+// ONNX external data, for weights that exceed the 2 GB file limit. The weights fill files in sequence, under the names
+// that transformers.js expects: model.onnx_data, model.onnx_data_1 and so on.
 
 import type { Pieces } from '../large-fields.ts';
 
 export interface ExternalData {
-  /** Takes a constant, and returns the fields by which a tensor says where it lies; undefined for a small one. */
+  /** Stores a constant and returns the tensor fields that locate it. Returns undefined for a small constant. */
   put(bytes: Uint8Array): object | undefined;
   /** The files so far, by their names. */
   readonly files: ReadonlyMap<string, Pieces>;
@@ -12,11 +12,11 @@ export interface ExternalData {
 
 /** Smaller constants stay in the graph: runtimes read shapes from them before they open other files. */
 const externalBytesMin = 1024;
-/** A constant begins at a multiple of this, so that a runtime can compute with it where the file is mapped. */
+/** Alignment of each constant, so that a runtime can use it directly from the memory-mapped file. */
 const alignmentBytes = 64;
 const externalLocation = 1;
 
-/** `model`: name of the file with the graph. A constant of more than `fileBytesMax` has a file of its own. */
+/** `model` is the name of the graph file. A constant larger than `fileBytesMax` gets its own file. */
 export function externalData(model: string, fileBytesMax: number): ExternalData {
   const files = new Map<string, Uint8Array[]>();
   let location = '';

@@ -9,7 +9,7 @@ test('a value is turned once, however often it is wanted in its other layout', (
     ['first', 'last', [0, 2, 3, 1]],
   ] as const) {
     const [builder, x] = [graphBuilder(['x']), inputValue({ name: 'x', shape: [1, 4, 5, 3] })];
-    builder.hold(x, held, 'x');
+    builder.register(x, held, 'x');
     const turned = `x/channels_${wanted}`;
     assert.deepEqual(
       [wanted, held, wanted].map((layout) => builder.nameOf(x, layout)),

@@ -1,5 +1,5 @@
-// Collects the nodes and constants of an ONNX graph. It knows under which name each value is there in which layout, and
-// turns one where it is wanted in the other.
+// Collects the nodes and constants of an ONNX graph. It tracks each value's name per layout, and inserts a Transpose
+// when a value is needed in the other layout.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
@@ -17,7 +17,7 @@ export interface StoredConstant {
 }
 
 export interface NewNode {
-  /** The node's name, where it is not that of its output. */
+  /** Node name, if it differs from the output name. */
   readonly name?: string | undefined;
   readonly type: string;
   /** Names of the inputs. */
@@ -30,12 +30,12 @@ export interface GraphBuilder {
   readonly constants: readonly StoredConstant[];
   /** Adds a node and returns the name of its output, which begins with `name`. */
   add(name: string, node: NewNode): string;
-  /** Name of a constant, which is stored once, whoever asks for it. `form`: changes how its values lie. */
+  /** Returns the name of a constant, storing it on first use. `form` converts its layout. */
   constant(value: Value, form?: (tensor: Tensor) => Tensor): string;
   integers(numbers: readonly number[]): string;
   number(value: number): string;
-  /** Says under which name a value is there. */
-  hold(value: Value, layout: Layout, name: string): void;
+  /** Registers the name of a value in a layout. */
+  register(value: Value, layout: Layout, name: string): void;
   isHeld(value: Value, layout: Layout): boolean;
   /** Name of a value in a layout. */
   nameOf(value: Value, layout: Layout): string;
@@ -58,7 +58,7 @@ export function graphBuilder(reserved: readonly string[]): GraphBuilder {
   const constant: GraphBuilder['constant'] = (value, form) =>
     nameOfConstant(value, form?.name ?? '', () => {
       const { name: called, made, shape, type } = value;
-      invariant(made.kind === 'constant', `${called} is there before it is read`);
+      invariant(made.kind === 'constant', `${called} is defined before it is read`);
       const data = made.read();
       const changed = form && data instanceof Float32Array ? form({ shape, data }) : { shape, data };
       const name = freeName(called);
@@ -67,11 +67,11 @@ export function graphBuilder(reserved: readonly string[]): GraphBuilder {
     });
   const turned = (value: Value, layout: Layout): string => {
     const from = held.get(value)?.[layout === 'first' ? 'last' : 'first'];
-    invariant(from !== undefined, `${value.name} is there before it is read`);
+    invariant(from !== undefined, `${value.name} is defined before it is read`);
     const perm = layout === 'first' ? orderOfFirst(value.rank) : orderOfLast(value.rank);
     return add(`${value.name}/channels_${layout}`, { type: 'Transpose', inputs: [from], attributes: { perm } });
   };
-  const hold: GraphBuilder['hold'] = (value, layout, name) => {
+  const register: GraphBuilder['register'] = (value, layout, name) => {
     held.set(value, { ...held.get(value), [layout]: name });
   };
   return {
@@ -81,12 +81,12 @@ export function graphBuilder(reserved: readonly string[]): GraphBuilder {
     constant,
     integers: (numbers) => constant(integers(numbers)),
     number: (value) => constant(constantValue({ name: String(value), shape: [] }, () => Float32Array.of(value))),
-    hold,
+    register,
     isHeld: (value, layout) => held.get(value)?.[layout] !== undefined,
     nameOf(value, layout) {
       if (value.made.kind === 'constant') return constant(value, layout === 'first' ? constantFirst : undefined);
       const name = held.get(value)?.[layout] ?? turned(value, layout);
-      hold(value, layout, name);
+      register(value, layout, name);
       return name;
     },
   };

@@ -1,5 +1,5 @@
-// The messages of ONNX that are written here, with the numbers of their fields from onnx.proto of the ONNX project
-// (github.com/onnx/onnx, Apache-2.0).
+// The ONNX protobuf messages that the exporter writes. Field numbers come from onnx.proto (github.com/onnx/onnx,
+// Apache-2.0).
 
 import protobuf from 'protobufjs';
 
@@ -48,7 +48,7 @@ const root = protobuf.Root.fromJSON({
     TensorType: { fields: { elemType: { type: 'int32', id: 1 }, shape: { type: 'Shape', id: 2 } } },
     Shape: { fields: { dim: list('Dimension', 1) } },
     Dimension: { fields: { dimValue: { type: 'int64', id: 1 }, dimParam: { type: 'string', id: 2 } } },
-    /** The values are its field 9, `raw_data`, which is written apart. */
+    /** The values are in field 9, `raw_data`, which is written separately. */
     Tensor: {
       fields: {
         dims: list('int64', 1),
@@ -61,7 +61,7 @@ const root = protobuf.Root.fromJSON({
   },
 });
 
-/** Numbers of the fields that hold constants, and the messages around them. */
+/** Field numbers of the tensor data and of its enclosing messages. */
 export const fieldNumbers = { graphOfModel: 7, initializerOfGraph: 5, dataOfTensor: 9 } as const;
 
 export type MessageName = 'Model' | 'Graph' | 'Tensor';
@@ -73,7 +73,7 @@ export function encoded(message: MessageName, content: object): Uint8Array {
 
 export const elementTypes = { float32: 1, int32: 6, int64: 7 } as const;
 
-/** The value of a node's attribute: a number with a point, a whole one, or several whole ones. */
+/** A node attribute: a float, an integer or a list of integers. */
 export type Attribute = { readonly float: number } | number | readonly number[];
 
 const attributeTypes = { float: 1, int: 2, ints: 7 } as const;

@@ -1,4 +1,4 @@
-// Each operation of a program as nodes of ONNX.
+// Converts the operations of a traced program to ONNX nodes.
 
 import type { NumberOperation, Result, Value } from '../program/program.ts';
 import { axisIn, type Layout } from './channels-first.ts';
@@ -7,19 +7,19 @@ import { elementTypes } from './messages.ts';
 import { type Placed, shapeNode } from './shape-nodes.ts';
 import { slidingNode } from './sliding-nodes.ts';
 
-/** The version of ONNX' operators that the nodes are of. */
+/** The ONNX opset of the exported nodes. */
 export const operatorsVersion = 17;
 
-/** Adds the nodes of a result. */
+/** Adds the nodes that compute an operation's result. */
 export function addResult(builder: GraphBuilder, result: Result): void {
   const { operation, node } = result.made;
   const layout = layoutOf(builder, result);
   const name = builder.add(result.name, { ...nodeOf(builder, result, layout), name: node });
   const dropsAxes = 'keepsAxes' in operation && !operation.keepsAxes;
-  builder.hold(result, dropsAxes ? 'last' : layout, name);
+  builder.register(result, dropsAxes ? 'last' : layout, name);
 }
 
-/** The layout in which an operation is computed: that of its inputs, where it does not need a certain one. */
+/** Chooses an operation's layout: the layout of its inputs, unless it requires a specific one. */
 function layoutOf(builder: GraphBuilder, { shape, made: { operation, inputs } }: Result): Layout {
   const [x] = inputs as [Value];
   const own = inputs.filter(({ made, type }) => made.kind !== 'constant' && type === 'float32');
@@ -74,7 +74,7 @@ function nodeOf(builder: GraphBuilder, result: Result, layout: Layout): NewNode 
   }
 }
 
-/** Operations that ONNX has as they are. */
+/** Operations with a direct ONNX equivalent. */
 const plainTypes = {
   relu: 'Relu',
   sigmoid: 'Sigmoid',
@@ -126,14 +126,14 @@ function numberNode(builder: GraphBuilder, operation: NumberOperation, { result,
   }
 }
 
-/** A product of matrices. Gemm takes one that lies transposed, and MatMul takes several. */
+/** Builds a matmul. Gemm supports a transposed operand, and MatMul supports batches. */
 function productNode(builder: GraphBuilder, inputs: readonly Value[], isTransposed: boolean): NewNode {
   const [left, right] = inputs as [Value, Value];
   const names = [left, right].map((one) => builder.nameOf(one, 'last')) as [string, string];
   if (!isTransposed) return { type: 'MatMul', inputs: names };
   if (left.rank === 2) return { type: 'Gemm', inputs: names, attributes: { transB: 1 } };
   const { made, name, rank } = right;
-  // Where the matrices were just put in order, they are put into another one at once.
+  // If the operand comes from a transpose, fuse the two transposes.
   const before = made.kind === 'operation' && made.operation.kind === 'transpose' ? made : null;
   const order = before?.operation.kind === 'transpose' ? before.operation.order : [...Array(rank).keys()];
   const perm = [...order.slice(0, -2), order.at(-1) as number, order.at(-2) as number];

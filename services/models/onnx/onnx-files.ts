@@ -1,5 +1,5 @@
-// Writes model.onnx, and beside it what programs of transformers look for before they run it: how pictures are
-// prepared, and the names of the classes.
+// Writes model.onnx and the config files that transformers libraries expect next to it: image preprocessing and class
+// names.
 
 import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
@@ -41,8 +41,8 @@ export async function writeOnnx(out: string, network: FinishedNetwork): Promise<
 }
 
 /**
- * Whether there is a model.onnx that reads whole samples. Of language models only those with a table of places have one,
- * as far as they fit into a file.
+ * Whether to write a model.onnx without a KV cache. A language model gets one only if it has learned position
+ * embeddings and fits in one file.
  */
 function hasPlainFile(network: FinishedNetwork): boolean {
   const { layers } = network.graph;
@@ -50,13 +50,13 @@ function hasPlainFile(network: FinishedNetwork): boolean {
   return !isWriter(network) || (fits && !layers.some(({ kind }) => kind === 'Rotary'));
 }
 
-/** The files of ONNX that writeOnnx() writes, without the weights beside them. */
+/** Lists the ONNX files that writeOnnx() writes, without their external data. */
 export function onnxFilesOf(out: string, network: FinishedNetwork): string[] {
   const { onnx, writerOnnx } = resultFiles(out);
   return [...(hasPlainFile(network) ? [onnx] : []), ...(isWriter(network) ? [writerOnnx] : [])];
 }
 
-/** How pictures are prepared; null for texts, and where no processor of transformers does it so. */
+/** Returns the image processor config; null for text models, or if no transformers processor matches. */
 function processorOf({ graph, task, preprocessing }: FinishedNetwork): object | null {
   const { length } = inputShapeOf(graph);
   if (length < 3) return null;
@@ -66,12 +66,12 @@ function processorOf({ graph, task, preprocessing }: FinishedNetwork): object | 
 }
 
 /**
- * A family of networks for pictures by which transformers.js finds its classes; all of them run model.onnx alike. The
- * transformers of Python has no such family, so that it refuses weights under Thaw's names instead of leaving them out.
+ * The `model_type` from which transformers.js picks its classes; all image types run model.onnx the same way. Python
+ * transformers does not know this type, so it rejects the folder instead of silently skipping Thaw's weight names.
  */
 const familyInBrowsers = 'mobilenet_v4';
 
-/** The config.json by which pipelines of transformers.js open the model; null where none gives its answers. */
+/** Returns the config.json for transformers.js pipelines; null if no pipeline reproduces the model's predictions. */
 function browserConfig({ graph, task, classes }: FinishedNetwork): object | null {
   const isOfPictures = inputShapeOf(graph).length === 3;
   const { labels } = objectiveOf(task);

@@ -1,5 +1,5 @@
-// The program that model.onnx is written from. A network that was read from ONNX gets back what its file called the
-// input, the weights and the nodes that have them, and these nodes stay whole, with their weights in the same shapes.
+// Traces the program for model.onnx. A model imported from ONNX keeps the original names of its input, weights and
+// weighted nodes. Those nodes are not decomposed, and their weights keep the original shapes.
 
 import { numberOf } from '@thaw/common/layers/layer-config.ts';
 import { kindOf } from '@thaw/common/layers/layers.ts';
@@ -32,7 +32,7 @@ export function onnxProgram(model: Model): Program {
 interface Written {
   readonly layer: Layer;
   readonly x: Value;
-  /** The layer's weights, whose order is that of the inputs of its node. */
+  /** The layer's weights, in the order of its node's inputs. */
   readonly weights: readonly Value[];
   readonly recording: Recording;
   readonly ops: RecordingOps;
@@ -86,7 +86,7 @@ function wholeNode({ layer, x, weights, recording }: Written, node: Node): Value
   return { ...value, made: { ...made, node: nodeName(layer) } };
 }
 
-/** Writes a node that takes a matrix, with a row for each place of each sample. */
+/** Writes a node that needs a matrix input, by flattening the batch and position axes into rows. */
 function onRows(written: Written, node: Node): Value {
   const { layer, x, ops } = written;
   const rows = ops.reshape(x, [-1, x.shape.at(-1) as number]);

@@ -1,5 +1,5 @@
-// Reads the constants of an ONNX file: names, shapes and float32 values. The graph is ignored, as callers know which
-// network it is. Field numbers: https://github.com/onnx/onnx/blob/main/onnx/onnx.proto
+// Reads the initializers of an ONNX file: names, shapes and float32 values. The graph is ignored, because callers know
+// the architecture. Field numbers: https://github.com/onnx/onnx/blob/main/onnx/onnx.proto
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
@@ -33,16 +33,16 @@ interface Initializer {
   readonly rawData?: Uint8Array;
 }
 
-/** Reads the float32 constants by name, no others. `what` names the file in errors. Throws ModelInvalid. */
+/** Reads only the float32 initializers, by name. `what` names the file in errors. Throws ModelInvalid. */
 export function readOnnxWeights(file: Uint8Array, what: string): ReadonlyMap<string, Tensor> {
   const tensors = new Map<string, Tensor>();
   for (const { name = '', dims = [], dataType, rawData = new Uint8Array(0) } of initializers(file, what)) {
     if (dataType !== float32) continue;
     const elements = dims.reduce((product, size) => product * size, 1);
     if (rawData.length !== elements * Float32Array.BYTES_PER_ELEMENT) {
-      throw invalid(`${what}: ${name}: found ${rawData.length} bytes; expected ${elements} numbers of 4`);
+      throw invalid(`${what}: ${name}: found ${rawData.length} bytes; expected ${elements} values of 4 bytes`);
     }
-    // The bytes may begin anywhere in the file. A copy of them is aligned, as float32 values must be.
+    // The data can start at any file offset. Copying gives the alignment that Float32Array needs.
     tensors.set(name, { shape: dims, data: new Float32Array(new Uint8Array(rawData).buffer) });
   }
   if (tensors.size > 0) return tensors;
@@ -54,7 +54,7 @@ function initializers(file: Uint8Array, what: string): readonly Initializer[] {
     const decoded = model.toObject(model.decode(file), { longs: Number }) as Decoded;
     return decoded.graph?.initializer ?? [];
   } catch (cause) {
-    throw invalid(`${what} is no whole ONNX file: ${cause instanceof Error ? cause.message : cause}`, cause);
+    throw invalid(`${what} is not a valid ONNX file: ${cause instanceof Error ? cause.message : cause}`, cause);
   }
 }
 

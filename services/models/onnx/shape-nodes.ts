@@ -1,4 +1,4 @@
-// Operations that move numbers, or make them from sizes, as nodes of ONNX.
+// Converts shape operations (data movement and tensors built from sizes) to ONNX nodes.
 
 import type { Result, ShapeOperation, Value } from '../program/program.ts';
 import { axisIn, byAxis, type Layout } from './channels-first.ts';
@@ -10,7 +10,7 @@ export interface Placed {
   readonly layout: Layout;
 }
 
-/** An end that lies behind every axis. */
+/** A Slice end beyond any axis length. */
 const toEnd = 2 ** 53 - 1;
 
 export function shapeNode(builder: GraphBuilder, operation: ShapeOperation, { result, layout }: Placed): NewNode {
@@ -61,7 +61,7 @@ export function shapeNode(builder: GraphBuilder, operation: ShapeOperation, { re
   }
 }
 
-/** The numbers of a constant shape. */
+/** Returns the values of a constant shape tensor. */
 function numbersIn({ made }: Value): number[] {
   return made.kind === 'constant' ? Array.from(made.read(), Number) : [];
 }

@@ -1,4 +1,4 @@
-// Convolutions and poolings as nodes of ONNX, which takes channels first.
+// Converts convolution and pooling to ONNX nodes, which are channels-first.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { sameSliding } from '@thaw/common/layers/window.ts';
@@ -11,7 +11,7 @@ export function slidingNode(
   operation: SlidingOperation,
   [x, kernel, bias]: readonly Value[],
 ): NewNode {
-  invariant(x !== undefined, 'a window slides over something');
+  invariant(x !== undefined, 'a convolution or pooling has an input');
   const picture = builder.nameOf(x, 'first');
   const { strides, padding, kind } = operation;
   const [dilations, size] =

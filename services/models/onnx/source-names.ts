@@ -1,13 +1,13 @@
-// What a file of ONNX called the parts of a network that was read from it. The names travel in the setting `onnx` of
-// the layers, so that they are in every graph that is made of the network, and a result can be written with them.
+// The original node, weight and input names of an imported ONNX model. They are stored in each layer's `config.onnx`,
+// so they survive in every derived graph and the export can restore them.
 
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import { z } from 'zod';
 
 const layerSchema = z.object({
-  /** The name of the node that the layer is the whole of. */
+  /** Node name, if the layer corresponds to a whole node. */
   node: z.string().optional(),
-  /** The names of the tensors, by the last parts of the names of the layer's weights. */
+  /** Original tensor names, keyed by the last part of the weight name. */
   weights: z.record(z.string(), z.string().optional()),
   /** Whether the file has the matrix of a Dense layer as [outputs, inputs]. */
   isTransposed: z.boolean().optional(),
@@ -21,7 +21,7 @@ export function sourceNames({ config }: Pick<Layer, 'config'>): SourceNames | un
   return layerSchema.safeParse(config.onnx).data;
 }
 
-/** The file's input; undefined for a network from another source, and for one that sees clips now. */
+/** Returns the original input; undefined if the model is not from ONNX or was adapted to clips. */
 export function sourceInput({ layers, input }: Pick<Graph, 'layers' | 'input'>): SourceInput | undefined {
   const layer = layers.find(({ path }) => path === input);
   return layer?.outputShape.length === 3 ? inputSchema.safeParse(layer.config.onnx).data : undefined;

@@ -1,4 +1,4 @@
-// Writes a program as a file of ONNX, which onnxruntime and transformers.js run.
+// Writes a traced program as an ONNX file for onnxruntime and transformers.js.
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { largeField, type Pieces } from '../large-fields.ts';
@@ -9,12 +9,12 @@ import { graphBuilder, type StoredConstant } from './graph-builder.ts';
 import { elementTypes, encoded, fieldNumbers } from './messages.ts';
 import { addResult, operatorsVersion } from './nodes.ts';
 
-/** The version of the file's own form that came with these operators. */
+/** The ONNX IR version that matches the opset. */
 const formVersion = 8;
 
 /**
- * The file in pieces. Pictures have their channels first, also in the answers, as everywhere in ONNX. `metadata`: texts
- * that runtimes show to whoever asks. `external`: takes the large constants, where they lie beside the file.
+ * Encodes the file as a list of buffers. Image inputs and outputs are channels-first, as usual in ONNX. `metadata`
+ * becomes the model's metadata properties. `external`, if given, receives the large constants.
  */
 export function onnxFile(
   program: Program,
@@ -24,7 +24,7 @@ export function onnxFile(
   const { inputs } = program;
   const outputs = Object.entries(program.outputs);
   const builder = graphBuilder([...inputs.map(({ name }) => name), ...outputs.map(([name]) => name)]);
-  for (const input of inputs) builder.hold(input, layoutIn(program, input), input.name);
+  for (const input of inputs) builder.register(input, layoutIn(program, input), input.name);
   for (const result of resultsOf(program)) addResult(builder, result);
   const ends = outputs.map(([name, value]) => ({
     opType: 'Identity',

@@ -1,5 +1,5 @@
-// Writes a language model as the pipeline text-generation of transformers.js opens it: onnx/model.onnx, its weights
-// beside it where they are too many for one file, and a config.json that tells of both.
+// Exports a language model for the text-generation pipeline of transformers.js: onnx/model.onnx, external data if the
+// weights exceed one file, and a config.json that describes both.
 
 import path from 'node:path';
 import { parametersOf } from '@thaw/common/model/weights/parameters.ts';
@@ -16,7 +16,7 @@ const doing = 'writing the model';
 
 export interface WriterOptions {
   readonly metadata: Readonly<Record<string, string>>;
-  /** Most bytes of weights in one file. */
+  /** Maximum weight bytes per file. */
   readonly fileBytesMax?: number;
 }
 
@@ -31,11 +31,11 @@ export async function writeWriter(
   const external = fits ? undefined : externalData(name, fileBytesMax);
   const model = onnxFile(writerProgram(network), metadata, external);
   await makeFolder(folder);
-  // The graph comes last, so that there is none without its weights.
+  // Write the graph last, so that it never exists without its weights.
   for (const [file, pieces] of new Map([...(external?.files ?? []), [name, model]]))
     await writeFileBy(path.join(folder, file), doing, (temporary) => writePieces(temporary, pieces));
   const form = transformersForm(network);
-  // Browsers look for a quantised file unless they are told. What the source has said here was of its own files.
+  // In browsers, transformers.js defaults to a quantized file. The source's entry described the source's own files.
   const forBrowsers = { dtype: 'fp32', use_external_data_format: external?.files.size ?? false };
   if (form) await writeConfig(transformersConfig, { ...form.config, 'transformers.js_config': forBrowsers });
 }

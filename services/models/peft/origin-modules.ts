@@ -1,4 +1,4 @@
-// Where PyTorch's network has the weights of a layer, and in which layout: what files of PEFT are written and read by.
+// Maps layers to PyTorch module names and weight layouts, for reading and writing PEFT files.
 
 import type { Layer, Tensor } from '@thaw/common/model/graph.ts';
 import { channelsLast, transposed } from '@thaw/common/tensors/layouts.ts';
@@ -7,14 +7,14 @@ import { channelsFirst } from '../transformers/layouts.ts';
 import { originName } from '../transformers/tensor-names.ts';
 import type { OriginModule, OriginModuleOf } from './peft-modules.ts';
 
-/** PyTorch's side of a network. */
+/** The original PyTorch model's module names and weight layout. */
 export interface Origin {
   readonly moduleOf: OriginModuleOf;
   /** Whether the origin stores matrices as [in, out]. */
   readonly hasInputsFirst: boolean;
 }
 
-/** What transformers calls a module or a tensor of its files once it has loaded them. */
+/** Maps a module or tensor name in a weights file to its name after transformers has loaded it. */
 export function loadedName({ family }: TransformerFacts, name: string): string {
   return family.asLoaded?.(name) ?? name;
 }
@@ -40,16 +40,16 @@ export function originByModules(modules: ReadonlyMap<string, OriginModule>): Ori
   };
 }
 
-/** Kinds of layers that PyTorch keeps as their weights alone. */
+/** Layer kinds whose PyTorch module has parameters only, and no buffers. */
 const wholeKinds: ReadonlySet<string> = new Set(['Dense', 'Conv2D', 'LayerNormalization']);
 
-/** Name of the module that is the layer and nothing else; null where there is none. */
+/** Returns the module that corresponds to exactly this layer, or null. */
 export function wholeModule({ path, kind }: Layer, { moduleOf }: Origin): string | null {
   const module = moduleOf(path);
   return module && !module.part && wholeKinds.has(kind) ? module.name : null;
 }
 
-/** What PyTorch calls a weight in its module. */
+/** Returns a weight's PyTorch parameter name. */
 export function lastName(weight: string): 'weight' | 'bias' {
   return /\/(bias|beta)$/.test(weight) ? 'bias' : 'weight';
 }

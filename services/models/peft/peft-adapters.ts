@@ -1,6 +1,6 @@
-// Adapters that PEFT or an earlier run has written, to go on from: adapter_config.json says how they add up, and
-// safetensors what they have learned. Whole layers that learned beside them go on too. A tensor that has no place in
-// the network is refused by its name.
+// Loads LoRA adapters written by PEFT or an earlier run, to continue training them. adapter_config.json has the ranks
+// and scaling, and the safetensors file has the weights, including fully trained layers (`modules_to_save`). A tensor
+// that matches no layer is rejected by name.
 
 import path from 'node:path';
 import { type Digest, digestOf } from '@thaw/common/data/digest.ts';
@@ -33,7 +33,7 @@ export interface FoundAdapters extends ReadAdapters {
 }
 
 export interface PeftOptions {
-  /** The network with the job's head. That head goes on from the adapters' where it has the same shape. */
+  /** The model with the job's head. The head starts from the saved head if the shapes match. */
   readonly graph: Graph;
   readonly source: Pick<ModelSource, 'transformersConfig' | 'torchModules'>;
   readonly baseDirectory: string;
@@ -65,19 +65,19 @@ export async function readPeftAdapters(source: string, { graph, ...options }: Pe
 
 interface Stored {
   readonly tensor: Tensor;
-  /** The name in the file, without the prefix of PEFT. */
+  /** Name in the file, without the PEFT prefix. */
   readonly name: string;
 }
 
 interface PeftFile {
-  /** The tensors by their usual names. What has found its place is taken out. */
+  /** Tensors by canonical name. Entries are removed as they are matched. */
   readonly tensors: Map<string, Stored>;
   /** Names the file in errors. */
   readonly what: string;
   readonly origin: Origin;
 }
 
-/** `usual`: the usual name of a tensor in a file of a network without its head. */
+/** `usual` maps a tensor name to its canonical form, for files saved from a model without a head. */
 function originOf({
   transformersConfig,
   torchModules,
@@ -85,11 +85,11 @@ function originOf({
   const facts = transformersConfig && transformerFacts(transformersConfig, 'the source');
   if (facts) return { ...transformersOrigin(facts), usual: (name) => loadedName(facts, usualName(facts, name)) };
   if (torchModules) return { ...originByModules(torchModules), usual: (name) => name };
-  const found = 'found adapters of PEFT for a network that is neither of transformers nor of timm';
-  throw new ThawError('NotSupported', `${found}; expected rank and layers in place of source`);
+  const found = 'PEFT adapters need a transformers or timm model';
+  throw new ThawError('NotSupported', `${found}; set rank and layers instead of source`);
 }
 
-/** Takes the pairs of matrices out of the file. `able`: the layers that may have one. */
+/** Removes the lora_A and lora_B pairs from `file` and returns them. `able` lists the layers that support adapters. */
 function takeModules(file: PeftFile, able: readonly Layer[], config: PeftConfig): ReadonlyMap<string, PeftModule> {
   const { tensors, what, origin } = file;
   const layers = new Map(able.map((layer) => [origin.moduleOf(layer.path)?.name, layer]));
@@ -99,7 +99,7 @@ function takeModules(file: PeftFile, able: readonly Layer[], config: PeftConfig)
     if (name === undefined) continue;
     const layer = layers.get(name);
     if (!layer)
-      throw invalid(what, `found an adapter at ${name}, where spec.model.source has no place for one; ${mergeFirst}`);
+      throw invalid(what, `the adapter at ${name} matches no adaptable layer of spec.model.source; ${mergeFirst}`);
     const module = stored.name.replace(/\.lora_A\.weight$/, '');
     const rank = config.rankOf(module);
     const [outputs = 0, inputs = 0, ...window] = originShape(layer.weights[0]?.shape ?? [], { hasInputsFirst: false });
@@ -108,7 +108,7 @@ function takeModules(file: PeftFile, able: readonly Layer[], config: PeftConfig)
     const up = taken(file, `${name}.lora_B.weight`, [parts * outputs, rank, ...window.map(() => 1)]);
     modules.set(name, { name, rank, scale: config.scaleOf(module), down, up });
   }
-  if (modules.size === 0) throw invalid(what, 'found no lora_A; expected adapters of spec.model.source');
+  if (modules.size === 0) throw invalid(what, 'found no lora_A tensors; expected LoRA adapters for spec.model.source');
   return modules;
 }
 
@@ -116,14 +116,14 @@ function taken({ tensors, what }: PeftFile, key: string, shape: readonly number[
   const stored = tensors.get(key);
   if (stored?.tensor.shape.join() !== shape.join()) {
     const found = stored ? `the shape [${stored.tensor.shape}]` : 'nothing';
-    const expected = `expected [${shape}], by spec.model.source and adapter_config.json`;
+    const expected = `expected [${shape}] according to spec.model.source and adapter_config.json`;
     throw invalid(`${what}: ${stored?.name ?? key}`, `found ${found}; ${expected}`);
   }
   tensors.delete(key);
   return stored.tensor;
 }
 
-/** Takes out layers that learned themselves, beside the adapters. A head of another shape stays where it is. */
+/** Removes the fully trained layers from `file` and returns their weights. A head with another shape is skipped. */
 function takeWholeLayers(file: PeftFile, { layers }: Graph): Weights {
   const { tensors, origin } = file;
   const found = new Map<string, Tensor>();
@@ -142,7 +142,7 @@ function takeWholeLayers(file: PeftFile, { layers }: Graph): Weights {
 
 const isOfHead = (weight: string): boolean => weight.startsWith('head/');
 
-/** Names that classifiers have in transformers; the job has a head of its own in their place. */
+/** Classifier module names in transformers. The job's head replaces these modules. */
 const classifiers = /^(pre_classifier|classifier|score|qa_outputs)\./;
 
 function requireNothingLeft({ tensors, what, origin }: PeftFile): void {
@@ -151,7 +151,7 @@ function requireNothingLeft({ tensors, what, origin }: PeftFile): void {
     classifiers.test(key) || heads.some((head) => key.startsWith(`${head}.`));
   const left = [...tensors].find(([key]) => !isOfClassifier(key))?.[1];
   if (!left) return;
-  const found = `found ${left.name}, which has no place beside adapters of spec.model.source`;
+  const found = `${left.name} cannot be loaded into spec.model.source with the adapters`;
   throw invalid(what, `${found}; ${mergeFirst}`);
 }
 

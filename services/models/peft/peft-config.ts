@@ -1,11 +1,12 @@
-// What adapter_config.json of PEFT says of its adapters: the rank of each, and the factor of what it adds. A setting
-// that would make another network of them is refused by its name.
+// Reads each adapter's rank and scaling from PEFT's adapter_config.json. An unsupported setting that would change the
+// model is rejected by name.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { z } from 'zod';
 
-/** What helps with everything that only PEFT can put on the source. */
-export const mergeFirst = 'merge them in PEFT with merge_and_unload(), and train from the result as spec.model.source';
+/** The remedy for adapters that only PEFT can apply. */
+export const mergeFirst =
+  "merge the adapters with PEFT's merge_and_unload() and use the merged model as spec.model.source";
 
 const factor = z.number().gt(0);
 const factors = z.record(z.string(), factor).nullish();
@@ -24,25 +25,25 @@ const configSchema = z.object({
     .unknown()
     .optional()
     .refine((value) => !isOfChangedSource(value), {
-      error: ({ input }) => `found "${input}", which changes the weights of the source too; ${mergeFirst}`,
+      error: ({ input }) => `found "${input}", which also changes the base model's weights; ${mergeFirst}`,
     }),
 });
 
-/** Whether PEFT takes what the adapters begin with out of the source's own weights. */
+/** Whether this initialization subtracts the initial adapter from the base model's weights. */
 function isOfChangedSource(init: unknown): boolean {
   return typeof init === 'string' && /^(pissa|corda|astra|olora|loftq|lora_ga)/i.test(init);
 }
 
 export interface PeftConfig {
-  /** Rank of the adapter at a module, which has its name in PyTorch's network. */
+  /** Returns the LoRA rank for a PyTorch module name. */
   readonly rankOf: (module: string) => number;
-  /** Factor of what that adapter adds. */
+  /** Returns the LoRA scaling factor for a PyTorch module name. */
   readonly scaleOf: (module: string) => number;
-  /** What decides how the adapters add up, for digests. */
+  /** The settings that affect the adapters' output, for digests. */
   readonly stated: object;
 }
 
-/** `content`: of the file `what`. Throws NotSupported. */
+/** Validates the parsed content of the file named `what`. Throws NotSupported. */
 export function readPeftConfig(content: unknown, what: string): PeftConfig {
   const { success, data: config, error } = configSchema.safeParse(content);
   if (!success) {
@@ -61,8 +62,8 @@ export function readPeftConfig(content: unknown, what: string): PeftConfig {
 }
 
 /**
- * Finds a module's own number as get_pattern_key() of PEFT does: keys are regular expressions for the end of its name,
- * from a dot on, and the first that matches counts.
+ * Looks up a per-module override like PEFT's get_pattern_key(): keys are regular expressions for a dotted suffix of the
+ * module name, and the first match wins.
  */
 function byPattern(
   numbers: Readonly<Record<string, number>> | null | undefined,
@@ -76,7 +77,7 @@ function compiled(key: string, what: string): RegExp {
   try {
     return new RegExp(`^(.*\\.)?(${key})$`, 'u');
   } catch (cause) {
-    const expected = 'expected the name of a module, or a regular expression that JavaScript has too';
+    const expected = 'expected a module name, or a regular expression that is also valid in JavaScript';
     throw new ThawError('NotSupported', `${what}: found "${key}"; ${expected}`, { cause });
   }
 }

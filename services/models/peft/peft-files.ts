@@ -1,4 +1,4 @@
-// The adapters of a result by themselves, as PEFT writes them: it puts them on the source again, in PyTorch.
+// Exports a trained model's LoRA adapters in PEFT format, so that PEFT can apply them to the base model in PyTorch.
 
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
@@ -25,7 +25,7 @@ interface Network {
   readonly job: ResolvedJob;
   readonly graph: Graph;
   readonly weights: Weights;
-  /** Names of weights that came with adapters of an earlier run, in place of the source's. */
+  /** Names of base model weights that were replaced when earlier adapters were loaded. */
   readonly replaced?: ReadonlySet<string>;
   readonly transformersConfig?: object;
   readonly torchModules?: ReadonlyMap<string, OriginModule>;
@@ -34,8 +34,8 @@ interface Network {
 }
 
 /**
- * `network`: with its adapters. `plain`: the same without them. `trained`: all weights of `network`. False where
- * PyTorch has no such network, or no place for something else that was trained: then nothing is written.
+ * `network` includes the adapters, `plain` is its graph without them, and `trained` has all its weights. Returns false
+ * and writes nothing if the model or one of its trained layers has no PyTorch equivalent.
  */
 export async function writeForPeft(out: string, network: Network, plain: Graph, trained: Weights): Promise<boolean> {
   const adapters = network.graph.adapters ?? [];
@@ -52,7 +52,7 @@ export async function writeForPeft(out: string, network: Network, plain: Graph, 
   }
   for (const [name, own] of saved) for (const [last, tensor] of own) tensors.set(`${prefix}${name}.${last}`, tensor);
   const isAlike = modules.every(({ rank, scale }) => rank === first.rank && scale === first.scale);
-  // A key of PEFT also means modules whose names end in it, and the first that fits counts: longer names come first.
+  // PEFT keys match by suffix and the first match wins, so longer names come first.
   const own = isAlike ? [] : modules.toSorted((a, b) => b.name.length - a.name.length);
   const config = {
     ...sourceOf(network),
@@ -77,12 +77,12 @@ export async function writeForPeft(out: string, network: Network, plain: Graph, 
 }
 
 /**
- * The module that PEFT is told to save. RoBERTa's classifier has two layers: PEFT saves it as a whole, and would find
- * no weights for a layer within it that has a name of its own.
+ * Returns the `modules_to_save` entry for a module. PEFT saves RoBERTa's two-layer classifier as a whole, and would
+ * find no weights for an inner layer that is listed separately.
  */
 const savedAs = (module: string): string => module.replace(/^classifier\..*/, 'classifier');
 
-/** Tags and numbers of texts need none: exportedConfig() knows no class for them, so they get no files. */
+/** PEFT task types. Multi-label and regression text tasks get no PEFT files: exportedConfig() has no class for them. */
 const taskTypes: Partial<Record<ResolvedJob['task'], string>> = {
   languageModeling: 'CAUSAL_LM',
   chat: 'CAUSAL_LM',
@@ -110,8 +110,8 @@ interface Trained {
 type Module = ReadonlyMap<string, Tensor>;
 
 /**
- * Whole modules that are other than the source's: the new head, and layers that were trained themselves. Null where one
- * has no place.
+ * Returns the modules that differ from the base model: the new head and the fully trained layers. Returns null if one
+ * of them has no PyTorch module.
  */
 function savedModules(
   plain: Graph,

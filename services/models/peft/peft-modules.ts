@@ -1,20 +1,19 @@
-// Converts adapters to the form of PEFT and back, to the last bit. PEFT has a pair of matrices for each module of the
-// PyTorch network, with that network's names and PyTorch's layout. A module there may be several layers here: GPT-2 has
-// query, key and value in one.
+// Converts adapters to and from PEFT format losslessly. PEFT stores a pair of matrices per PyTorch module, with
+// PyTorch's names and layout. One module can map to several Thaw layers: GPT-2 fuses query, key and value.
 
 import { adapterKernels } from '@thaw/common/model/adapters/adapters.ts';
 import type { Adapter, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { channelsLast, transposed } from '@thaw/common/tensors/layouts.ts';
 import { channelsFirst, splitColumns } from '../transformers/layouts.ts';
 
-/** The module of PyTorch's network that a layer is, or is a part of. */
+/** The PyTorch module that a layer corresponds to, fully or in part. */
 export interface OriginModule {
   readonly name: string;
-  /** The layer's place among `count` equal parts of the module's outputs; absent for a layer that is all of it. */
+  /** The layer's index among `count` equal slices of a fused module's outputs; absent if the module is not fused. */
   readonly part?: { readonly index: number; readonly count: number };
 }
 
-/** Finds the module of a layer by its path; null for a layer that PyTorch's network does not have. */
+/** Finds the module for a layer path; null if the PyTorch model has no such layer. */
 export type OriginModuleOf = (path: string) => OriginModule | null;
 
 export interface PeftModule {
@@ -27,7 +26,7 @@ export interface PeftModule {
   readonly up: Tensor;
 }
 
-/** Converts adapters to modules of PEFT; null where a layer has no module. */
+/** Converts adapters to PEFT modules. Returns null if a layer has no module. */
 export function toPeftModules(
   adapters: readonly Adapter[],
   weights: Weights,
@@ -52,7 +51,7 @@ interface Part {
   readonly up: Tensor;
 }
 
-/** Joins the adapters of a module's parts into one. Their ranks add up, and each part reaches its own outputs only. */
+/** Combines the adapters of a fused module. Their ranks add up, and each one affects only its own outputs. */
 function joined(name: string, parts: readonly Part[]): PeftModule {
   const [first] = parts as readonly [Part];
   const { scale, rank: own } = first.adapter;
@@ -71,7 +70,7 @@ function joined(name: string, parts: readonly Part[]): PeftModule {
   return { name, rank, scale, down, up: turned(up) };
 }
 
-/** The transposed matrices, one below the other. */
+/** Stacks the transposed matrices vertically. */
 function joinedRows(matrices: readonly Tensor[]): Float32Array {
   return Float32Array.from(matrices.flatMap((matrix) => [...transposed(matrix).data]));
 }
@@ -86,8 +85,8 @@ export interface ReadAdapters {
 }
 
 /**
- * Converts modules of PEFT to adapters. `layers`: paths of all layers that may have one. A layer for which its module
- * does nothing gets none, as in a file of toPeftModules().
+ * Converts PEFT modules to adapters. `layers` lists the paths of all adaptable layers. A layer whose slice of a fused
+ * module is all zeros, as toPeftModules() writes it, gets no adapter.
  */
 export function fromPeftModules(
   modules: ReadonlyMap<string, PeftModule>,
@@ -116,8 +115,8 @@ function turnedBack(tensor: Tensor): Tensor {
 }
 
 /**
- * Takes the adapter of one part out of a module's, without the ranks that reach other parts only. A module that has not
- * learned yet reaches no part, and every part gets all of it.
+ * Extracts one layer's adapter from a fused module, dropping the ranks that affect only other slices. An untrained
+ * module affects no slice, so every layer gets all its ranks.
  */
 function ofPart(
   down: Tensor,

@@ -1,4 +1,4 @@
-// Names inside of an exported file: each is used once, and a constant is stored once, whoever reads it.
+// Names within an exported file: each name is unique, and a shared constant is stored once.
 
 import type { Made, Value } from './program.ts';
 
@@ -20,7 +20,7 @@ export function uniqueNames(reserved: readonly string[]): (wanted: string) => st
 export function constantNames(): (value: Value, form: string, store: () => string) => string {
   const known = new Map<Made | string, Map<string, string>>();
   return ({ name, made, shape, type }, form, store) => {
-    // Numbers and vectors of whole numbers are called by what they hold.
+    // Scalars and integer vectors are named after their values.
     const values = type === 'int64' || shape.length === 0 ? name : made;
     const names = known.get(values) ?? new Map<string, string>();
     known.set(values, names);

@@ -1,4 +1,4 @@
-// What an exported model answers, by names. Where transformers has a name for it, as for `logits`, it is that one.
+// The named outputs of an exported model. Names follow transformers where it has one, such as `logits`.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { activationOf } from '@thaw/common/layers/layer-config.ts';
@@ -39,7 +39,7 @@ export function modelAnswers(
     case 'outlines':
       return { ...foundBoxes(ops, output, cellNumbers.outputs), output };
     case 'moments':
-      throw new ThawError('NotSupported', 'a network that sees videos in windows');
+      throw new ThawError('NotSupported', 'a model that processes videos in sliding windows');
     case 'classes':
     case 'tags':
     case 'entities':
@@ -50,16 +50,16 @@ export function modelAnswers(
   }
 }
 
-/** Whether the network tells of each class by itself, so that probabilities need not add up to 1. */
+/** Whether the model scores each class independently, so that probabilities need not sum to 1. */
 export function endsInSigmoid(graph: Graph): boolean {
   const last = outputLayer(graph);
   return last !== undefined && last.kind !== 'Softmax' && activationOf(last) === 'sigmoid';
 }
 
 /**
- * Turns the answer for a grid of places into `scores`, [samples, places, classes], and `boxes`, [samples, places, 4]:
- * left, top, right and bottom edge in shares of the picture. One object is found by several places. `more`: how many
- * numbers a place has after those of its box.
+ * Decodes the detection grid into `scores` [samples, cells, classes] and `boxes` [samples, cells, 4], as left, top,
+ * right and bottom in fractions of the image size. No NMS is applied, so several cells detect the same object. `more`
+ * is the number of extra channels after each cell's box.
  */
 function foundBoxes(ops: RecordingOps, output: Value, more = 0): Program['outputs'] {
   const [samples = 0, height = 0, width = 0, numbers = 0] = output.shape;

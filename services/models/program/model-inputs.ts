@@ -1,4 +1,4 @@
-// What other programs give to an exported model: pixels, or the tokens of texts with their mask.
+// The inputs of an exported model: pixels, or token IDs with an attention mask.
 
 import type { PixelValues } from '@thaw/common/modalities/images/settings.ts';
 import { samples } from './open-sizes.ts';
@@ -7,21 +7,21 @@ import type { RecordingOps } from './recording-ops.ts';
 import { inputValue, integers } from './values.ts';
 
 /**
- * Whether pixels come as their bytes, from 0 to 255, or prepared as preprocessor_config.json says: that is what
- * transformers' programs do before they call a model.
+ * Whether pixels arrive as raw values from 0 to 255, or already normalized according to preprocessor_config.json, as
+ * transformers pipelines provide them.
  */
 export type PixelForm = 'bytes' | 'prepared';
 
 const usualNames: Readonly<Record<PixelForm, string>> = { bytes: 'pixels', prepared: 'pixel_values' };
 
-/** An input in the form of the file, with the tensor that the network takes. */
+/** The exported file's inputs, and their conversion to the model's input tensor. */
 export interface ModelInputs {
   readonly inputs: readonly [Value, ...Value[]];
-  /** Adds what is between the inputs and the network. */
+  /** Adds the operations that convert the inputs to the model's input tensor. */
   enter(ops: RecordingOps): Value;
 }
 
-/** Pictures [samples, height, width, 3], or clips with frames before the height. */
+/** Images [samples, height, width, 3], or clips with a frame axis before the height. */
 export function pixelInputs(
   shape: readonly number[],
   settings: PixelValues,
@@ -41,7 +41,7 @@ export function pixelInputs(
   };
 }
 
-/** Tokens [samples, tokens] as transformers' tokenizers give them, and 1 where a text has one. */
+/** `input_ids` and `attention_mask`, both [samples, tokens], as transformers tokenizers return them. */
 export function textInputs(tokens: number): ModelInputs {
   const [ids, mask] = ['input_ids', 'attention_mask'].map((name) =>
     inputValue({ name, shape: [samples, tokens], type: 'int64' }),
@@ -49,7 +49,7 @@ export function textInputs(tokens: number): ModelInputs {
   return {
     inputs: [ids, mask],
     enter(ops) {
-      // The network knows the end of a text by the number -1.
+      // The model represents padding as token ID -1.
       const isThere = ops.cast(mask, 'float32');
       return ops.sub(ops.add(ops.mul(ops.cast(ids, 'float32'), isThere), isThere), 1);
     },

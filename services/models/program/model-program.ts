@@ -1,5 +1,4 @@
-// The program of a finished model, as other programs want to call it: from what people have, pixels or tokens, to the
-// answers by their names.
+// Traces a trained model into a program for export, from pixels or token IDs to named outputs.
 
 import type { PixelValues } from '@thaw/common/modalities/images/settings.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
@@ -14,13 +13,13 @@ import { opsForLayers, type RecordingOps, recordingOps } from './recording-ops.t
 
 export type Model = Pick<FinishedNetwork, 'graph' | 'weights' | 'task' | 'preprocessing' | 'temperature'>;
 
-/** How a network is written that keeps the names and nodes of its source. */
+/** Hooks for exporting a model with the names and nodes of its source file. */
 export interface SourceForm extends Pick<NetworkToRecord, 'weightName'> {
   readonly inputName: string;
   around(recording: Recording, ops: RecordingOps): NetworkToRecord['around'];
 }
 
-/** Writes the model's program down. Throws NotSupported, naming the layer that has no form in exported files. */
+/** Traces the model. Throws NotSupported, naming the layer that cannot be exported. */
 export function modelProgram(model: Model, pixels: PixelForm, source?: SourceForm): Program {
   const { weights, preprocessing } = model;
   const shape = inputShapeOf(model.graph);

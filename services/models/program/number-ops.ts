@@ -1,4 +1,4 @@
-// The operations of tfjs that compute numbers from numbers in the same places, or from all along an axis.
+// Tracing versions of tfjs' elementwise and reduction operations.
 
 import type { Binary, Unary, Value } from './program.ts';
 import type { Operand, Recording, Shape } from './recording.ts';
@@ -55,13 +55,13 @@ export function numberOps(recording: Recording) {
     softmax: (x: Value) => add({ kind: 'softmax' }, [x], x.shape),
     mean: reduction('mean'),
     max: reduction('max'),
-    /** Files only compute forwards, so that the gradient that a layer brings is left out. */
+    /** Exported files run only the forward pass, so a layer's custom gradient is dropped. */
     customGrad: (compute: (x: Value, save: () => void) => { readonly value: Value }) => (x: Value) =>
       compute(x, () => undefined).value,
   };
 }
 
-/** The common shape of two inputs, the shorter of which counts from the end; a size of 1 is stretched. */
+/** Returns the NumPy-style broadcast shape of two inputs. */
 function stretched(a: Shape, b: Shape): Shape {
   const [long, short] = a.length >= b.length ? [a, b] : [b, a];
   const skipped = long.length - short.length;

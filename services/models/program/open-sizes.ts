@@ -1,15 +1,15 @@
-// Sizes that the caller of an exported file chooses: how many samples, and how many tokens a text has. While a program
-// is written down, a prime number stands for each, larger than the sizes around it or dividing none of them. So the
-// layers reckon with shapes as always, and a size that was made of an open one is known by its factor.
+// Dynamic axes of an exported model: batch size and sequence length. During tracing, each is represented by a prime
+// that divides no static dimension. Layers can then compute shapes as usual, and a dimension derived from a dynamic one
+// is recognized by its prime factor.
 
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf } from '@thaw/common/model/grid.ts';
 import { textPlaces, withTokens } from '@thaw/common/model/text-places.ts';
 
-/** The number of samples. No network has so many channels. */
+/** The prime that represents the batch size. No model has this many channels. */
 export const samples = 1_000_003;
 
-/** The network for texts of any length, with the prime number that stands for it. */
+/** A graph with a dynamic sequence length, and the prime that represents that length. */
 export interface OpenTexts {
   readonly graph: Graph;
   readonly tokens: number;
@@ -18,8 +18,8 @@ export interface OpenTexts {
 const tokensMax = 4096;
 
 /**
- * Opens the length of texts. Null where the network needs just one length, as a flattened text does, and for networks
- * of other samples.
+ * Makes the sequence length dynamic. Returns null for non-text models and for models that need a fixed length, such as
+ * those that flatten the sequence.
  */
 export function openTexts(graph: Graph): OpenTexts | null {
   if (inputShapeOf(graph).length !== 1 || !graph.layers.some(({ kind }) => kind === 'Embedding')) return null;

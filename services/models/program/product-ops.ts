@@ -1,4 +1,4 @@
-// The operations of tfjs that multiply matrices, or slide a window over pictures.
+// Tracing versions of tfjs' matmul, convolution and pooling operations.
 
 import type { Value, Window } from './program.ts';
 import type { Recording } from './recording.ts';
@@ -30,7 +30,7 @@ export function productOps({ add }: Recording, { reshape }: Pick<ReturnType<type
       return add({ kind, strides, padding, dilations }, [x, kernel], shape);
     };
   return {
-    /** Multiplies matrices, or as many pairs of them as there are. One pair in a batch of its own is a plain one. */
+    /** Plain or batched matmul. A batch of one becomes a plain matmul. */
     matMul(a: Value, b: Value, _isFirstTransposed = false, isTransposed = false): Value {
       const [rows = 0, columns = 0] = [a.shape.at(-2), b.shape.at(isTransposed ? -2 : -1)];
       const shape = [...a.shape.slice(0, -2), rows, columns];

@@ -1,12 +1,11 @@
-// A network as a list of few operations on tensors: what files of ONNX and TensorFlow are written from. Shapes are
-// those of tfjs, with channels last. A size that the caller of the file chooses is a prime number that stands for it,
-// see open-sizes.ts.
+// A program is a model traced into a small set of tensor operations: the intermediate representation for ONNX and
+// SavedModel export. Shapes are channels-last, as in tfjs. Primes represent dynamic dimensions; see dynamic-axes.ts.
 
 export type ValueType = 'float32' | 'int32' | 'int64';
 
-/** A tensor of the program: an input, a constant, or what an operation gives. */
+/** A tensor of the program: an input, a constant or the result of an operation. */
 export interface Value {
-  /** The name for people who look into the file, such as `backbone/conv1/conv`. */
+  /** Human-readable name in the exported file, such as `backbone/conv1/conv`. */
   readonly name: string;
   readonly shape: readonly number[];
   readonly rank: number;
@@ -16,13 +15,13 @@ export interface Value {
 
 export type Made =
   | { readonly kind: 'input' }
-  /** The values are read when they are written, so that a program can be looked at without any. */
+  /** Values are read lazily during writing, so a program can be inspected without weights. */
   | { readonly kind: 'constant'; readonly read: () => Values }
   | {
       readonly kind: 'operation';
       readonly operation: Operation;
       readonly inputs: readonly Value[];
-      /** The name of its node in a file of ONNX, where that is not the value's. */
+      /** ONNX node name, if it differs from the value's name. */
       readonly node?: string | undefined;
     };
 
@@ -35,7 +34,7 @@ export interface Window {
 
 export type Operation = NumberOperation | ShapeOperation | SlidingOperation | OnnxOperation;
 
-/** A whole layer as one node of ONNX, for a network that was read from such nodes. All inputs but the first are weights. */
+/** A whole layer as one ONNX node, for a model imported from ONNX. All inputs but the first are weights. */
 export interface OnnxOperation {
   readonly kind: 'onnx';
   readonly type: string;
@@ -43,7 +42,7 @@ export interface OnnxOperation {
   readonly hasChannelsFirst?: boolean;
 }
 
-/** Operations that compute numbers from numbers in the same places, or from all along some axes. */
+/** Elementwise operations, reductions and matmul. */
 export type NumberOperation =
   | { readonly kind: Unary }
   | { readonly kind: Binary }
@@ -55,31 +54,34 @@ export type NumberOperation =
   | { readonly kind: 'step' }
   | { readonly kind: 'cast' }
   | { readonly kind: 'mean' | 'max'; readonly axes: readonly number[]; readonly keepsAxes: boolean }
-  /** The product of matrices, the second of which may be transposed. */
+  /** Matmul, with an optionally transposed second operand. */
   | { readonly kind: 'matMul'; readonly isTransposed: boolean };
 
-/** Operations that move numbers, or make them from sizes. */
+/** Operations that move data or build tensors from sizes. */
 export type ShapeOperation =
   /** The input's shape, int64. */
   | { readonly kind: 'shape' }
-  /** The second input is the new shape, int64; one size may be -1, which is what is left. */
+  /** The second input is the new shape, int64. One dimension may be -1 and is then inferred. */
   | { readonly kind: 'reshape' }
   | { readonly kind: 'transpose'; readonly order: readonly number[] }
   /** A size of -1 reaches to the end. */
   | { readonly kind: 'slice'; readonly begin: readonly number[]; readonly size: readonly number[] }
-  /** The first rows, as many as the second input says: int64, [1]. */
+  /** Takes the leading rows. The second input is their count: int64, [1]. */
   | { readonly kind: 'take' }
   | { readonly kind: 'concat'; readonly axis: number }
   /** Adds zeros before and after each axis. */
   | { readonly kind: 'pad'; readonly sides: readonly (readonly [number, number])[] }
-  /** The entries of the first input along an axis that the second one names. */
+  /** Gathers from the first input along an axis. The second input has the indices. */
   | { readonly kind: 'gather'; readonly axis: number }
-  /** A square matrix, as large as the input says (int64, [1]), with `value` above the diagonal and 0 elsewhere. */
+  /** A square matrix with `value` above the diagonal and 0 elsewhere. The input is its size: int64, [1]. */
   | { readonly kind: 'above'; readonly value: number };
 
-/** Operations that slide a window over pictures. */
+/** Convolution and pooling. */
 export type SlidingOperation =
-  /** Kernels are [height, width, inputs, outputs]; by channel [height, width, channels, multiplier]. For ONNX a bias may follow. */
+  /**
+   * Kernels are [height, width, inputs, outputs], or [height, width, channels, multiplier] if depthwise. For ONNX, a
+   * bias input may follow.
+   */
   | ({ readonly kind: 'conv' | 'convByChannel'; readonly dilations: readonly [number, number] } & Window)
   | ({ readonly kind: 'maxPool' | 'averagePool'; readonly size: readonly [number, number] } & Window);
 
@@ -100,25 +102,25 @@ export type Unary =
 export type Binary = 'add' | 'sub' | 'mul' | 'div' | 'maximum' | 'minimum';
 
 export interface Program {
-  /** Names of the sizes that the caller chooses, by the numbers that stand for them. */
+  /** Names of the dynamic axes, keyed by the primes that represent them. */
   readonly open: ReadonlyMap<number, string>;
   readonly inputs: readonly Value[];
   /** The outputs by their names in the file. */
   readonly outputs: Readonly<Record<string, Value>>;
-  /** Set where inputs and outputs of four axes are no pictures, so that no format moves their channels. */
+  /** Set if rank-4 inputs and outputs are not images, so that no format transposes them. */
   readonly keepsAxes?: true;
-  /** Set where pictures come with their channels last in every format. */
+  /** Set if image inputs are channels-last in every format. */
   readonly takesChannelsLast?: boolean;
 }
 
-/** What an operation gives, with the operation. */
+/** A value that an operation produces. */
 export type Result = Value & { readonly made: Extract<Made, { kind: 'operation' }> };
 
-/** The results that the outputs depend on, each after its own inputs. */
+/** Lists the results that the outputs depend on, in topological order. */
 export function resultsOf({ outputs }: Program): readonly Result[] {
   const found = new Set<Value>();
   const waiting = Object.values(outputs).reverse();
-  // A value is looked at twice: first its inputs are put before it, then it is found. Deep networks need no deep stack.
+  // Iterative post-order traversal: visit each value before and after its inputs, so deep models need no deep stack.
   const opened = new Set<Value>();
   while (waiting.length > 0) {
     const value = waiting.at(-1) as Value;

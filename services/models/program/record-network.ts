@@ -1,4 +1,4 @@
-// Writes down what a finished network computes: no dropout, and normalisations by their moving statistics.
+// Traces a model in inference mode: no dropout, and batch normalization uses its running statistics.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -11,32 +11,32 @@ import type { Value } from './program.ts';
 import { constantValue } from './values.ts';
 
 export interface Recorded {
-  /** What enters the activation that the network ends in, such as logits; the output itself where there is none. */
+  /** Input of the final activation, such as logits; the output itself if there is no final activation. */
   readonly entering: Value;
   readonly output: Value;
 }
 
 export interface NetworkToRecord {
   readonly graph: Graph;
-  /** Values are read when they are written, so that a check needs none. */
+  /** Values are read lazily during writing, so an export check needs no weights. */
   readonly weights: Weights;
   readonly input: Value;
   readonly ops: Ops;
-  /** Told which layer comes next. */
+  /** Called before each layer is traced. */
   begin(layer: string): void;
-  /** The name of a weight in the file, where it is not Thaw's. */
+  /** Overrides the name of a weight in the exported file. */
   readonly weightName?: ((layer: Layer, name: string) => string | undefined) | undefined;
-  /** Records a layer in place of `run`, which records it as usual on the inputs that it is given. */
+  /** Overrides how a layer is traced. It can call `run` to trace the layer normally on any inputs. */
   readonly around?: ((layer: Layer, inputs: readonly Value[], usual: UsualLayer) => Value) | undefined;
 }
 
 export interface UsualLayer {
   run(inputs: readonly Value[]): Value;
-  /** A weight by its whole name. */
+  /** Looks up a weight by its full name. */
   value(name: string): Value;
 }
 
-/** Records the network. Throws NotSupported, naming the layer that has no form in exported files. */
+/** Traces the model. Throws NotSupported, naming the layer that cannot be exported. */
 export function recordNetwork(network: NetworkToRecord): Recorded {
   const { graph, weights, input, ops, begin, weightName, around } = network;
   const constants = new Map(
@@ -68,7 +68,7 @@ interface Given {
   readonly value: (name: string) => tf.Tensor;
 }
 
-function compute(ops: Ops, layer: Layer, { inputs, value }: Given): Record<keyof Recorded, tf.Tensor> {
+function compute(ops: Ops, layer: Layer, { inputs, value }: Given): { entering: tf.Tensor; output: tf.Tensor } {
   const weight = (name: string): tf.Tensor => value(`${layer.path}/${name}`);
   const { affine, run } = kindOf(layer);
   const x = inputs[0] as tf.Tensor;
@@ -81,7 +81,7 @@ function compute(ops: Ops, layer: Layer, { inputs, value }: Given): Record<keyof
   return { entering: layer.kind === 'Activation' || layer.kind === 'Softmax' ? x : output, output };
 }
 
-/** Adds the layer to what recording it throws. */
+/** Prefixes tracing errors with the layer. */
 function inWords<T>(layer: Layer, work: () => T): T {
   try {
     return work();
@@ -93,6 +93,6 @@ function inWords<T>(layer: Layer, work: () => T): T {
   }
 }
 
-// Layers see the shape of a tensor and hand it on, and a recorded value has one.
+// Layers only read a tensor's shape and pass it on, so a traced value can substitute for a tensor.
 export const asTensor = (value: Value): tf.Tensor => value as unknown as tf.Tensor;
 export const asValue = (tensor: tf.Tensor): Value => tensor as unknown as Value;

@@ -1,6 +1,5 @@
-// tfjs' operations, as layers call them, which write down what they are asked for instead of computing it. So whatever
-// a layer of Thaw computes becomes a part of an exported file, without a second description of the layer. An operation
-// that is not here is refused by its name.
+// Replacements for tfjs operations that record each call instead of computing it. Any Thaw layer can thus be exported
+// by tracing, without a second implementation. An operation that is missing here is rejected by name.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Ops } from '@thaw/common/layers/layer-kind.ts';
@@ -16,12 +15,12 @@ export function recordingOps(recording: Recording) {
   return { ...numberOps(recording), ...shapes, ...productOps(recording, shapes) };
 }
 
-/** The operations in the form in which layers take them: they see the shapes of tensors, hand them on, and no more. */
+/** Presents the recording operations as the Ops type. Layers only read tensor shapes and pass tensors on. */
 export function opsForLayers(own: RecordingOps): Ops {
   const ops = new Proxy(own, {
     get(all, name) {
       if (Object.hasOwn(all, name)) return all[name as keyof typeof all];
-      throw new ThawError('NotSupported', `it computes ${String(name)}, for which the format has no operation`);
+      throw new ThawError('NotSupported', `the operation ${String(name)} cannot be exported`);
     },
   });
   return ops as unknown as Ops;

@@ -1,4 +1,4 @@
-// Writes a program down, operation by operation, with names for people and with the sizes that stay open.
+// Records a program operation by operation, with readable names and dynamic dimensions.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { samples } from './open-sizes.ts';
@@ -9,28 +9,28 @@ export type Operand = Value | number;
 export type Shape = readonly number[];
 
 export interface Recording {
-  /** Says which layer the next values are of. */
+  /** Sets the layer that the next values belong to. */
   begin(layer: string): void;
   /** The name of the layer's next value of this kind. */
   nameOf(kind: string): string;
   add(operation: Operation, inputs: readonly Value[], shape: Shape, type?: ValueType): Value;
-  /** A number is a constant without axes. */
+  /** Wraps a number as a scalar constant. */
   valueFor(operand: Operand): Value;
   isOpen(size: number): boolean;
-  /** A size that stays open, as the program finds it when it runs: int64, [1]. */
+  /** Returns the run-time value of a dynamic dimension: int64, [1]. */
   openSize(size: number): Value;
-  /** Lets another prime number stand for a size, which the program finds in `value`: int64, [1]. */
+  /** Registers another prime as a dynamic dimension whose run-time value is `value`: int64, [1]. */
   leaveOpen(size: number, value: Value): void;
-  /** The size of an axis, as the program finds it when it runs: int64, [1]. */
+  /** Returns the run-time size of an axis: int64, [1]. */
   sizeOf(value: Value, axis: number): Value;
   /** A shape as an input of an operation: int64. */
   shapeValue(shape: Shape): Value;
 }
 
 export interface RecordingOptions {
-  /** An input whose shape begins with the sizes that stay open. */
+  /** An input whose leading dimensions are the dynamic ones. */
   readonly input: Value;
-  /** The number that stands for the tokens of a text, where that stays open. */
+  /** The prime that represents the sequence length, if it is dynamic. */
   readonly tokens?: number | undefined;
 }
 

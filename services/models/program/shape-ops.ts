@@ -1,4 +1,4 @@
-// The operations of tfjs that move numbers and change none: shapes, parts, tables and constants.
+// Tracing versions of tfjs' data movement operations (reshape, slice, gather and others) and constants.
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Value } from './program.ts';
@@ -14,12 +14,12 @@ export function shapeOps(recording: Recording) {
     const isOfRows = begin.every((start, axis) => axis === 0 || (start === 0 && size[axis] === x.shape[axis]));
     if (isConstant(x) && isOfRows) return constantRows(recording, x, { first: begin[0] as number, size });
     const reach = size.map((length, axis) => ((begin[axis] as number) + length === x.shape[axis] ? -1 : length));
-    invariant(!reach.some((length) => length > 0 && isOpen(length)), `${x.name} is cut to a length that stays open`);
+    invariant(!reach.some((length) => length > 0 && isOpen(length)), `${x.name} is sliced to a dynamic length`);
     return add({ kind: 'slice', begin, size: reach }, [x], size);
   };
   const concat = (parts: readonly Value[], axis = 0): Value => {
     const [one] = parts;
-    invariant(one !== undefined, 'there is something to join');
+    invariant(one !== undefined, 'concat has at least one input');
     const along = axis < 0 ? axis + one.rank : axis;
     const length = parts.reduce((sum, { shape }) => sum + (shape[along] as number), 0);
     return parts.length === 1 ? one : add({ kind: 'concat', axis: along }, parts, one.shape.with(along, length));
@@ -62,7 +62,7 @@ function reshaped({ add, shapeValue }: Recording, x: Value, wanted: Shape): Valu
   const shape = wanted.map((size) => (size === -1 ? rest : size));
   if (x.made.kind === 'constant') return { ...x, shape, rank: shape.length };
   const { made } = x;
-  // A shape that nothing but the next one sees is left out.
+  // Fuse consecutive reshapes.
   const from = made.kind === 'operation' && made.operation.kind === 'reshape' ? (made.inputs[0] as Value) : x;
   return from.shape.join() === shape.join() ? from : add({ kind: 'reshape' }, [from, shapeValue(shape)], shape);
 }
@@ -71,14 +71,14 @@ function transposed({ add }: Recording, x: Value, order: Shape): Value {
   const { made } = x;
   if (made.kind === 'operation' && made.operation.kind === 'transpose') {
     const before = made.operation.order;
-    // Axes that are put back were never moved.
+    // Inverse transposes cancel out.
     if (order.every((axis, at) => before[axis] === at)) return made.inputs[0] as Value;
   }
   const shape = order.map((axis) => x.shape[axis] as number);
   return add({ kind: 'transpose', order }, [x], shape);
 }
 
-/** Some rows of a constant. As many as a text has tokens are cut when the program runs. */
+/** Slices rows from a constant. If the row count is the dynamic sequence length, the slice happens at run time. */
 function constantRows(
   { add, isOpen, openSize, nameOf }: Recording,
   x: Value,
@@ -92,19 +92,16 @@ function constantRows(
 }
 
 /**
- * Writes a constant down. One that has a number for each pair of a text's tokens is as large as the text: it has to be
- * what hides later tokens, the same number everywhere above the diagonal.
+ * Records a constant. A constant whose shape depends on the sequence length must be a causal mask, with the same value
+ * everywhere above the diagonal.
  */
 function constantOf({ add, isOpen, openSize, nameOf }: Recording, values: Numbers, shape: Shape): Value {
   if (!shape.some(isOpen)) return constantValue({ name: nameOf('constant'), shape }, () => Float32Array.from(values));
   const [rows = 0, columns = 0] = shape.slice(-2);
   const above = values[1] as number;
   const isAbove = Array.from(values).every((value, i) => value === (i % columns > Math.floor(i / columns) ? above : 0));
-  // Angles of rotary places are such a constant.
+  // RoPE angle tables fail this check.
   if (rows !== columns || values.length !== rows * columns || !isAbove)
-    throw new ThawError(
-      'NotSupported',
-      'it has numbers for each place of a text, for which the format has no operation',
-    );
+    throw new ThawError('NotSupported', 'a constant that depends on the sequence length cannot be exported');
   return add({ kind: 'above', value: above }, [openSize(rows)], [rows, columns]);
 }

@@ -1,5 +1,5 @@
-// Makes the values of a program. What is computed of constants alone, such as the factors of a normalisation, is
-// computed here, so that files have no operations for it.
+// Creates the values of a program. Operations on constants, such as the scale of a normalization, are folded here and
+// do not appear in exported files.
 
 import type { Binary, Made, Operation, Result, Value, Values, ValueType } from './program.ts';
 
@@ -46,7 +46,7 @@ const computed: Readonly<Record<Binary, (a: number, b: number) => number>> = {
   minimum: Math.min,
 };
 
-/** An operation on two constants; null where the shorter one would have to be stretched along an inner axis. */
+/** Folds a binary operation on constants. Returns null if it would need broadcasting along an inner axis. */
 export function computedOfTwo(described: Described, kind: Binary, inputs: readonly [Value, Value]): Value | null {
   const [a, b] = inputs;
   const isEnd = (end: Value, whole: Value): boolean =>
@@ -60,12 +60,12 @@ export function computedOfTwo(described: Described, kind: Binary, inputs: readon
   });
 }
 
-/** An operation on one constant. */
+/** Folds a unary operation on a constant. */
 export function computedOfOne(described: Described, input: Value, compute: (value: number) => number): Value {
   return constantValue(described, () => Float32Array.from(constantIn(input) as Float32Array, compute));
 }
 
-/** Some rows of a constant, along its first axis. */
+/** Slices a constant along its first axis. */
 export function rowsOf(described: Described, input: Value, first: number): Value {
   const numbers = described.shape.reduce((product, size) => product * size, 1);
   const width = numbers / (described.shape[0] as number);

@@ -1,6 +1,6 @@
-// The program of a language model that continues texts, with the inputs and outputs that transformers.js has for it. It
-// reads the newest tokens, takes keys and values of the earlier ones, and gives them back with the new ones behind them.
-// Layers are recorded as in every program, but for those that depend on where in its text a token stands.
+// Traces a causal language model with a KV cache, using the inputs and outputs that transformers.js expects. The
+// program takes the new tokens and the past keys and values, and returns logits and the extended cache. Only the
+// position-dependent layers need special tracing.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { windowOf } from '@thaw/common/layers/attention.ts';
@@ -18,10 +18,12 @@ import { type Recording, startRecording } from './recording.ts';
 import { opsForLayers, type RecordingOps, recordingOps } from './recording-ops.ts';
 import { constantValue, inputValue } from './values.ts';
 
-/** Prime numbers that stand for how many tokens were read before, how many there are in all, and how many get logits. */
+/**
+ * Primes that represent the past sequence length, the total sequence length and the number of positions with logits.
+ */
 const [earlier, all, answered] = [1_000_033, 1_000_037, 1_000_039];
 
-/** Whether a model continues texts, so that it has such a program. */
+/** Whether the model is a causal language model that can be exported with a KV cache. */
 export function isWriter({ graph, task }: Pick<FinishedNetwork, 'graph' | 'task'>): boolean {
   if (!objectiveOf(task).answers.areTexts) return false;
   const attentions = attentionsOf(graph);
@@ -33,16 +35,16 @@ const attentionsOf = ({ layers }: Graph): Layer[] => layers.filter(({ kind }) =>
 interface Writing {
   readonly recording: Recording;
   readonly ops: RecordingOps;
-  /** The number that stands for the tokens at hand. */
+  /** The prime that represents the number of new tokens. */
   readonly tokens: number;
-  /** The numbers from 0 up to as many places as the network has. */
+  /** The range 0, 1, … up to the model's maximum sequence length. */
   readonly counting: Value;
 }
 
-/** Writes the program down. Throws NotSupported, naming the layer that has no form in exported files. */
+/** Traces the model. Throws NotSupported, naming the layer that cannot be exported. */
 export function writerProgram({ graph: own, weights }: Pick<FinishedNetwork, 'graph' | 'weights'>): Program {
   const opened = openTexts(own);
-  invariant(opened !== null, 'a network that writes reads texts of any length');
+  invariant(opened !== null, 'a causal language model has a dynamic sequence length');
   const { graph, tokens } = opened;
   const whole = (name: string, ...shape: number[]): Value => inputValue({ name, shape, type: 'int64' });
   const [ids, places] = [whole('input_ids', samples, tokens), whole('position_ids', samples, tokens)];
@@ -89,12 +91,12 @@ export function writerProgram({ graph: own, weights }: Pick<FinishedNetwork, 'gr
   };
 }
 
-/** Keys or values of one attention. The file has them as [samples, heads, tokens, head width]. */
+/** Cached keys or values of one attention layer, exported as [samples, heads, tokens, head size]. */
 interface Kept {
   readonly name: string;
   readonly past: Value;
   readonly present: Value;
-  /** All of them as the layer takes them. It takes them apart again, so that neither step is in the program. */
+  /** The whole cache with its heads merged. The layer splits them again, so both steps cancel out in the program. */
   readonly joined: Value;
 }
 
@@ -107,7 +109,7 @@ function keep({ recording, ops, tokens }: Writing, name: string, fresh: Value, h
   return { name, past, present, joined };
 }
 
-/** Returns a function that gives the angles of a rotary layer at these places. Layers that turn alike share them. */
+/** Returns a function that gives a layer's RoPE tables at these positions. Equal frequencies share tables. */
 function anglesAt({ ops, tokens }: Writing, places: Value): (layer: Layer) => AngleTables {
   const column = ops.reshape(ops.cast(places, 'float32'), [samples, tokens, 1]);
   const known = new Map<string, AngleTables>();
@@ -121,8 +123,8 @@ function anglesAt({ ops, tokens }: Writing, places: Value): (layer: Layer) => An
 }
 
 /**
- * Returns a function that gives what each token at hand sees within a window: [samples, tokens, all], negative where a
- * key is filling, comes later or lies too far back.
+ * Returns a function that gives the attention mask for a sliding window size: [samples, tokens, total length], negative
+ * where a key is padding, in the future or outside the window.
  */
 function sightBy(writing: Writing, mask: Value): (window: number) => Value {
   const { ops, tokens } = writing;
@@ -138,7 +140,7 @@ function sightBy(writing: Writing, mask: Value): (window: number) => Value {
   };
 }
 
-/** The vectors at as many of the last places as are `wanted`; 0 stands for all. */
+/** Returns the hidden states of the last `wanted` positions; 0 means all. */
 function lastPlaces(writing: Writing, x: Value, wanted: Value): Value {
   const { recording, ops, tokens } = writing;
   const [count, most] = [ops.cast(wanted, 'float32'), sizeAsNumber(writing, tokens)];
@@ -147,12 +149,12 @@ function lastPlaces(writing: Writing, x: Value, wanted: Value): Value {
   return ops.gather(x, ops.cast(lastOf(writing, answered, tokens), 'int32'), 1);
 }
 
-/** The numbers below an open size. */
+/** Returns the range from 0 to a dynamic size, exclusive. */
 function firstOf({ recording, counting }: Writing, size: number): Value {
   return recording.add({ kind: 'take' }, [counting, recording.openSize(size)], [size]);
 }
 
-/** The last `count` of the numbers below `size`, both of which are open. */
+/** Returns the range from `size - count` to `size`, exclusive. Both are dynamic. */
 function lastOf(writing: Writing, count: number, size: number): Value {
   const { ops } = writing;
   return ops.add(firstOf(writing, count), ops.sub(sizeAsNumber(writing, size), sizeAsNumber(writing, count)));

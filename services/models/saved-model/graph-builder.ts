@@ -1,4 +1,4 @@
-// Collects the nodes of a TensorFlow graph. Names are brought into the form that TensorFlow allows.
+// Collects the nodes of a TensorFlow graph and sanitizes their names.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { largeField, type Pieces } from '../large-fields.ts';
@@ -7,7 +7,7 @@ import type { Value } from '../program/program.ts';
 import { constantValue, integers } from '../program/values.ts';
 import { constantNode, dataTypes, encoded, fieldNumbers } from './messages.ts';
 
-/** Attributes of a node. A text that names a type stands for it, and numbers are whole. */
+/** Node attributes. A plain string is a dtype name, and plain numbers are integers. */
 export type Attributes = Readonly<
   Record<
     string,
@@ -31,14 +31,14 @@ export interface GraphBuilder {
   readonly nodes: readonly Pieces[];
   /** Adds a node and returns its name, which begins with `name`. */
   add(name: string, node: NewNode): string;
-  /** Adds a node that is written elsewhere. */
+  /** Adds a complete node message as it is. */
   addWhole(node: object): void;
   integers(numbers: readonly number[]): string;
   integer(value: number): string;
   /** A matrix of two columns. */
   pairs(rows: readonly (readonly [number, number])[]): string;
   number(value: number): string;
-  hold(value: Value, name: string): void;
+  register(value: Value, name: string): void;
   nameOf(value: Value): string;
 }
 
@@ -56,7 +56,7 @@ export function graphBuilder(reserved: readonly string[]): GraphBuilder {
   const constant = (value: Value): string =>
     nameOfConstant(value, '', () => {
       const { name: called, made, shape, type } = value;
-      invariant(made.kind === 'constant', `${called} is there before it is read`);
+      invariant(made.kind === 'constant', `${called} is defined before it is read`);
       const name = freeName(called);
       nodes.push(constantNode({ name, type, shape, data: made.read() }));
       return name;
@@ -75,7 +75,7 @@ export function graphBuilder(reserved: readonly string[]): GraphBuilder {
     integer: (value) =>
       constant(constantValue({ name: `${value}`, shape: [], type: 'int64' }, () => BigInt64Array.of(BigInt(value)))),
     number: (value) => constant(constantValue({ name: `${value}`, shape: [] }, () => Float32Array.of(value))),
-    hold: (value, name) => {
+    register: (value, name) => {
       held.set(value, name);
     },
     nameOf: (value) => held.get(value) ?? constant(value),

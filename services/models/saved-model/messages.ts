@@ -1,5 +1,5 @@
-// The messages of a SavedModel that are written here, with the numbers of their fields from the .proto files of
-// TensorFlow (github.com/tensorflow/tensorflow, core/framework and core/protobuf, Apache-2.0).
+// The SavedModel protobuf messages that the exporter writes. Field numbers come from TensorFlow's .proto files
+// (github.com/tensorflow/tensorflow, core/framework and core/protobuf, Apache-2.0).
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import protobuf from 'protobufjs';
@@ -51,9 +51,9 @@ const root = protobuf.Root.fromJSON({
     List: { fields: { i: list('int64', 3) } },
     Shape: { fields: { dim: list('Dimension', 2) } },
     Dimension: { fields: { size: { type: 'int64', id: 1 } } },
-    /** The values are its field 4, `tensor_content`, which is written apart. */
+    /** The values are in field 4, `tensor_content`, which is written separately. */
     Tensor: { fields: { dtype: { type: 'int32', id: 1 }, tensorShape: { type: 'Shape', id: 2 } } },
-    /** The beginning of an entry of a node's attributes. Its value is field 2. */
+    /** The key of an entry in a node's attribute map. The value is field 2. */
     EntryKey: { fields: { key: { type: 'string', id: 1 } } },
   },
 });

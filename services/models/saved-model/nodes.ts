@@ -1,18 +1,18 @@
-// Each operation of a program as nodes of TensorFlow. Shapes, axes and sizes are int64 throughout.
+// Converts the operations of a traced program to TensorFlow nodes. Shapes, axes and sizes are always int64.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { NumberOperation, Result, ShapeOperation, SlidingOperation, Value } from '../program/program.ts';
 import type { GraphBuilder, NewNode } from './graph-builder.ts';
 import { spreadKernel } from './spread-kernel.ts';
 
-/** Adds the nodes of a result. */
+/** Adds the nodes that compute an operation's result. */
 export function addResult(builder: GraphBuilder, result: Result): void {
-  builder.hold(result, builder.add(result.name, nodeOf(builder, result)));
+  builder.register(result, builder.add(result.name, nodeOf(builder, result)));
 }
 
 function nodeOf(builder: GraphBuilder, result: Result): NewNode {
   const { operation, inputs } = result.made;
-  invariant(operation.kind !== 'onnx', 'nodes of ONNX are recorded for files of ONNX alone');
+  invariant(operation.kind !== 'onnx', 'ONNX nodes are recorded only for ONNX export');
   switch (operation.kind) {
     case 'conv':
     case 'convByChannel':
@@ -61,7 +61,7 @@ function slidingNode(builder: GraphBuilder, operation: SlidingOperation, values:
   return { op, inputs: [builder.nameOf(x), builder.nameOf(own)], attributes: how };
 }
 
-/** Operations that TensorFlow has as they are. */
+/** Operations with a direct TensorFlow equivalent. */
 const plainTypes = {
   relu: 'Relu',
   sigmoid: 'Sigmoid',

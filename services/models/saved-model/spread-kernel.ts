@@ -1,10 +1,10 @@
-// A kernel with zeros between its numbers, in place of a dilation: TensorFlow's depthwise convolution has none on
-// processors.
+// Emulates dilation by inserting zeros into a kernel, because TensorFlow's depthwise convolution does not support
+// dilation on CPUs.
 
 import type { Value } from '../program/program.ts';
 import { constantIn, constantValue } from '../program/values.ts';
 
-/** Spreads a kernel [height, width, channels, multiplier]; one without a dilation stays as it is. */
+/** Dilates a kernel [height, width, channels, multiplier]. A dilation of 1 returns it unchanged. */
 export function spreadKernel(kernel: Value, [down, across]: readonly [number, number]): Value {
   if (down === 1 && across === 1) return kernel;
   const [height = 0, width = 0, ...outputs] = kernel.shape;

@@ -1,5 +1,5 @@
-// Writes a program as the file of a SavedModel, which TensorFlow and TensorFlow Serving open. Its weights are constants
-// of the graph, so that the folder has no other files.
+// Writes a traced program as a SavedModel for TensorFlow and TensorFlow Serving. The weights are graph constants, so
+// the folder needs only one file.
 
 import { largeField, type Pieces } from '../large-fields.ts';
 import { type Program, resultsOf, type Value } from '../program/program.ts';
@@ -7,7 +7,7 @@ import { graphBuilder } from './graph-builder.ts';
 import { dataTypes, encoded, fieldNumbers, shapeMessage } from './messages.ts';
 import { addResult } from './nodes.ts';
 
-/** The version of graphs whose rules these nodes follow: that of TensorFlow 2.11 and later. */
+/** The GraphDef version that the nodes conform to (TensorFlow 2.11 and later). */
 const producer = 1286;
 
 export function savedModelFile(program: Program): Pieces {
@@ -17,7 +17,7 @@ export function savedModelFile(program: Program): Pieces {
   for (const input of program.inputs) {
     const attr = { dtype: { type: dataTypes[input.type] }, shape: { shape: shapeOf(input) } };
     builder.addWhole({ name: input.name, op: 'Placeholder', attr });
-    builder.hold(input, input.name);
+    builder.register(input, input.name);
   }
   for (const result of resultsOf(program)) addResult(builder, result);
   for (const [name, value] of outputs) {

@@ -1,4 +1,4 @@
-// Finds where a pretrained network's classifier starts: walks back from the output over all layers that only reduce or
+// Finds where a pretrained model's classifier starts: walks back from the output over all layers that only reduce or
 // classify.
 
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
@@ -8,7 +8,7 @@ const globalPoolings = new Set(['GlobalAveragePooling', 'GlobalMaxPooling'].flat
 const averagePoolings = ofPicturesAndClips('AveragePooling');
 const classifierKinds = new Set([...globalPoolings, ...averagePoolings, 'Flatten', 'Reshape', 'Dropout']);
 
-/** Name of the last layer before the classifier; the output layer itself in a network without one. */
+/** Name of the last layer before the classifier; the output layer itself in a model without one. */
 export function classifierCut(graph: Graph): string {
   const byPath = new Map(graph.layers.map((layer) => [layer.path, layer]));
   const before = ({ inputs }: Layer): Layer | undefined =>
@@ -22,7 +22,7 @@ export function classifierCut(graph: Graph): string {
   return layer.path.replace(/^backbone\//, '');
 }
 
-/** MobileNet and MobileNetV3 classify by convolutions of 1 x 1 pictures, after the global pooling. */
+/** MobileNet and MobileNetV3 classify with convolutions on a 1 x 1 feature map, after global pooling. */
 function isPooled(layer: Layer, before: (layer: Layer) => Layer | undefined): boolean {
   for (let at: Layer | undefined = layer; at; at = before(at)) {
     if (globalPoolings.has(at.kind)) return true;

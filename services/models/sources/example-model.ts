@@ -1,4 +1,4 @@
-// Pretrained models from npm packages, kept as tfjs layers-models in the cache folder.
+// Pretrained example models from npm packages, cached as tfjs layers-models.
 
 import { writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
@@ -20,17 +20,17 @@ const examples: ReadonlyMap<string, (place: ExamplePlace) => Promise<RawLayersMo
   ['nsfwjs-mobilenet-v2', readNsfwMobileNet],
 ]);
 
-/** Reads an example model by its name. Throws SourceNotFound, also if its package cannot be fetched. */
+/** Reads an example model by its name. Throws SourceNotFound, also if its package cannot be downloaded. */
 export async function readExampleModel(name: string, place: ExamplePlace): Promise<RawLayersModel> {
   const read = examples.get(name);
   if (read) return await read(place);
   const known = [...examples.keys()].join(', ');
-  throw new ThawError('SourceNotFound', `spec.model.source: there is no example model "${name}"; there is ${known}`);
+  throw new ThawError('SourceNotFound', `spec.model.source: unknown example model "${name}"; expected ${known}`);
 }
 
 const weightsFile = 'weights.bin';
 
-/** Returns the folder with the example as a tfjs layers-model, which is made the first time. */
+/** Returns the folder of the example's tfjs layers-model, creating it on first use. */
 export function nsfwMobileNet({ cacheDirectory, fetching }: ExamplePlace): Promise<string> {
   return madeExample('nsfwjs-mobilenet-v2-v1', cacheDirectory, (work) =>
     withPackage(nsfwPackage, { what: 'example:nsfwjs-mobilenet-v2', fetching }, (unpacked) =>
@@ -44,7 +44,7 @@ async function readNsfwMobileNet(place: ExamplePlace): Promise<RawLayersModel> {
     ...(await readLayersModelFile(await nsfwMobileNet(place), '.')),
     weightsName: 'nsfwjs mobilenet_v2',
     origin:
-      'the Keras MobileNetV2 in npm nsfwjs 4.4.0 (MIT): ImageNet weights, tuned further on five classes of adult content, 8-bit quantised',
+      'the Keras MobileNetV2 in npm nsfwjs 4.4.0 (MIT): ImageNet weights, fine-tuned on five classes of adult content, 8-bit quantized',
     preprocessing: { channelOrder: 'rgb', scale: 1 / 255, mean: [0, 0, 0], std: [1, 1, 1] },
   };
 }

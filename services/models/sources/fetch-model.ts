@@ -1,6 +1,6 @@
-// Fetches a tfjs layers-model: model.json and the weight files that it names, which are next to it. Each is fetched as
-// a file of its own; together they get a folder named by the digest of their list, which is what `sha256sum` prints for
-// them. `#sha256=` at the end of the address means that list, so it covers the weights too.
+// Downloads a tfjs layers-model: model.json and the weight files next to it. Each file is downloaded separately, then
+// all are linked into a folder named after the digest of their `sha256sum` listing. A `#sha256=` suffix in the URL
+// refers to that listing, so it also pins the weights.
 
 import { copyFile, link, readFile, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -21,7 +21,7 @@ import { type Address, addressBeside, isFileName } from '@thaw/fetching/remote-a
 import { weightFileNames } from '../keras/layers-model-file.ts';
 
 const modelBytesMax = 64 * 1024 * 1024;
-/** Most weight files of a model. tfjs writes one for every 4 MiB. */
+/** Maximum number of weight files. tfjs writes one for every 4 MiB. */
 const weightFilesMax = 4096;
 /** Name of the list of digests, which no weight file may have. */
 const listName = '.sha256sums';
@@ -47,16 +47,16 @@ export async function fetchModel(address: Address, options: FetchOptions): Promi
   try {
     await makeFolder(together);
     for (const { sha256: own, name } of files) await place(path.join(folder, own, name), path.join(together, name));
-    await writeFileWhole(path.join(together, listName), list, 'noting what was fetched');
+    await writeFileWhole(path.join(together, listName), list, 'recording the download');
   } catch (thrown) {
-    throw storageFailed(thrown, together, `fetching ${shown}`);
+    throw storageFailed(thrown, together, `downloading ${shown}`);
   }
-  const by = `with ${files.length - 1} weight files beside it`;
+  const by = `with its ${files.length - 1} weight files`;
   const warning = address.sha256 === null ? asToday(address, { by, sha256 }) : null;
   return { file: path.join(together, address.name), sha256, shown, warning };
 }
 
-/** Fetches all files one after the other; together they may have as many bytes as a single file. */
+/** Downloads all files in sequence. The size limit for a single download applies to their total. */
 async function fetchAll(address: Address, options: FetchOptions): Promise<Listed[]> {
   let isSaid = false;
   const fetching = (): void => {
@@ -89,12 +89,12 @@ async function requireNames({ name: modelName, shown }: Address, file: string): 
   }
   for (const name of names) {
     if (isFileName(name) && name !== modelName) continue;
-    throw invalid(`${shown}: found the weight file "${name}"; expected the name of a file beside ${modelName}`);
+    throw invalid(`${shown}: found the weight file "${name}"; expected the name of a file next to ${modelName}`);
   }
   return names;
 }
 
-/** Whether the folder has the list with this digest and all files in it, with the same bytes. */
+/** Whether the folder contains the listing with this digest and intact copies of all listed files. */
 async function isWhole(folder: string, sha256: string): Promise<boolean> {
   const list = path.join(folder, listName);
   if ((await hashOf(list)) !== sha256) return false;
@@ -105,10 +105,7 @@ async function isWhole(folder: string, sha256: string): Promise<boolean> {
   return true;
 }
 
-/**
- * Gives a file a second name, or copies it if the file system has no hard links. Whoever reads the replaced file can go
- * on reading it.
- */
+/** Hard-links a file, or copies it if the file system has no hard links. Readers of a replaced file are unaffected. */
 async function place(from: string, to: string): Promise<void> {
   const part = temporaryName(to); // only this process writes to it: another may be fetching the same model
   try {
@@ -123,7 +120,7 @@ function requireDigest({ shown, sha256: expected }: Address, found: string, list
   if (expected === null || found === expected) return;
   const files = list.split('\n').length - 1;
   throw invalid(
-    `${shown}: found sha256=${found} of the list that sha256sum prints for its ${files} files; expected sha256=${expected}`,
+    `${shown}: found sha256=${found} for the sha256sum listing of its ${files} files; expected sha256=${expected}`,
   );
 }
 

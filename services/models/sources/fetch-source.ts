@@ -1,4 +1,4 @@
-// Fetches what a source names from the web or from S3: one file, or a tfjs layers-model with its weight files.
+// Downloads a source from the web or S3: a single file, or a tfjs layers-model with its weight files.
 
 import type { S3Environment } from '@thaw/common/environment/s3-environment.ts';
 import { type FetchedFile, type FetchOptions, fetchFile } from '@thaw/fetching/fetch-file.ts';
@@ -10,8 +10,8 @@ export interface SourceOptions extends FetchOptions {
 }
 
 /**
- * Fetches the source into the cache. Throws JobInvalid, SourceNotFound, ModelInvalid, StorageFailed, and SetupMissing
- * for settings of S3 in the environment.
+ * Downloads the source into the cache. Throws JobInvalid, SourceNotFound, ModelInvalid, StorageFailed, or SetupMissing
+ * for bad S3 environment variables.
  */
 export async function fetchSource(source: string, { s3, ...options }: SourceOptions): Promise<FetchedFile> {
   const address = parseAddress(source, s3);

@@ -1,4 +1,4 @@
-// Makes a network for pictures take clips, where the task's samples are clips.
+// Inflates a 2D image model to 3D if the task's samples are clips.
 
 import { digestOfJson } from '@thaw/common/data/digest.ts';
 import type { Graph, Weights } from '@thaw/common/model/graph.ts';
@@ -8,16 +8,16 @@ import { inflate } from '@thaw/common/model/inflate.ts';
 import type { ModelSource } from './model-source.ts';
 
 interface Wanted {
-  /** Name of the last layer to keep. Layers after it are left out, as they may depend on the size of a picture. */
+  /** Name of the last layer to keep. Later layers are dropped because they may depend on the image size. */
   readonly cut: string;
   readonly sampleShape: readonly number[];
 }
 
-/** Part of the digest that changes with the way of inflating, so that no results of an earlier way are used. */
+/** Version of the inflation method. It is part of the digest, so changing it invalidates cached outputs. */
 const inflationRule = 'inflated 1';
 
 /**
- * Returns the source as it is, or inflated up to the cut if it takes pictures and the samples are clips. Throws
+ * Inflates an image model up to the cut if the samples are clips; otherwise returns the source unchanged. Throws
  * JobInvalid (unknown cut) or NotSupported.
  */
 export function forSamples(source: ModelSource, wanted: Wanted): ModelSource {
@@ -26,7 +26,7 @@ export function forSamples(source: ModelSource, wanted: Wanted): ModelSource {
   return { ...source, ...network, isInflated: true, digest: digestOfJson([inflationRule, source.digest]) };
 }
 
-/** The network inflated for such samples; null if it takes them already. Weights may be missing. */
+/** Returns the inflated model, or null if the samples need no inflation. Weights are optional. */
 export function networkFor(
   { graph, weights = new Map() }: { readonly graph: Graph; readonly weights?: Weights },
   { cut, sampleShape }: Wanted,

@@ -1,14 +1,14 @@
-// Reads files of a model that anybody may have made: only plain files of a limited size, as a device or a pipe could be
-// read for ever, and only JSON that is not nested too deep.
+// Reads untrusted model files. Only regular files of limited size are accepted, because a device or pipe may never end.
+// JSON nesting depth is limited too.
 
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 
-/** Most bytes that Node reads at once. */
+/** Maximum size that Node can read in one call. */
 const fileBytesMax = 2 ** 31 - 1;
 const textBytesMax = 64 * 1024 * 1024;
-/** Deepest nesting of a model's JSON. A model inside of a model takes six levels. */
+/** Maximum JSON nesting depth. Each nested model adds six levels. */
 const depthMax = 200;
 
 /** Reads a whole file; `what` names it in errors. Throws SourceNotFound or ModelInvalid. */
@@ -19,7 +19,7 @@ export async function readModelFile(file: string, what: string, bytesMax = fileB
   });
   try {
     const found = await handle.stat();
-    if (!found.isFile()) throw notFound(`${what} is no file (looked at ${file})`);
+    if (!found.isFile()) throw notFound(`${what} is not a file (resolved to ${file})`);
     if (found.size > bytesMax) throw invalid(`${what}: found ${found.size} bytes; expected at most ${bytesMax}`);
     return await handle.readFile();
   } finally {
@@ -36,7 +36,7 @@ export function parseModelJson(text: string, what: string): unknown {
   const parsed = wholeJson(text, what);
   let level = [parsed].filter(isNested);
   for (let depth = 0; level.length > 0; depth++) {
-    if (depth === depthMax) throw invalid(`${what}: found JSON nested ${depthMax} deep; expected less`);
+    if (depth === depthMax) throw invalid(`${what}: found JSON nested ${depthMax} levels deep; expected fewer`);
     level = level.flatMap((value) => Object.values(value).filter(isNested));
   }
   return parsed;
@@ -46,7 +46,7 @@ function wholeJson(text: string, what: string): unknown {
   try {
     return JSON.parse(text) as unknown;
   } catch (cause) {
-    throw invalid(`${what} is no whole JSON: ${(cause as Error).message}`, cause);
+    throw invalid(`${what} is not valid JSON: ${(cause as Error).message}`, cause);
   }
 }
 

@@ -1,4 +1,4 @@
-// What a pretrained model consists of, wherever it was read, and the options of reading one.
+// A pretrained model from any source, and the options for opening one.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { HubEnvironment } from '@thaw/common/environment/hub-environment.ts';
@@ -13,61 +13,61 @@ import type { MayFetch } from '@thaw/fetching/fetching.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';
 
 export interface ModelSource {
-  /** The network at the model's own input size, which replaceHead() changes. */
+  /** The graph at the model's native input size, which replaceHead() can change. */
   readonly graph: Graph;
   readonly weights: Weights;
   /** Digest of topology, list of weights and weight bytes as they were read. */
   readonly digest: Digest;
-  /** How the model wants its samples, when the source says so. */
+  /** Input preprocessing, if the source specifies it. */
   readonly preprocessing?: object;
-  /** What a Keras file calls its network. */
+  /** Model name from the source file, used to suggest a preprocessing preset. */
   readonly modelName?: string | undefined;
-  /** Name of the last layer before the classifier, or of the one that the head of a Thaw result was put on. */
+  /** Name of the last layer before the classifier, or before the head of a model trained by Thaw. */
   readonly defaultCut: string;
-  /** Names of the classes of its classifier, where the source says so. */
+  /** Class names of the classifier, if the source specifies them. */
   readonly labels?: readonly string[];
   /** Where the model comes from, in a sentence, for the model card. */
   readonly origin: string;
-  /** What was taken from a hub; absent for other models. */
+  /** Files downloaded from the Hugging Face Hub; absent for other sources. */
   readonly pretrained?: PretrainedFiles;
-  /** The tokenizer of a network for texts. */
+  /** Tokenizer of a text model. */
   readonly tokenizer?: TokenizerFiles;
-  /** config.json of a network of transformers. */
+  /** config.json of a transformers model. */
   readonly transformersConfig?: object;
-  /** What transformers drops when it trains the network. */
+  /** Dropout rates that transformers uses when it trains the model. */
   readonly dropout?: JobFacts['dropout'];
-  /** PyTorch's modules by the names of its layers, for a network of torch/families.ts. */
+  /** PyTorch modules by layer name, for the families in torch/families.ts. */
   readonly torchModules?: ReadonlyMap<string, OriginModule>;
-  /** The head that its own classifiers have, where a job names neither cut nor head. */
+  /** Default head, as in the model's own classifiers. Used if the job sets neither cut nor head. */
   readonly usualHead?: JobFacts['usualHead'];
-  /** What is usually stored of a clip at the default cut; absent where everything is. */
+  /** Default reduction of a clip's features at the default cut before caching; absent if all are cached. */
   readonly usualFeatures?: JobFacts['usualFeatures'];
-  /** The learning rate that suits a head on it, where the usual one does not. */
+  /** Default learning rate for a head on this model, if the general default is unsuitable. */
   readonly usualRate?: number;
-  /** What answers for each token, where its own task is one of tokens. */
+  /** The pretrained per-token head, if the model was trained for NER or question answering. */
   readonly ownHead?: OwnHead;
-  /** It was made for pictures and sees frames now; what followed the cut is left out. */
+  /** Set if an image model was inflated to take clips. Layers after the cut are dropped. */
   readonly isInflated?: true;
-  /** What the user must not overlook, a sentence each. */
+  /** Warnings for the user, one sentence each. */
   readonly warnings?: readonly string[];
 }
 
 export interface OpenOptions extends MayFetch, HubOptions {
   /** Relative `file:` paths start here. */
   readonly baseDirectory: string;
-  /** Examples, and what is fetched, are written here. */
+  /** Cache folder for examples and downloads. */
   readonly cacheDirectory?: string | undefined;
-  /** False for a command that leaves no digests in the cache folder. */
+  /** Set to false to prevent digests from being written to the cache folder. */
   readonly keepsDigests?: boolean | undefined;
-  /** Credentials and place for s3: sources; without them public buckets of AWS can be read. */
+  /** Credentials and endpoint for s3: sources. Public AWS buckets work without them. */
   readonly s3?: S3Environment | undefined;
-  /** Shape of one sample, where the model leaves it open; for a network of pictures its last three numbers count. */
+  /** Sample shape, for a model with dynamic dimensions. Image models use the last three numbers. */
   readonly inputShape?: readonly number[] | undefined;
-  /** Frames of a clip, where the job names them. */
+  /** Frames per clip, if the job sets them. */
   readonly frames?: number | undefined;
-  /** Whether each text comes with another one, as a question does: some networks know the two apart by types. */
+  /** Whether samples are text pairs, as in question answering. Some models distinguish the two by token type IDs. */
   readonly arePairs?: boolean | undefined;
-  /** Whether the network is to answer in conversations, for which more of its files are read. */
+  /** Whether the model is used for chat, which needs additional files. */
   readonly isChat?: boolean | undefined;
   /** Weights for a builtin, which has none of its own. */
   readonly weights?: ModelWeights | undefined;
@@ -78,9 +78,9 @@ export interface OpenOptions extends MayFetch, HubOptions {
 export type ModelWeights = NonNullable<JobSpec['model']['weights']>;
 
 export interface HubOptions {
-  /** Address of the hub and the account to ask it with. */
+  /** URL and credentials of the Hugging Face Hub. */
   readonly hub?: HubEnvironment | undefined;
-  /** Commit to take instead of the source's revision, so that a resumed run has the model that it began with. */
+  /** Commit that overrides the source's revision, so that a resumed run uses the model that it started with. */
   readonly commit?: string | undefined;
 }
 

@@ -1,4 +1,4 @@
-// The digest by which a pretrained network is known, whatever files it was read from.
+// The digest that identifies a pretrained model, independent of its file format.
 
 import { createHash } from 'node:crypto';
 import type { Digest } from '@thaw/common/data/digest.ts';
@@ -8,7 +8,7 @@ import type { Graph, Weights } from '@thaw/common/model/graph.ts';
 import { bytePieces } from '@thaw/common/tensors/large-tensor.ts';
 import { foundOnce } from '@thaw/common/tensors/weight-findings.ts';
 
-/** Digest of a network's topology and of its weights' names, shapes and values. */
+/** Digest of a model's topology and of its weights' names, shapes and values. */
 export function digestOfNetwork({ layers }: Graph, weights: Weights, findings: KeptFindings | null = null): Digest {
   const topology = JSON.stringify(layers.map(({ path, kind, config, inputs }) => [path, kind, config, inputs]));
   const specs = layers.flatMap((layer) => layer.weights);

@@ -1,4 +1,4 @@
-// Opens `file:FOLDER`: a network as timm or transformers keeps it, or a result of `thaw run` without a layers-model.
+// Opens `file:FOLDER`: a timm or transformers model, or an output folder of `thaw run` without a layers-model.
 
 import { access, readdir } from 'node:fs/promises';
 import path from 'node:path';
@@ -9,7 +9,7 @@ import { openResultNetwork } from './result-network.ts';
 
 const has = (file: string): Promise<boolean> => access(file).then(() => true, () => false); // biome-ignore format: one question
 
-/** Opens the folder's network; null for a source of another kind. */
+/** Opens the folder's model; null for a source of another kind. */
 export async function openFolder(source: string, options: OpenOptions): Promise<ModelSource | null> {
   if (!source.startsWith('file:')) return null;
   const folder = await networkFolder(path.resolve(options.baseDirectory, source.slice('file:'.length)));
@@ -34,7 +34,7 @@ export async function folderFiles(given: string): Promise<string[] | null> {
   return names.sort().map((name) => path.join(folder, name));
 }
 
-/** The folder that has the network's files: the given one, or the one in which `thaw run` leaves them. */
+/** Finds the model's files: in the given folder, or in the `model` subfolder that `thaw run` writes. */
 async function networkFolder(given: string): Promise<string | null> {
   for (const folder of [given, path.join(given, 'model')]) {
     const isThere = (name: string): Promise<boolean> => has(path.join(folder, name));

@@ -1,6 +1,5 @@
-// Opens the pretrained model that a job names: a file of Keras or ONNX or a tfjs layers-model (`file:`, `http(s):`,
-// `s3:`), `hf:` (from the Hugging Face hub), `example:` (from an npm package) or `builtin:` (a topology that Thaw
-// knows).
+// Opens a job's pretrained model: a Keras file, ONNX file or tfjs layers-model (`file:`, `http(s):`, `s3:`), `hf:`
+// (Hugging Face Hub), `example:` (from an npm package) or `builtin:` (a built-in architecture).
 
 import { createHash } from 'node:crypto';
 import type { Digest } from '@thaw/common/data/digest.ts';
@@ -59,22 +58,22 @@ async function openRemote(source: string, options: OpenOptions): Promise<ModelSo
 }
 
 function cacheOf({ cacheDirectory }: OpenOptions): string {
-  invariant(cacheDirectory !== undefined, 'what is fetched lies in a cache folder');
+  invariant(cacheDirectory !== undefined, 'downloads need a cache folder');
   return cacheDirectory;
 }
 
 async function openKerasFile(location: string, { baseDirectory, inputShape }: OpenOptions): Promise<ModelSource> {
-  const { topology, layers, said, digest, what } = await readKerasModel(location, baseDirectory);
+  const { topology, layers, metadata, digest, what } = await readKerasModel(location, baseDirectory);
   const read = readLayersModel(topology, { prefix: 'backbone', inputShape });
   const network = networkOf(read, matchLayers(read.graph, layers, what));
   return {
     ...network,
     digest,
-    defaultCut: said.cut ?? classifierCut(network.graph),
+    defaultCut: metadata.cut ?? classifierCut(network.graph),
     modelName: networkName(topology),
     origin: `the Keras model ${what}`,
-    ...(said.preprocessing && { preprocessing: said.preprocessing }),
-    ...(said.labels && { labels: said.labels }),
+    ...(metadata.preprocessing && { preprocessing: metadata.preprocessing }),
+    ...(metadata.labels && { labels: metadata.labels }),
   };
 }
 
@@ -85,7 +84,7 @@ function networkOf(
   const network = channelOrders.reduce(withChannelOrder, { graph, weights });
   if (passedOver.length === 0) return network;
   const names = passedOver.map((name) => name.replace(/^backbone\//, '')).join(', ');
-  const warning = `the model's layers ${names} do nothing outside of training and are passed over; data.augment varies samples`;
+  const warning = `the model's training-only layers ${names} are skipped; use data.augment for augmentation`;
   return { ...network, warnings: [warning] };
 }
 
@@ -110,7 +109,7 @@ async function readSource(source: string, options: OpenOptions): Promise<RawLaye
   }
 }
 
-/** The list of weights counts too: it holds their order, types and the scales of quantised ones. */
+/** Includes the weight manifest, which has the weights' order, types and quantization scales. */
 function digestOfModel({ topology, weightSpecs, weightBytes }: RawLayersModel): Digest {
   const hash = createHash('sha256')
     .update(JSON.stringify([topology, weightSpecs]))

@@ -1,5 +1,5 @@
-// Lets the head of a pretrained network go on learning if the job has the same task: finding the same names in texts,
-// or answering questions.
+// Continues training a pretrained head if the job has the same task: NER with entity labels that the head already has,
+// or question answering.
 
 import { digestOf, digestOfJson } from '@thaw/common/data/digest.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
@@ -15,8 +15,8 @@ interface Learned {
 }
 
 /**
- * Adds the source's own head to its weights. Returns the source as it is if that head is for another task or does not
- * know all classes.
+ * Adds the pretrained head to the source's weights. Returns the source unchanged if the head is for another task or
+ * lacks one of the classes.
  */
 export function withOwnHead(source: ModelSource, { labels, classes, hasOwnLayers }: Learned): ModelSource {
   const { ownHead, weights, digest } = source;
@@ -28,20 +28,20 @@ export function withOwnHead(source: ModelSource, { labels, classes, hasOwnLayers
   const head = new Map([...weights, ['head/output/kernel', kernel], ['head/output/bias', bias]]);
   return {
     ...source,
-    origin: `${source.origin}, whose own head goes on learning`,
+    origin: `${source.origin}, including its pretrained head`,
     weights: head,
     digest: digestOfJson([digest, ...[kernel, bias].map(({ data }) => digestOf(new Uint8Array(data.buffer)))]),
   };
 }
 
-/** The weights that training begins with: the source's, and drawn ones for those it does not have. */
+/** Returns the initial weights: pretrained where the source has them, random otherwise. */
 export function firstWeights(graph: Graph, { weights }: Pick<ModelSource, 'weights'>, drawn: Weights): Weights {
   const names = new Set(graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
   const pretrained = [...weights].filter(([name]) => names.has(name));
   return new Map([...pretrained, ...[...drawn].filter(([name]) => !weights.has(name))]);
 }
 
-/** Takes some columns of a matrix, or some numbers of a vector. */
+/** Selects columns of a matrix, or elements of a vector. */
 function columnsOf({ shape, data }: Tensor, columns: readonly number[]): Tensor {
   const width = shape.at(-1) as number;
   const rows = data.length / width;

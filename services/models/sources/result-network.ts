@@ -1,5 +1,5 @@
-// Opens a result of `thaw run` from Thaw's own files, graph.json and model.safetensors, for networks that no other
-// format of layers holds. The result's head becomes a part of the backbone, as in its layers-model.
+// Opens a model trained by `thaw run` from graph.json and model.safetensors, for models that no other layer-based
+// format can store. The trained head becomes part of the backbone, as it does for a layers-model.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -16,12 +16,12 @@ import type { ModelSource } from './model-source.ts';
 import { digestOfNetwork } from './network-digest.ts';
 import { thawMetadata } from './thaw-metadata.ts';
 
-/** Opens the network in `folder`; `what` names it. Throws SourceNotFound, NotSupported or ModelInvalid. */
+/** Opens the model in `folder`; `what` names it in messages. Throws SourceNotFound, NotSupported or ModelInvalid. */
 export async function openResultNetwork(folder: string, what: string): Promise<ModelSource> {
   const trained = await readGraph(path.join(folder, 'graph.json'));
   if (inputShapeOf(trained).length < 3) {
-    const found = 'found a network for texts with a head that transformers does not have';
-    throw new ThawError('NotSupported', `spec.model.source: ${what}: ${found}; expected a result with a config.json`);
+    const found = 'found a text model with a head that transformers does not support';
+    throw new ThawError('NotSupported', `spec.model.source: ${what}: ${found}; expected a model with a config.json`);
   }
   const inBackbone = (layer: string): string => `backbone/${kerasName(layer)}`;
   const layers = new Map<string, Layer>();
@@ -47,7 +47,7 @@ export async function openResultNetwork(folder: string, what: string): Promise<M
     weights,
     digest: digestOfNetwork(graph, weights),
     defaultCut: cut,
-    origin: `the result ${what}`,
+    origin: `the trained model ${what}`,
     ...said,
   };
 }

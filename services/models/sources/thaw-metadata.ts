@@ -1,5 +1,5 @@
-// What Thaw notes in the models that it writes, whatever their format: how their samples were prepared, where the head
-// begins, and what their classes are called.
+// Metadata that Thaw stores in exported models of any format: preprocessing, the layer before the head, and class
+// names.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { modalities } from '@thaw/common/tasks.ts';
@@ -7,7 +7,7 @@ import { z } from 'zod';
 
 export interface ThawMetadata {
   readonly preprocessing?: object;
-  /** Name of the layer that the head was put on. */
+  /** Name of the layer that the head was attached to. */
   readonly cut?: string;
   /** Names of the model's classes. */
   readonly labels?: readonly string[];
@@ -21,7 +21,7 @@ const schema = z
   })
   .partial();
 
-/** Checks what a model file holds of Thaw's notes; `place` names file and field in errors. Throws ModelInvalid. */
+/** Validates Thaw's metadata in a model file; `place` names the file and field in errors. Throws ModelInvalid. */
 export function thawMetadata(stored: unknown, place: string): ThawMetadata {
   const { success, data, error } = schema.safeParse(stored ?? {});
   if (!success) {
@@ -32,7 +32,7 @@ export function thawMetadata(stored: unknown, place: string): ThawMetadata {
   return { ...(preprocessing && { preprocessing }), ...(cut !== undefined && { cut }), ...(labels && { labels }) };
 }
 
-/** Finds what to report of settings that fit no modality: the first mistake for the modality that they fit best. */
+/** Picks the error to report for settings that match no modality: the first error of the closest match. */
 function causeOf(issue: z.core.$ZodIssue): Pick<z.core.$ZodIssue, 'path' | 'message'> {
   if (issue.code !== 'invalid_union') return issue;
   const [nearest] = issue.errors.toSorted((a, b) => a.length - b.length);

@@ -1,25 +1,25 @@
-// The parts that convolutional networks of PyTorch are made of.
+// Building blocks of PyTorch CNNs.
 
 import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
 import { evenPad } from '../builtin/network.ts';
 import type { TorchBuilder } from './torch-builder.ts';
 
 export interface Convolution {
-  /** Beginning of the names of its layers. */
+  /** Prefix of the layer names. */
   readonly name: string;
   readonly module: string;
-  /** How many filters there are; absent where each channel is convolved by itself. */
+  /** Number of filters; absent for a depthwise convolution. */
   readonly filters?: number;
-  /** Height and width of the kernel; 1 where it is absent, as are `stride` and `groups`. */
+  /** Kernel height and width. Defaults to 1, like `stride` and `groups`. */
   readonly size?: number;
   readonly stride?: number;
   readonly groups?: number;
   readonly hasBias?: boolean;
-  /** Set for weights from TensorFlow, which adds more zeros behind a picture than before it, and has another epsilon. */
+  /** Set for weights ported from TensorFlow, which uses asymmetric `same` padding and a different epsilon. */
   readonly isOfTensorflow?: boolean;
 }
 
-/** Adds a convolution that keeps the size of its input, but for its stride. */
+/** Adds a padded convolution whose output size is the input size divided by the stride. */
 export function convolution(net: TorchBuilder, input: string, how: Convolution): string {
   const { name, module, filters, size = 1, stride = 1, groups = 1, hasBias = false, isOfTensorflow } = how;
   const isPadded = stride > 1 && size > 1 && !isOfTensorflow;
@@ -37,12 +37,12 @@ export function convolution(net: TorchBuilder, input: string, how: Convolution):
 }
 
 export interface Normalization extends Pick<Convolution, 'name' | 'isOfTensorflow'> {
-  /** The module of the normalisation. */
+  /** The module of the normalization. */
   readonly norm: string;
   readonly activation?: ActivationName;
 }
 
-/** Adds a batch normalisation, and the activation where there is one. */
+/** Adds a batch normalization, and the activation where there is one. */
 export function normalized(net: TorchBuilder, input: string, how: Normalization): string {
   const { name, norm, activation, isOfTensorflow } = how;
   const settings = { axis: 3, epsilon: isOfTensorflow ? 1e-3 : 1e-5, momentum: 0.9 };
@@ -54,7 +54,7 @@ export function normalizedConvolution(net: TorchBuilder, input: string, how: Con
   return normalized(net, convolution(net, input, how), how);
 }
 
-/** Halves a map that is nowhere below 0, so that zeros around it do the same as PyTorch's minus infinity. */
+/** Stride-2 max pooling. The input is non-negative, so zero padding is equivalent to PyTorch's -inf padding. */
 export function stemPooling(net: TorchBuilder, input: string): string {
   const padded = net.add('ZeroPadding2D', input, { padding: evenPad([], 3), name: 'pool1_pad' });
   return net.add('MaxPooling2D', padded, { pool_size: [3, 3], strides: [2, 2], name: 'pool1_pool' });
@@ -62,15 +62,15 @@ export function stemPooling(net: TorchBuilder, input: string): string {
 
 export interface Excitation {
   readonly name: string;
-  /** The modules that reduce and that expand. */
+  /** Names of the reduce and expand modules. */
   readonly modules: readonly [string, string];
-  /** How many channels there are between the two. */
+  /** Number of bottleneck channels. */
   readonly filters: number;
   readonly activation: ActivationName;
   readonly gate: ActivationName;
 }
 
-/** Squeeze and excitation (Hu et al., 2018): each channel is weighed by what the means of all say. */
+/** Squeeze-and-excitation (Hu et al., 2018): scales each channel by a gate computed from the channel means. */
 export function excited(net: TorchBuilder, input: string, how: Excitation): string {
   const { name, modules, filters, activation, gate } = how;
   const means = net.add('GlobalAveragePooling2D', input, { keepdims: true, name: `${name}_se_squeeze` });

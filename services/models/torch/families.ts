@@ -1,5 +1,7 @@
-// The only list of the families of networks for pictures that timm has, some of which transformers has too. A new one
-// takes a file in families/ and a line here. test/parity/torch/timm_networks.py records what timm has under each name.
+// Registry of the image model families that are built with TorchBuilder: timm's architectures, and the transformers
+// classes for some of them. All other transformers models are registered in ../transformers/families.ts. To add a
+// family, add a file in families/ and a line here. test/parity/torch/timm_models.py records timm's reference for each
+// name.
 
 import { convnext } from './families/convnext.ts';
 import { densenet } from './families/densenet.ts';
@@ -25,7 +27,7 @@ export const torchFamilies: readonly TorchFamily[] = [
   swin,
 ];
 
-/** The networks by the names of timm's architectures. */
+/** Architectures by timm name. */
 export const timmNetworks: ReadonlyMap<string, TorchNetwork> = new Map(
   torchFamilies.flatMap(({ timm }) => Object.entries(timm)),
 );

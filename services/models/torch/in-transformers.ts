@@ -1,11 +1,11 @@
-// Helps a family that is written with timm's names to say what it is in transformers.
+// Maps a family that is defined with timm's names to its transformers equivalent.
 
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import type { StoredTensor, StoredWeight, TorchGraph } from './torch-network.ts';
 
 /**
- * Replaces a part of timm's names. A list stands for a tensor that timm has in one piece and the other library in so
- * many. `rank`: as in StoredTensor.
+ * A rewrite rule for timm tensor names. A list of replacements splits a fused timm tensor into that many tensors. For
+ * `rank`, see StoredTensor.
  */
 export type Renaming = readonly [
   pattern: RegExp,
@@ -13,7 +13,7 @@ export type Renaming = readonly [
   rank?: number,
 ];
 
-/** The network under another library's names. All renamings are applied, one after the other. */
+/** Returns the model with another library's tensor names. All rules are applied in order. */
 export function renamed(built: TorchGraph, renamings: readonly Renaming[]): TorchGraph {
   const rename = (tensor: StoredTensor, [pattern, replacement, rank]: Renaming): StoredTensor => {
     const { name, part } = tensor;
@@ -30,7 +30,7 @@ export function renamed(built: TorchGraph, renamings: readonly Renaming[]): Torc
   return { ...built, stored: new Map(stored) };
 }
 
-/** The layers of a kind, stage by stage: a stage lasts while the number of channels stays. */
+/** Groups the layers of one kind into stages: consecutive layers with the same channel count. */
 export function stagesOf({ layers }: Graph, kind: string): { readonly channels: number; readonly layers: Layer[] }[] {
   const stages: { channels: number; layers: Layer[] }[] = [];
   for (const layer of layers.filter((one) => one.kind === kind)) {

@@ -1,12 +1,12 @@
-// The blocks of MobileNets and EfficientNets, which widen their input, filter it and narrow it again (Sandler et al.,
-// 2018). Layers are called by stage and block, as Keras calls those of its EfficientNet: `block6a_…`.
+// The inverted residual blocks of MobileNet and EfficientNet: expand, depthwise convolution, project (Sandler et al.,
+// 2018). Layers are named by stage and block, as in Keras' EfficientNet: `block6a_…`.
 
 import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
 import { roundedFilters } from '../builtin/network.ts';
 import { type Convolution, excited, normalizedConvolution } from './convolutions.ts';
 import type { TorchBuilder } from './torch-builder.ts';
 
-/** Blocks of one kind in a row. Only the first block of a stage has the stride. */
+/** Consecutive blocks of one kind. Only the first block of a stage is strided. */
 export type Blocks = readonly [
   kind: keyof typeof blockKinds,
   repeats: number,
@@ -18,13 +18,13 @@ export type Blocks = readonly [
 ];
 
 interface BlockOptions {
-  /** Set where the block has squeeze and excitation. */
+  /** Set if the block has squeeze-and-excitation. */
   readonly excites?: true;
-  /** The block's activation, where it is not the network's. */
+  /** The block's activation, if it differs from the model's. */
   readonly activation?: ActivationName;
-  /** The kernel of a convolution by channel before a universal block widens. */
+  /** Kernel size of the depthwise convolution before a universal block's expansion. */
   readonly before?: number;
-  /** Set where a plain block adds its input; the others always do where shapes allow it. */
+  /** Set if a plain block has a skip connection. Other blocks have one whenever the shapes allow it. */
   readonly adds?: true;
 }
 
@@ -33,9 +33,9 @@ export interface Body {
   readonly stages: readonly (readonly Blocks[])[];
   readonly activation: ActivationName;
   readonly isOfTensorflow: boolean;
-  /** Makes the network wider or narrower. */
+  /** Applies the width multiplier. */
   filtersFor(filters: number): number;
-  /** Set for MobileNetV3, whose excitation is as wide as a quarter of the widened block, and has hard activations. */
+  /** Set for MobileNetV3, whose squeeze-and-excitation has a quarter of the expanded width and a hard sigmoid gate. */
   readonly excitesHard?: true;
 }
 
@@ -57,9 +57,9 @@ interface Place {
   readonly index: number;
 }
 
-/** What a kind of block is made of. */
+/** The building blocks available to each block kind. */
 interface Parts extends BlockOptions {
-  /** Adds a convolution with its normalisation, and with the block's activation unless it is linear. */
+  /** Adds a convolution with its normalization, and with the block's activation unless it is linear. */
   step(x: string, part: string, modules: readonly [string, string], how: Step): string;
   excite(x: string): string;
   /** The kernel and the stride of the block. */
@@ -81,12 +81,12 @@ const blockKinds = {
     const filtered = step(widened, 'depthwise', ['conv_dw', 'bn2'], window);
     return step(excite(filtered), 'project', ['conv_pwl', 'bn3'], { filters, isLinear: true });
   },
-  /** One convolution widens and filters (Tan and Le, 2021). */
+  /** Fused-MBConv: one convolution replaces the expansion and the depthwise convolution (Tan and Le, 2021). */
   fused(x: string, { step, window, wide, filters }: Parts) {
     const widened = step(x, 'expand', ['conv_exp', 'bn1'], { ...window, filters: wide });
     return step(widened, 'project', ['conv_pwl', 'bn2'], { filters, isLinear: true });
   },
-  /** It may filter before it widens, after that, or both (Qin et al., 2024). */
+  /** Universal inverted bottleneck: optional depthwise convolutions before and after expansion (Qin et al., 2024). */
   universal(x: string, { step, window, wide, filters, before = 0 }: Parts) {
     const modules = (name: string) => [`${name}.conv`, `${name}.bn`] as const;
     const begun = before > 0 ? step(x, 'start', modules('dw_start'), { size: before, isLinear: true }) : x;

@@ -1,4 +1,4 @@
-// Opens a network for pictures in the files that timm or transformers writes. They come from a folder or a hub.
+// Opens a timm or transformers image model from a folder or the Hugging Face Hub.
 
 import type { Weights } from '@thaw/common/model/graph.ts';
 import { weightFindings } from '@thaw/common/tensors/weight-findings.ts';
@@ -17,7 +17,7 @@ interface Opened<File> extends ModelSource {
   readonly files: readonly File[];
 }
 
-/** Opens the network that `config`, its config.json, describes. Throws NotSupported, JobInvalid or ModelInvalid. */
+/** Opens the model that `config`, its config.json, describes. Throws NotSupported, JobInvalid or ModelInvalid. */
 export async function openTorchNetwork<File extends { readonly file: string }>(
   config: File,
   fetch: FetchFile<File>,
@@ -29,7 +29,7 @@ export async function openTorchNetwork<File extends { readonly file: string }>(
   const { size, preprocessing, interpolation } =
     processor ?? readPictureProcessor(file && (await readModelJson(file.file)), `${what}: preprocessor_config.json`);
   const [height = size, width = size] = inputShape.slice(-3);
-  // A size that the network cannot have is refused before its weights are fetched.
+  // Reject an unsupported image size before the weights are downloaded.
   const bare = build({ height, width });
   const read = await readTensors(fetch, options, (name) => isTorchBuffer(name) || bare.unused?.test(name) === true);
   const tensors = prefix === undefined ? read.tensors : withPrefix(read.tensors, prefix);
@@ -46,14 +46,14 @@ export async function openTorchNetwork<File extends { readonly file: string }>(
     preprocessing,
     defaultCut: built.cut,
     torchModules: torchModules(whole),
-    origin: `the ${kind} ${what}`,
+    origin: `the ${kind} model ${what}`,
     kind,
     files: [config, ...(file ? [file] : []), ...read.files],
     ...(warnings.length > 0 && { warnings }),
   };
 }
 
-/** The tensors as a class with a head names them: the network alone has no prefix. */
+/** Adds the base model prefix, which files saved without a head omit. */
 function withPrefix(tensors: Weights, prefix: string): Weights {
   if ([...tensors.keys()].some((name) => name.startsWith(prefix))) return tensors;
   return new Map([...tensors].map(([name, tensor]) => [prefix + name, tensor]));

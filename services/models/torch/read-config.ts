@@ -1,6 +1,5 @@
-// Reads the config.json of a network for pictures: which network it is, and for timm also how it wants its pictures.
-// Only networks that were compared with their origin are known; others are refused by the name of their architecture,
-// before their weights are fetched.
+// Reads an image model's config.json: its architecture and, for timm, its preprocessing. Only architectures verified
+// against the original implementation are supported. Others are rejected by name before their weights are downloaded.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { nearest } from '@thaw/common/text/nearest.ts';
@@ -12,17 +11,17 @@ import type { TorchNetwork } from './torch-network.ts';
 
 export interface TorchConfig {
   readonly build: TorchNetwork;
-  /** timm's name of the architecture, or transformers' of the type. */
+  /** The timm architecture name or the transformers `model_type`. */
   readonly kind: string;
-  /** How many outputs the network's own classifier has, if its file has one. */
+  /** Number of outputs of the pretrained classifier, if the file has one. */
   readonly classes: number;
-  /** How timm prepares pictures; transformers says it in a file of its own. */
+  /** timm's image preprocessing. transformers stores it in a separate file. */
   readonly processor?: PictureProcessor;
-  /** Prefix of tensors that files of transformers without a head may leave out. */
+  /** Tensor name prefix that transformers files without a head may omit. */
   readonly prefix?: string;
 }
 
-/** What timm calls the ways to bring a picture to the network's size. */
+/** timm's `crop_mode` for each resize mode. */
 export const cropModes = { crop: 'center', squash: 'squash', pad: 'border' } as const;
 
 const timmSchema = z.object({
@@ -41,11 +40,11 @@ const timmSchema = z.object({
 });
 
 const labelsSchema = z.object({
-  // transformers leaves it out for two classes without names of their own.
+  // transformers omits this field for two classes with default names.
   id2label: z.record(z.string(), z.string()).default({ 0: 'LABEL_0', 1: 'LABEL_1' }),
 });
 
-/** Finds the network that a config describes; `what` names the model in errors. Throws NotSupported. */
+/** Finds the architecture that a config describes; `what` names the model in errors. Throws NotSupported. */
 export function readTorchConfig(config: unknown, what: string): TorchConfig {
   const { architecture, architectures, model_type: type } = (config ?? {}) as Readonly<Record<string, unknown>>;
   const ofTimm = typeof architecture === 'string' && timmNetworks.get(architecture);
@@ -56,12 +55,12 @@ export function readTorchConfig(config: unknown, what: string): TorchConfig {
     return { build: read(known.config, config, what), kind: known.type, classes, prefix: known.prefix };
   }
   const named = [architecture, Array.isArray(architectures) ? architectures[0] : undefined, type];
-  const found = named.find((name) => typeof name === 'string') ?? 'a network without a name';
+  const found = named.find((name) => typeof name === 'string') ?? 'an unnamed architecture';
   const expected = typeof architecture === 'string' ? ofTimmInWords(architecture) : ofTransformersInWords();
   throw new ThawError('NotSupported', `${what}: found ${found}; expected ${expected}. ${fromOnnx}`);
 }
 
-const fromOnnx = 'Another network for pictures is read from ONNX: export it, and name file:NET.onnx';
+const fromOnnx = 'To use another image model, export it to ONNX and specify file:NET.onnx';
 
 function ofTimmInWords(architecture: string): string {
   const near = nearest(architecture, [...timmNetworks.keys()], 3);
@@ -76,15 +75,15 @@ function ofTransformersInWords(): string {
 
 function timmSettings(kind: string, config: unknown, what: string): Pick<TorchConfig, 'classes' | 'processor'> {
   const { num_classes: classes, model_args: given, pretrained_cfg: pretrained } = read(timmSchema, config, what);
-  // The size is said again with the preprocessing.
+  // The preprocessing config repeats the image size.
   const changed = Object.keys(given ?? {}).filter((name) => name !== 'img_size');
   if (changed.length > 0) {
-    const found = `${kind} with the settings ${changed.join(', ')} of its own`;
-    throw new ThawError('NotSupported', `${what}: found ${found}; expected it as timm builds it. ${fromOnnx}`);
+    const found = `${kind} with custom model_args (${changed.join(', ')})`;
+    throw new ThawError('NotSupported', `${what}: found ${found}; expected timm's defaults. ${fromOnnx}`);
   }
   const { mean, std, crop_pct: kept, crop_mode: mode, interpolation, input_size: shape } = pretrained;
   const whole = mode === 'border' ? 'pad' : 'squash';
-  // Squashing first and then cropping would be another way, but pictures as wide as that are rare.
+  // Squashing followed by cropping would be another mode, but images wide enough for that to matter are rare.
   const isCropped = mode === 'center' || (mode === 'squash' && kept < 1);
   const fit = isCropped ? ({ resize: 'crop', cropFraction: kept } as const) : ({ resize: whole } as const);
   const preprocessing = { channelOrder: 'rgb', scale: 1 / 255, mean, std, ...fit } as const;

@@ -1,4 +1,4 @@
-// Builds a network layer by layer, and notes where PyTorch keeps each weight.
+// Builds a model layer by layer and records the PyTorch name and layout of each weight.
 
 import { type BuildOptions, type LayerSettings, type Network, network } from '../builtin/network.ts';
 import { lastName } from '../keras/stored-layer.ts';
@@ -7,9 +7,9 @@ import type { StoredWeight, TorchGraph } from './torch-network.ts';
 import { plainWeight } from './torch-weights.ts';
 
 export type ModuleSettings = LayerSettings & {
-  /** PyTorch's module that has the layer's weights, under their usual names. */
+  /** The PyTorch module that holds the layer's weights under the standard parameter names. */
   readonly module?: string | OriginModule;
-  /** Weights that are kept in another way, by the last parts of their names. */
+  /** Weights that are stored in a nonstandard way, keyed by the last part of the weight name. */
   readonly stored?: Readonly<Record<string, StoredWeight>>;
 };
 
@@ -18,7 +18,7 @@ export interface TorchBuilder extends Pick<Network, 'input' | 'shapeOf'> {
   add(kind: string, inputs: string | readonly string[], settings: ModuleSettings): string;
   /** Length of the last axis of a layer's output. */
   channelsOf(path: string): number;
-  /** Ends the network in its classifier `module`, which pools a map first; without one, or classes, in `features`. */
+  /** Adds the classifier `module`, pooling a feature map first. Without a module or classes, ends at `features`. */
   end(features: string, module: string | null): TorchGraph;
 }
 

@@ -1,6 +1,6 @@
-// Writes a classifier of pictures as timm or transformers keeps its own, in a folder of OUT/model, with the names of the
-// classes and the way its pictures are prepared. `timm.create_model('local-dir:FOLDER', pretrained=True)` opens the one,
-// `AutoModelForImageClassification.from_pretrained(FOLDER)` the other.
+// Exports an image classifier in timm or transformers format, with its class names and preprocessing, to a subfolder of
+// OUT/model. Load it with `timm.create_model('local-dir:FOLDER', pretrained=True)` or
+// `AutoModelForImageClassification.from_pretrained(FOLDER)`.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
@@ -16,31 +16,31 @@ import { timmForm, transformersClassForm } from './torch-form.ts';
 type Network = Pick<FinishedNetwork, 'graph' | 'preprocessing' | 'transformersConfig'>;
 
 const doing = 'writing the model';
-const otherNetwork = 'another network, or one with more than a new output layer';
+const otherNetwork = 'the backbone differs, or the head is more than one output layer';
 
 function channelProblem({ preprocessing }: Network): string | null {
   const isRgb = (preprocessing as PictureSettings).channelOrder === 'rgb';
-  return isRgb ? null : 'that takes blue, green and red in this order';
+  return isRgb ? null : 'that takes BGR input';
 }
 
-/** Why timm cannot have the network, in words that follow "a model"; null where it can. */
+/** Returns why the model cannot be exported for timm, as a clause that follows "a model …", or null if it can. */
 export function timmProblem(network: Network): string | null {
-  return timmForm(network.graph) ? channelProblem(network) : `that timm does not have: ${otherNetwork}`;
+  return timmForm(network.graph) ? channelProblem(network) : `that matches no timm architecture (${otherNetwork})`;
 }
 
-/** The same for transformers' folder. */
+/** Like timmProblem(), for the transformers folder. */
 export function transformersProblem(network: Network): string | null {
   if (network.transformersConfig)
-    return 'whose safetensors are those of transformers already, where it has such a class';
-  if (!transformersClassForm(network.graph)) return `that transformers does not have: ${otherNetwork}`;
+    return 'whose safetensors export already uses the transformers format when a matching class exists';
+  if (!transformersClassForm(network.graph)) return `that matches no transformers class (${otherNetwork})`;
   if (pictureProcessor(network.preprocessing as PictureSettings)) return channelProblem(network);
-  return 'whose pictures no processor of transformers brings to their size';
+  return 'whose resize mode no transformers image processor supports';
 }
 
 export async function writeForTimm(out: string, network: FinishedNetwork): Promise<void> {
   const { graph, weights, classes, preprocessing } = network;
   const form = timmForm(graph);
-  invariant(form !== null, 'networks that timm does not have are refused before');
+  invariant(form !== null, 'models without a timm architecture are rejected earlier');
   const { timmConfig, timmWeights } = resultFiles(out);
   await writeSafetensorsFile(timmWeights, form.tensorsOf(weights), { format: 'pt' });
   const outputs = outputShapeOf(graph)[0];
@@ -53,7 +53,7 @@ export async function writeForTimm(out: string, network: FinishedNetwork): Promi
   await writeJsonWhole(timmConfig, config, doing);
 }
 
-/** How pictures are prepared, in timm's words. It divides bytes by 255 before anything else. */
+/** Returns the preprocessing as timm's `pretrained_cfg`. timm first divides pixel values by 255. */
 function preparation({ height, width, resize, cropFraction = 1, scale, mean, std }: PictureSettings): object {
   return {
     input_size: [3, height, width],
@@ -65,7 +65,7 @@ function preparation({ height, width, resize, cropFraction = 1, scale, mean, std
   };
 }
 
-/** What transformers calls the loss of a task. */
+/** The transformers `problem_type` of each task, which selects the loss. */
 const problemTypes: Partial<Record<FinishedNetwork['task'], string>> = {
   imageClassification: 'single_label_classification',
   imageTagging: 'multi_label_classification',
@@ -75,7 +75,7 @@ const problemTypes: Partial<Record<FinishedNetwork['task'], string>> = {
 export async function writeTransformersFolder(out: string, network: FinishedNetwork): Promise<void> {
   const { task, graph, weights, classes, preprocessing } = network;
   const [form, processor] = [transformersClassForm(graph), pictureProcessor(preprocessing as PictureSettings)];
-  invariant(form !== null && processor !== null, 'networks that transformers does not have are refused before');
+  invariant(form !== null && processor !== null, 'models without a transformers class are rejected earlier');
   const files = resultFiles(out);
   await writeSafetensorsFile(files.classifierWeights, form.tensorsOf(weights), { format: 'pt' });
   await writeJsonWhole(files.classifierProcessor, processor, doing);

@@ -1,5 +1,5 @@
-// Finds out whether timm or transformers has a finished network, by building theirs and comparing layer by layer. Names
-// do not count, so a network is found again whichever files it has been through.
+// Finds the timm or transformers architecture of a trained model, by building each candidate and comparing layer by
+// layer. Layer names are ignored, so a model is recognized whichever file formats it has passed through.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { kindOf } from '@thaw/common/layers/layers.ts';
@@ -10,15 +10,15 @@ import type { TorchGraph, TorchNetwork } from './torch-network.ts';
 import { torchTensors } from './torch-weights.ts';
 
 export interface TorchForm {
-  /** What config.json has to say of the network's kind and sizes. */
+  /** The config.json fields for the architecture and its sizes. */
   readonly config: object;
   /** The weights by the library's names. */
   tensorsOf(weights: Weights): Weights;
 }
 
 /**
- * The network as timm knows it; null where it is another one or has a head of more layers. Of architectures that differ
- * only in their published weights it is the first.
+ * Returns the matching timm architecture, or null if none matches or the head has extra layers. If architectures differ
+ * only in their published weights, the first one wins.
  */
 export function timmForm(graph: Graph): TorchForm | null {
   for (const [architecture, build] of timmNetworks) {
@@ -30,7 +30,7 @@ export function timmForm(graph: Graph): TorchForm | null {
   return null;
 }
 
-/** The network as one of transformers' classes for classifying pictures; null where none is like it. */
+/** Returns the matching transformers image classification class, or null. */
 export function transformersClassForm(graph: Graph): TorchForm | null {
   const [height, width] = inputShapeOf(graph);
   for (const { type, className, config, configsOf } of transformersClasses) {
@@ -52,7 +52,7 @@ function formOf(graph: Graph, built: TorchGraph, config: object): TorchForm {
   return { config, tensorsOf: (weights) => torchTensors(built, renamed(weights)) };
 }
 
-/** Builds a network at the graph's size; null unless it computes the same. Building ends at the first difference. */
+/** Builds an architecture at the graph's input size. Returns null at the first layer that differs from the graph. */
 function builtLike(graph: Graph, build: TorchNetwork): TorchGraph | null {
   const [[height = 0, width = 0, ...channels], [classes, ...more]] = [inputShapeOf(graph), outputShapeOf(graph)];
   if (String(channels) !== '3' || more.length > 0) return null;
@@ -61,7 +61,7 @@ function builtLike(graph: Graph, build: TorchNetwork): TorchGraph | null {
     if (!computes(layer)) return;
     const own = left.pop();
     if (own && described(own, left.length === 0) === described(layer, left.length === 0)) return;
-    throw new ThawError('ModelInvalid', `${layer.path} is another layer`);
+    throw new ThawError('ModelInvalid', `${layer.path} does not match`);
   };
   try {
     const built = build({ height, width, classes, onLayer });
@@ -77,7 +77,7 @@ function computes({ kind }: Layer): boolean {
   return kind !== 'Dropout';
 }
 
-/** What a layer computes. The last one answers in logits in PyTorch, whatever becomes of them here. */
+/** Returns a layer's signature for comparison. The last activation is ignored, because PyTorch models return logits. */
 function described(layer: Layer, isLast: boolean): string {
   const settings = { ...kindOf(layer).keras(layer), ...(isLast && { activation: 'linear' }) };
   return JSON.stringify([layer.kind, layer.outputShape, settings]);

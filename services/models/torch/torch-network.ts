@@ -1,5 +1,5 @@
-// What Thaw knows of a network for pictures that timm or transformers has: its graph, and where PyTorch keeps each of
-// its weights. A family says both at once, layer by layer, so that reading and writing need no table of their own.
+// Types that describe a timm or transformers image architecture: its graph and the PyTorch name of each weight. A
+// family defines both together, layer by layer, so import and export need no separate mapping tables.
 
 import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
 import type { z } from 'zod';
@@ -7,55 +7,55 @@ import type { BuildOptions } from '../builtin/network.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';
 
 export interface TorchFamily {
-  /** The name that people know. */
+  /** Display name. */
   readonly title: string;
-  /** The family's networks by the names of timm's architectures. */
+  /** The family's architectures by timm name. */
   readonly timm: Readonly<Record<string, TorchNetwork>>;
   readonly transformers?: readonly TransformersClass[];
 }
 
-/** Builds a network for pictures of one size. Throws ModelInvalid or JobInvalid where it cannot have that size. */
+/** Builds the model for one image size. Throws ModelInvalid or JobInvalid if the size is unsupported. */
 export type TorchNetwork = (options: BuildOptions) => TorchGraph;
 
-/** A family as transformers has it, whose config.json says the sizes. */
+/** The transformers version of a family, whose sizes come from config.json. */
 export interface TransformersClass {
   /** The `model_type` of config.json. */
   readonly type: string;
-  /** How the names of its classes begin. */
+  /** Prefix of the transformers class names. */
   readonly className: string;
-  /** Prefix of the network's tensors in classes that have a head of their own. */
+  /** Prefix of the backbone's tensors in classes with a head. */
   readonly prefix: string;
-  /** Reads config.json. A setting that would make another network of it is refused by its name. */
+  /** Parses config.json. An unsupported setting that would change the model is rejected by name. */
   readonly config: z.ZodType<TorchNetwork>;
-  /** The settings with which the graph could have been built. Whether it was is found out by building it again. */
+  /** Returns candidate configs for a graph. The caller verifies each by rebuilding the graph from it. */
   configsOf(graph: Graph): readonly object[];
 }
 
 export interface TorchGraph {
   readonly graph: Graph;
-  /** Name of the layer that the network's own classifier reads, or pools. */
+  /** Name of the layer that the pretrained classifier reads or pools. */
   readonly cut: string;
-  /** Where each weight is kept, by its name in the graph. */
+  /** How each weight is stored in files, by its name in the graph. */
   readonly stored: ReadonlyMap<string, StoredWeight>;
-  /** Tensors that a file may have beside the network's. */
+  /** Extra tensors in a file that are ignored. */
   readonly unused?: RegExp;
-  /** What a module is called once the library has loaded it, where files call it otherwise. */
+  /** Maps a module name in the file to its name after the library has loaded it, if they differ. */
   readonly asLoaded?: (module: string) => string;
-  /** Set where the shapes of weights depend on the size of the pictures. */
+  /** Set if the weight shapes depend on the image size. */
   readonly isOfOneSize?: true;
 }
 
 export interface StoredWeight {
   /** The tensors that the weight is made of, most often one. */
   readonly tensors: readonly StoredTensor[];
-  /** Makes the weight. Tensors of other shapes than expected give one of another shape. */
+  /** Builds the weight. Tensors with wrong shapes produce a weight with a wrong shape, which the caller reports. */
   read(...tensors: readonly Tensor[]): Tensor;
   /** Reverses read(). */
   write(weight: Tensor): readonly Tensor[];
 }
 
-/** A tensor of a file, or one of equal parts of its first axis. */
+/** A tensor in a file, or one of several equal slices along its first axis. */
 export interface StoredTensor extends OriginModule {
-  /** How many axes it has in files, where it begins with axes of the length 1 that the weight has not. */
+  /** Rank in the file, if the tensor has extra leading axes of size 1. */
   readonly rank?: number;
 }

@@ -1,4 +1,4 @@
-// Turns the tensors of a file of PyTorch into the weights of a graph, and back, to the last bit.
+// Converts losslessly between a PyTorch state dict and the weights of a graph.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
@@ -9,7 +9,7 @@ import { fromOriginLayout, toOriginLayout } from '../peft/origin-modules.ts';
 import type { OriginModule } from '../peft/peft-modules.ts';
 import type { StoredTensor, StoredWeight, TorchGraph } from './torch-network.ts';
 
-/** What PyTorch calls the weights of a module, by their last names here. */
+/** PyTorch parameter names, keyed by the last part of Thaw's weight name. */
 const parameters: Readonly<Record<string, string>> = {
   kernel: 'weight',
   depthwise_kernel: 'weight',
@@ -22,17 +22,17 @@ const parameters: Readonly<Record<string, string>> = {
 
 const outputsFirst = { hasInputsFirst: false };
 
-/** Whether a tensor is no weight: a counter of batches, or a constant that older files keep. */
+/** Whether a tensor is a buffer to ignore: a batch counter, or a constant that older files store. */
 export function isTorchBuffer(name: string): boolean {
   return /\.(num_batches_tracked|relative_position_index|attn_mask|position_ids)$/.test(name);
 }
 
-/** A weight under its usual name and layout in a module. */
+/** Describes a weight with the standard PyTorch name and layout. */
 export function plainWeight(weight: string, module: OriginModule): StoredWeight {
   const last = lastName(weight);
   const parameter = parameters[last];
-  invariant(module.name !== '' && parameter !== undefined, `${weight} has a place in PyTorch`);
-  // A convolution of each channel by itself has its channels as outputs there, and as inputs here.
+  invariant(module.name !== '' && parameter !== undefined, `${weight} has a PyTorch name`);
+  // A depthwise kernel has its channels on the output axis in PyTorch, and on the input axis in Thaw.
   const swapped = ({ shape, data }: Tensor, axis: number): Tensor => ({
     shape: shape.toSpliced(axis, 2, ...shape.slice(axis, axis + 2).reverse()),
     data,
@@ -51,12 +51,14 @@ export function plainWeight(weight: string, module: OriginModule): StoredWeight 
   };
 }
 
-/** A weight that files have as it is. */
+/** Describes a weight that is stored without conversion. */
 export function sameWeight(tensor: StoredTensor): StoredWeight {
   return { tensors: [tensor], read: (found) => found, write: (weight) => [weight] };
 }
 
-/** Makes the weights. Throws ModelInvalid, listing what is missing, surplus or misshapen; `what` names the file. */
+/**
+ * Builds the weights. Throws ModelInvalid, listing missing, unexpected and mismatched tensors; `what` names the file.
+ */
 export function readTorchWeights({ graph, stored, unused }: TorchGraph, file: Weights, what: string): Weights {
   const weights = new Map<string, Tensor>();
   const problems = new Set<string>();
@@ -71,12 +73,12 @@ export function readTorchWeights({ graph, stored, unused }: TorchGraph, file: We
     if (weight.shape.join() === shape.join()) weights.set(name, weight);
     else problems.add(`${tensors[0]?.name}: found shape [${weight.shape}] for ${name}; expected [${shape}]`);
   }
-  for (const name of left) problems.add(`${name} belongs to no layer`);
+  for (const name of left) problems.add(`${name} matches no layer`);
   if (problems.size > 0) throw misfit(what, [...problems]);
   return weights;
 }
 
-/** What belongs to one weight of a file's tensor, without the axes that only files have. */
+/** Extracts one weight's slice of a stored tensor, or drops the tensor's extra leading axes. */
 function partOf(tensor: Tensor, { part, rank }: StoredTensor): Tensor {
   const [first = 0, ...others] = tensor.shape;
   if (part) {
@@ -89,7 +91,7 @@ function partOf(tensor: Tensor, { part, rank }: StoredTensor): Tensor {
   return { shape: tensor.shape.slice(from), data: tensor.data };
 }
 
-/** Makes the tensors of the file. `weights` have the names of the network's graph. */
+/** Builds the state dict. `weights` uses the names of the TorchGraph. */
 export function torchTensors({ stored }: TorchGraph, weights: Weights): Weights {
   const parts = new Map<string, Tensor[]>();
   for (const [name, { tensors, write }] of stored) {
@@ -121,7 +123,7 @@ function joined(parts: readonly Tensor[]): Tensor {
   return { shape: [parts.length * rows, ...others], data };
 }
 
-/** PyTorch's module of each layer that has one, by the layer's name. PEFT knows adapters by these. */
+/** Maps layer names to PyTorch modules, by which PEFT identifies adapters. */
 export function torchModules({
   graph,
   stored,

@@ -1,6 +1,5 @@
-// Adds the blocks that all transformers here are made of (Vaswani et al., 2017): attention, then two matrices at each
-// place, and the input of each is added to its output. All layers of a block are called `block_N_…`, so that one thaws
-// as a whole.
+// Adds standard transformer blocks (Vaswani et al., 2017): attention and an MLP, each with a residual connection. All
+// layers of a block are named `block_N_…`, so that the block is unfrozen as a whole.
 
 import type { PatchGrid } from '@thaw/common/layers/rope-3d.ts';
 import type { Layer } from '@thaw/common/model/graph.ts';
@@ -18,22 +17,22 @@ export interface BlockSizes {
   readonly blocks: number;
   readonly heads: number;
   readonly width: number;
-  /** Width between the two matrices that end a block. */
+  /** Hidden size of the MLP. */
   readonly inner: number;
   readonly epsilon: number;
 }
 
 export interface BlockStyle {
-  /** Whether a block normalises its input, or its output. */
+  /** Pre-norm or post-norm. */
   readonly norms: 'before' | 'after';
   readonly activation: 'gelu' | 'gelu_tanh' | 'quick_gelu';
-  /** Set where a learned factor for each channel weighs what attention and the matrices add. */
+  /** Set for LayerScale: a learned per-channel factor on the attention and MLP outputs. */
   readonly isScaled?: true;
-  /** Set where no place sees a later one. */
+  /** Set for causal attention. */
   readonly causal?: true;
-  /** Path of a text whose empty places are hidden. */
+  /** Path of the token input, from which the padding mask is derived. */
   readonly text?: string;
-  /** Set where attention learns from it where the patches of a clip lie. */
+  /** The clip's patch grid, set if attention uses 3D RoPE. */
   readonly grid?: PatchGrid;
 }
 

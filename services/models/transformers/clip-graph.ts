@@ -1,6 +1,6 @@
-// Networks of transformers for clips as graphs: a clip is cut into patches that reach over some frames, and blocks of
-// attention read them. They end in a vector for each patch, laid out as the clip is, so that a head pools over time,
-// height and width as over any feature map; or in the probabilities of the network's own classes.
+// Builds the graph of a video transformer. A clip is split into tubelets (patches that span several frames), which pass
+// through transformer blocks. The output is a [time, height, width] grid of patch embeddings, which a head pools like
+// any feature map, or the probabilities of the pretrained classes.
 
 import type { PatchGrid } from '@thaw/common/layers/rope-3d.ts';
 import { type Graph, graphVersion, type Layer } from '@thaw/common/model/graph.ts';
@@ -13,12 +13,12 @@ export interface ClipSize {
   readonly width: number;
 }
 
-/** Name of the layer that a head is put on. */
+/** Name of the layer that a head is attached to. */
 export const clipFeatures = 'patch_grid';
-/** What normalises the mean of all patches before the classes. The config does not say it. */
+/** Epsilon of the LayerNorm between mean pooling and the classifier. The config does not include it. */
 const meanEpsilon = 1e-5;
 
-/** How many patches there are along time, height and width. What is left over at the end is not seen. */
+/** Returns the number of patches along time, height and width. Any remainder is ignored. */
 export function clipPatchesOf({ patch, tubelet }: ClipFacts, { frames, height, width }: ClipSize): PatchGrid {
   return [Math.floor(frames / tubelet), Math.floor(height / patch), Math.floor(width / patch)];
 }
@@ -34,7 +34,7 @@ export function clipGraph(facts: ClipFacts, size: ClipSize): Graph {
   const patches = add('patches', 'Conv3D', [input], { filters: width, kernel_size: window, strides: window });
   const tokens = add('patches_row', 'Reshape', [patches], { target_shape: [places, width] });
   const style = { norms: 'before', activation: 'gelu' } as const;
-  const seen = facts.hasPlaces
+  const seen = facts.hasAbsolutePositions
     ? addBlocks(add, add('places', 'Positions', [tokens], { input_dim: places }), facts, style)
     : addBlocks(add, tokens, facts, { ...style, grid });
   const normed = facts.isNormed ? add('norm', 'LayerNormalization', [seen], { epsilon }) : seen;

@@ -24,12 +24,12 @@ const some = (config: object, ...names: readonly string[]): readonly unknown[] =
 };
 
 test('what a config leaves out is as in transformers', () => {
-  const sizes = { blocks: 12, heads: 12, width: 768, inner: 3072, epsilon: 1e-12, places: 512, types: 2, tokens: 100 };
+  const sizes = { blocks: 12, heads: 12, width: 768, inner: 3072, epsilon: 1e-12, maxPositions: 512, types: 2, tokens: 100 };
   const { labels, dropout, ...others } = factsOf(bert);
   assert.deepEqual(others, { ...sizes, hasSecondType: true });
   assert.deepEqual([labels, dropout], [[], { embedded: 0.1, attention: 0.1, attended: 0.1, mixed: 0.1 }]);
-  assert.deepEqual(some({ ...bert, model_type: 'roberta' }, 'firstPlace'), [2]);
-  assert.deepEqual(some({ ...bert, model_type: 'roberta', pad_token_id: 0 }, 'firstPlace'), [1]);
+  assert.deepEqual(some({ ...bert, model_type: 'roberta' }, 'firstPosition'), [2]);
+  assert.deepEqual(some({ ...bert, model_type: 'roberta', pad_token_id: 0 }, 'firstPosition'), [1]);
   assert.deepEqual(some(gpt2, 'inner', 'epsilon'), [32, 1e-5]);
   assert.deepEqual(some({ ...gpt2, n_inner: 5 }, 'inner'), [5]);
   assert.deepEqual(some({ model_type: 'vit', patch_size: 16 }, 'patch', 'inner', 'dropout'), [
@@ -122,7 +122,7 @@ test('heads of keys and their width follow from the family where a config does n
 });
 
 test('a text is no longer than the window that places see', () => {
-  const longest = (config: object) => some({ ...llama, ...config }, 'places')[0];
+  const longest = (config: object) => some({ ...llama, ...config }, 'maxPositions')[0];
   const window = { sliding_window: 300 };
   assert.deepEqual(
     [longest({}), longest(window), longest({ ...window, use_sliding_window: true })],
@@ -158,7 +158,7 @@ test('rotary places are read from old and new configs', () => {
 
 test('Gemma 3 has its windows and both rotary bases from the fields of its first published configs too', () => {
   const gemma = { ...llama, model_type: 'gemma3_text', num_hidden_layers: 7, sliding_window: 512 };
-  const said = (config: object) => some({ ...gemma, ...config }, 'places', 'rotary', 'sliding');
+  const said = (config: object) => some({ ...gemma, ...config }, 'maxPositions', 'rotary', 'sliding');
   const sliding = { blocks: [0, 1, 2, 3, 4, 6], window: 512, rotary: { base: 10_000 } };
   assert.deepEqual(said({}), [10_000, { base: 1e6 }, sliding]);
   const scaling = { rope_type: 'linear', factor: 8 };

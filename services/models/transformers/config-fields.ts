@@ -1,4 +1,4 @@
-// Fields of config.json that several families have, and what they say of a network.
+// config.json fields shared by several families, and the model properties derived from them.
 
 import type { DropoutRates } from '@thaw/common/model/dropout.ts';
 import { z } from 'zod';
@@ -11,7 +11,7 @@ export const dropped = z.number().min(0).lt(1);
 export const common = {
   architectures: z.array(z.string()).nullish(),
   problem_type: z.string().nullish(),
-  // A config leaves the names out where there are two classes without names of their own.
+  // transformers omits this field for two classes with default names.
   id2label: z.record(z.string(), z.string()).default({ 0: 'LABEL_0', 1: 'LABEL_1' }),
   is_decoder: z.literal(false).default(false),
   add_cross_attention: z.literal(false).default(false),
@@ -30,7 +30,7 @@ export const encoder = {
 };
 type Encoder = z.infer<z.ZodObject<typeof encoder>>;
 
-/** The fields of encoders that read patches of pictures or clips. */
+/** The fields of encoders that read patches of images or clips. */
 export const patchEncoder = {
   ...encoder,
   hidden_dropout_prob: dropped.default(0),
@@ -41,7 +41,7 @@ export const patchEncoder = {
   image_size: count.default(224),
 };
 
-/** `inner`: width between the two matrices that end a block. */
+/** `inner` is the hidden size of the MLP. */
 export function encoderFacts(config: Encoder, inner: number): NetworkFacts {
   const { num_hidden_layers: blocks, num_attention_heads: heads, hidden_size: width, layer_norm_eps: epsilon } = config;
   return { blocks, heads, width, inner, epsilon, ...answersOf(config), dropout: dropoutOf(config) };
@@ -51,7 +51,7 @@ function dropoutOf({ hidden_dropout_prob: hidden, attention_probs_dropout_prob: 
   return { embedded: hidden, attention, attended: hidden, mixed: hidden };
 }
 
-/** What the network's own head answers. Classes that do not exclude each other are left out. */
+/** Describes the outputs of the pretrained head. Multi-label classifiers are ignored. */
 export function answersOf(config: Common): Pick<NetworkFacts, 'labels' | 'ofTokens'> {
   const { architectures, problem_type: problem, id2label } = config;
   const [architecture = ''] = architectures ?? [];

@@ -1,5 +1,5 @@
-// What config.json says of networks of Llama's layout (Touvron et al., 2023). They have rotary places, a gated pair of
-// matrices in each block, and fewer heads of keys and values than of queries.
+// Reads the config.json of Llama-style decoders (Touvron et al., 2023), which have RoPE, a gated MLP and grouped-query
+// attention.
 
 import type { RotaryFacts } from '@thaw/common/layers/rope.ts';
 import { z } from 'zod';
@@ -7,38 +7,38 @@ import { common } from './config-fields.ts';
 import type { TextFacts } from './family.ts';
 
 export interface DecoderFacts extends TextFacts {
-  /** Heads of keys and values, each of which several heads of queries share. */
+  /** Number of key/value heads, each shared by several query heads. */
   readonly keyHeads: number;
   readonly headWidth: number;
-  /** Which matrices of attention have a bias: query, key and value, and maybe the one behind them too. */
+  /** Which attention projections have a bias: none; query, key and value; or also the output projection. */
   readonly biases: 'none' | 'inputs' | 'all';
   readonly hasBiasedMlp: boolean;
-  /** Whether queries and keys are normalised, head by head. */
+  /** Whether queries and keys are normalized per head (QK-norm). */
   readonly hasHeadNorms: boolean;
-  /** Whether the table of tokens also tells which token comes next. */
+  /** Whether the LM head is tied to the token embedding. */
   readonly isTied: boolean;
   readonly rotary: RotaryFacts;
-  /** The activation of the gate; SiLU where it is absent. */
+  /** Activation of the MLP gate. Defaults to SiLU. */
   readonly activation?: 'gelu_tanh';
-  /** The factor on the rows of the table of tokens, as they enter the first block. */
+  /** Factor applied to the token embeddings before the first block. */
   readonly tokenScale?: number;
-  /** What normalisations add to their weights. */
+  /** Offset that RMSNorm adds to its weights. */
   readonly normOffset?: number;
-  /** Whether a block also normalises what attention and the matrices add to its input. */
+  /** Whether a block also normalizes the attention and MLP outputs before the residual addition. */
   readonly hasNormsAfter?: boolean;
-  /** The factor on the products of queries and keys, where it is not one over the root of a head's width. */
+  /** Scale of the attention scores, if not 1 / sqrt(head size). */
   readonly queryScale?: number;
-  /** Soft limits of these products, and of the logits. */
+  /** Soft caps of the attention scores and of the logits. */
   readonly scoreCap?: number | undefined;
   readonly logitCap?: number | undefined;
   readonly sliding?: SlidingBlocks;
 }
 
-/** Blocks whose places see only a window behind them. */
+/** Blocks with sliding-window attention. */
 export interface SlidingBlocks {
-  /** The numbers of the blocks, from 0. */
+  /** Zero-based block indices. */
   readonly blocks: readonly number[];
-  /** How many places are seen, the own one included. */
+  /** Window size in tokens, including the current token. */
   readonly window: number;
   readonly rotary: RotaryFacts;
 }
@@ -48,7 +48,7 @@ const positive = z.number().gt(0);
 
 export const rotaryConfig = z.object({
   rope_type: z.enum(['default', 'linear', 'llama3']).nullish(),
-  // Older files call the type so.
+  // The name of `rope_type` in older files.
   type: z.enum(['default', 'linear', 'llama3']).nullish(),
   rope_theta: positive.nullish(),
   factor: positive.nullish(),
@@ -84,10 +84,10 @@ export const decoderConfig = z.object({
 });
 type Config = z.infer<typeof decoderConfig>;
 
-/** How far places see that see a window, where the file does not say. */
+/** Default sliding window size. */
 const usualWindow = 4096;
 
-/** What sets a family apart. Its heads count where a config says nothing of them. */
+/** Family-specific values. The head settings are defaults that the config can override. */
 type Own = Partial<Pick<DecoderFacts, 'keyHeads' | 'headWidth' | 'biases' | 'hasBiasedMlp' | 'hasHeadNorms'>>;
 
 export function decoderFacts(config: Config, own: Own): Omit<DecoderFacts, 'family'> {
@@ -101,7 +101,7 @@ export function decoderFacts(config: Config, own: Own): Omit<DecoderFacts, 'fami
     labels: [],
     dropout: { attention: config.attention_dropout },
     tokens: config.vocab_size,
-    places: longestText(config),
+    maxPositions: longestText(config),
     biases: 'none',
     hasBiasedMlp: false,
     hasHeadNorms: false,
@@ -113,7 +113,7 @@ export function decoderFacts(config: Config, own: Own): Omit<DecoderFacts, 'fami
   };
 }
 
-/** `theta`: the base where `said` has none. */
+/** `theta` is the RoPE base to use if `said` has none. */
 export function rotaryFacts(said: Config['rope_parameters'], theta: Config['rope_theta']): RotaryFacts {
   const base = said?.rope_theta ?? theta ?? 10_000;
   const kind = said?.rope_type ?? said?.type ?? 'default';
@@ -125,8 +125,8 @@ export function rotaryFacts(said: Config['rope_parameters'], theta: Config['rope
 }
 
 /**
- * How long a text may be. Where places only see a window behind them, it may be as long as the window: up to there both
- * are the same.
+ * Returns the maximum sequence length. With sliding-window attention it is capped at the window size, up to which full
+ * attention is equivalent.
  */
 function longestText(config: Config): number {
   const { max_position_embeddings: places, layer_types: types, sliding_window: window = usualWindow } = config;

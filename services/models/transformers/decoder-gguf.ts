@@ -1,4 +1,4 @@
-// What GGUF says of networks of Llama's layout.
+// GGUF metadata and tensor names for Llama-style decoders.
 
 import { type RotaryFacts, rotarySteps } from '@thaw/common/layers/rope.ts';
 import type { Tensor } from '@thaw/common/model/graph.ts';
@@ -12,7 +12,7 @@ const names = {
   output_norm: 'post_attention_norm', mlp2_norm: 'post_ffw_norm',
 }; // biome-ignore format: a table
 
-/** The layout for an architecture that turns the two halves of a head against each other, as transformers does. */
+/** Layout for architectures whose RoPE pairs the two halves of a head (rotate-half), as transformers does. */
 export function decoderGguf(architecture: string, facts: DecoderFacts): GgufLayout {
   const { keyHeads, headWidth, epsilon, rotary } = facts;
   const settings = {
@@ -31,7 +31,7 @@ export function decoderGguf(architecture: string, facts: DecoderFacts): GgufLayo
   return { architecture, settings, names };
 }
 
-/** The layout for llama.cpp's architecture `llama`, which turns neighbouring numbers, and knows Llama 3's angles. */
+/** Layout for llama.cpp's `llama` architecture, which uses interleaved RoPE and supports Llama 3's RoPE scaling. */
 export function llamaGguf(facts: DecoderFacts): GgufLayout {
   const { headWidth, rotary } = facts;
   return {
@@ -41,13 +41,13 @@ export function llamaGguf(facts: DecoderFacts): GgufLayout {
   };
 }
 
-/** The factors by which the pairs of a head turn more slowly than the base says. */
+/** Returns the factors by which RoPE scaling divides each base frequency. */
 function slowing(rotary: RotaryFacts, pairs: number): Tensor {
   const [plain, scaled] = [rotarySteps({ base: rotary.base }, pairs), rotarySteps(rotary, pairs)];
   return { shape: [pairs], data: Float32Array.from(plain, (step, pair) => step / (scaled[pair] as number)) };
 }
 
-/** Moves the rows i and i + half of each head to 2i and 2i + 1. Products of queries and keys stay the same. */
+/** Moves rows i and i + half of each head to 2i and 2i + 1. Attention scores do not change. */
 function withPairsTogether({ shape, data }: Tensor, headWidth: number): Tensor {
   const [rows = 0, length = 1] = shape;
   const moved = new Float32Array(data.length);

@@ -1,13 +1,9 @@
-// Adds the blocks of Llama's layout: what enters attention and the matrices after it is normalised, places are turned
-// into queries and keys, and one matrix opens and closes the other.
+// Adds Llama-style decoder blocks: pre-norm with RMSNorm, RoPE on queries and keys, and a gated MLP.
 
 import type { Add } from './add-blocks.ts';
 import type { DecoderFacts } from './decoder-facts.ts';
 
-/**
- * Adds the network after the layer `embedded`, up to the probabilities of the next token. Returns the path of the last
- * layer.
- */
+/** Adds the decoder after the layer `embedded`, up to the next-token probabilities. Returns the last layer's path. */
 export function addDecoder(add: Add, embedded: string, facts: DecoderFacts): string {
   const { blocks, tokens, isTied, tokenScale: scale, logitCap: cap } = facts;
   let x = scale === undefined ? embedded : add('tokens_scaled', 'Rescaling', [embedded], { scale });
@@ -19,13 +15,13 @@ export function addDecoder(add: Add, embedded: string, facts: DecoderFacts): str
   return add('softmax', 'Activation', [logits], { activation: 'softmax' });
 }
 
-// A setting that a network does not have is left out of its layers, whose configs are part of its digest.
+// Unused settings are omitted, because layer configs are part of the model's digest.
 function normSettings({ epsilon, normOffset: offset }: DecoderFacts): object {
   return { epsilon, ...(offset && { offset }) };
 }
 
 function addBlock(add: Add, index: number, { x, facts }: { readonly x: string; readonly facts: DecoderFacts }): string {
-  const { width, inner, heads, places, keyHeads, headWidth, biases, hasBiasedMlp, hasHeadNorms } = facts;
+  const { width, inner, heads, maxPositions, keyHeads, headWidth, biases, hasBiasedMlp, hasHeadNorms } = facts;
   const { activation = 'silu', queryScale: scale, scoreCap: cap } = facts;
   const name = `block_${index}_`;
   const sliding = facts.sliding?.blocks.includes(index) ? facts.sliding : undefined;
@@ -44,7 +40,7 @@ function addBlock(add: Add, index: number, { x, facts }: { readonly x: string; r
   const placed = (part: string, ofHeads: number): string => {
     const projected = project(part, ofHeads);
     const normed = hasHeadNorms ? norm(`${part}_norm`, projected, { heads: ofHeads }) : projected;
-    return add(`${name}${part}_turned`, 'Rotary', [normed], { heads: ofHeads, places, ...rotary });
+    return add(`${name}${part}_turned`, 'Rotary', [normed], { heads: ofHeads, places: maxPositions, ...rotary });
   };
   const parts = [placed('query', heads), placed('key', keyHeads), project('value', keyHeads)];
   const mixed = add(`${name}attention`, 'Attention', parts, {

@@ -1,5 +1,5 @@
-// Writes the config.json of a result, for the class of transformers that computes the same. There is none for every
-// head: a result with another one keeps Thaw's own names.
+// Builds a trained model's config.json for the equivalent transformers class. If no class matches the head, the model
+// is exported with Thaw's own weight names.
 
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { inputShapeOf, outputShapeOf } from '@thaw/common/model/grid.ts';
@@ -15,13 +15,13 @@ export interface ExportedConfig {
 }
 
 /**
- * The config of a graph; null where no class of transformers computes the same. `source`: config.json of the network
- * that the result began as.
+ * Returns the config for a graph, or null if no transformers class is equivalent. `source` is the pretrained model's
+ * config.json.
  */
 export function exportedConfig(graph: Graph, source: object, labels: readonly string[]): ExportedConfig | null {
-  const what = 'the result';
+  const what = 'the trained model';
   const before = transformerFacts(source, what);
-  // Networks for clips keep Thaw's own names: the file of each family says why.
+  // Video models keep Thaw's own names. Each family's file explains why.
   if (!before || isOfClips(before)) return null;
   const [height = 0, width = height] = inputShapeOf(graph);
   if (isOfPictures(before) && height !== width) return null;
@@ -54,15 +54,15 @@ export function exportedConfig(graph: Graph, source: object, labels: readonly st
   return shapeOf(graph) === shapeOf(like) ? { config, facts } : null;
 }
 
-/** How the name of the class in transformers ends, by what the network answers. */
-function textEnding({ writer }: TextFamily, graph: Graph, labels: readonly string[]): string {
-  if (writer) return writer;
+/** Returns the suffix of the transformers class name for the model's outputs. */
+function textEnding({ causalLmSuffix }: TextFamily, graph: Graph, labels: readonly string[]): string {
+  if (causalLmSuffix) return causalLmSuffix;
   const isOfTokens = outputShapeOf(graph).length > 1;
   if (labels.length > 0) return isOfTokens ? 'ForTokenClassification' : 'ForSequenceClassification';
   return isOfTokens ? 'ForQuestionAnswering' : 'Model';
 }
 
-/** What a network computes, without its names. Dropout does nothing in a finished network, and is left out. */
+/** Returns a graph's structure without layer names. Dropout is omitted because it has no effect in inference. */
 function shapeOf({ layers }: Graph): string {
   const computed = layers.filter(({ kind }) => kind !== 'Dropout');
   return JSON.stringify(

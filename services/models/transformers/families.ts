@@ -1,6 +1,7 @@
-// The only list of the families of transformers' networks. A new one takes a file in families/, a line here, and one of
-// its networks in test/parity/torch/transformers_networks.py: only those that were compared with their origin are
-// known.
+// Registry of the transformers families for text and video, plus ViT and DINOv2. timm's image families and their
+// transformers classes (ResNet, ConvNeXt, SigLIP, Swin) are registered in ../torch/families.ts. To add a family, add a
+// file in families/, a line here and a model in test/parity/torch/transformers_models.py: only families verified
+// against the original implementation are supported.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { z } from 'zod';
@@ -47,8 +48,8 @@ function titlesOf(some: readonly Family[], last: 'and' | 'or'): string {
 export const transformerFamilies = titlesOf(families, 'and');
 
 /**
- * Reads a config, before the weights are fetched; null for a network of another family, unless that writes texts.
- * Throws NotSupported; `what` names the model in errors.
+ * Parses a config before the weights are downloaded. Returns null for an unlisted family. Throws NotSupported for an
+ * unlisted language model or an unsupported setting; `what` names the model in errors.
  */
 export function transformerFacts(config: unknown, what: string): TransformerFacts | null {
   const { model_type: type } = (config ?? {}) as { readonly model_type?: unknown };
@@ -69,17 +70,17 @@ const otherConfig = z.object({
   text_config: z.object({ model_type: z.string().optional() }).nullish(),
 });
 
-/** Refuses a language model of another layout, and names those that come near it. */
+/** Rejects a language model with an unsupported architecture, and names the supported alternatives. */
 function refuseWriter(config: unknown, what: string): void {
   const { data } = otherConfig.safeParse(config);
   if (!data) return;
-  const writers = families.filter((family) => 'writer' in family);
+  const writers = families.filter((family) => 'causalLmSuffix' in family);
   const within = writers.find(({ type }) => type === data.text_config?.model_type);
   const hasExperts = Object.keys(config as object).some((key) => /^(num|n)_\w*experts$/.test(key));
-  const other = hasExperts ? 'a mixture of experts' : 'a layout that Thaw does not compute';
-  const found = `found ${data.architectures[0]} (${data.model_type}), ${within ? 'which reads more than texts' : other}`;
+  const other = hasExperts ? 'a mixture of experts' : 'an unsupported architecture';
+  const found = `found ${data.architectures[0]} (${data.model_type}), ${within ? 'a multimodal model' : other}`;
   const expected = within
-    ? `a model of ${within.title} for texts alone, whose model_type is ${within.type}`
-    : `a language model of the layout of ${titlesOf(writers, 'or')}`;
+    ? `a text-only ${within.title} model with model_type ${within.type}`
+    : `a language model with the architecture of ${titlesOf(writers, 'or')}`;
   throw new ThawError('NotSupported', `${what}: ${found}; expected ${expected}`);
 }

@@ -1,5 +1,5 @@
-// What Thaw knows of a family of transformers' networks, and of one network by its config.json. All that sets a family
-// apart stands in its own file in families/: other files ask its members, and never which family it is.
+// Types that describe a transformers model family, and one model's properties from its config.json. All family-specific
+// logic is in that family's file in families/. Other code uses this interface and never branches on the family.
 
 import type { DropoutRates } from '@thaw/common/model/dropout.ts';
 import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
@@ -14,36 +14,34 @@ export type Family = TextFamily | PictureFamily | ClipFamily;
 interface FamilyOf<Facts> {
   /** The `model_type` of config.json. */
   readonly type: string;
-  /** The name that people know. */
+  /** Display name. */
   readonly title: string;
-  /** Reads config.json. A setting that would make another network of it is refused by its name. */
+  /** Parses config.json. An unsupported setting that would change the model is rejected by name. */
   readonly config: z.ZodType<Omit<Facts, 'family'>>;
   readonly names: FamilyNames;
-  /** Set where files have matrices as [in, out]; others have [out, in]. */
+  /** Set if files store matrices as [in, out] instead of [out, in]. */
   readonly hasInputsFirst?: true;
-  /** Makes the tensors that `graph` takes, where files have them in pieces, joined or not at all. */
+  /** Derives the tensors that `graph` needs when files store them split, fused or not at all. */
   fold?(tensors: Tensors, facts: TransformerFacts, graph: Graph): void;
-  /** Reverses fold(), so that transformers opens what is written. */
+  /** Reverses fold(), so that transformers can load the export. */
   unfold?(tensors: Tensors, facts: TransformerFacts): void;
-  /**
-   * The module whose matrix `name` is, or is a part of. Null where the module there has another matrix than the graph.
-   */
+  /** Returns the module that contains the matrix `name`, or null if its weights differ from the graph's. */
   moduleOf?(name: string): OriginModule | null;
   /**
-   * What a module or a tensor of the files is called once transformers has loaded it, where that differs: PEFT looks for
-   * those names. A name that is such a one already stays as it is.
+   * Maps a module or tensor name in the file to its name after transformers has loaded it, which is the name that PEFT
+   * uses. An already mapped name is unchanged.
    */
   asLoaded?(name: string): string;
 }
 
 export interface FamilyNames {
-  /** Prefix of the network's names in classes that have a head of their own. */
+  /** Prefix of the backbone's tensors in classes with a head (`base_model_prefix`). */
   readonly network: string;
-  /** Beginning of a block's names, before its number. */
+  /** Prefix of a block's names, before its index. */
   readonly block: string;
-  /** Names of modules by the last part of a layer's path, in a block or outside of all. */
+  /** Module names, keyed by the last part of the layer path, inside or outside a block. */
   readonly modules: Readonly<Record<string, string>>;
-  /** Names of modules of layers that belong to the classifier, not to the network. They go before `modules`. */
+  /** Module names of the classifier's layers. They take priority over `modules`. */
   readonly classifier: Readonly<Record<string, string>>;
 }
 
@@ -51,71 +49,65 @@ export interface FamilyNames {
 export type Tensors = Map<string, Tensor>;
 
 export interface TextFamily extends FamilyOf<TextFacts> {
-  /** How the names of its classes in transformers begin. */
+  /** Prefix of the transformers class names. */
   readonly className: string;
-  /**
-   * How the name of the class ends that tells which token comes next; absent where the network tells something else.
-   */
-  readonly writer?: 'ForCausalLM' | 'LMHeadModel';
-  /** The activation that classifiers have between the first token and the classes; absent where there are none. */
+  /** Suffix of the causal LM class name; absent for encoders. */
+  readonly causalLmSuffix?: 'ForCausalLM' | 'LMHeadModel';
+  /** Activation of the pooler between the first token and the classifier; absent if the family has no classifier. */
   readonly pooling?: 'relu' | 'tanh';
-  /** Adds the network behind its table of tokens. Returns the path of the last layer. */
+  /** Adds the layers after the token embedding. Returns the path of the last layer. */
   build(add: Add, tokens: string, facts: TextFacts, ending: TextEnding): string;
   /**
-   * How llama.cpp knows the network, or the setting of config.json that it lacks for this family. Absent where the family
-   * is not written as GGUF.
+   * Returns the GGUF layout, or the config.json setting that llama.cpp does not support for this family. Absent if the
+   * family has no GGUF export.
    */
   gguf?(facts: TextFacts): GgufLayout | string;
 }
 
 export interface TextEnding {
-  /** Path of the text itself. */
+  /** Path of the token input. */
   readonly text: string;
-  /** Whether the file has the layer that transformers puts between the first token and a classifier. */
+  /** Whether the weights include the pooler, the layer between the first token and the classifier. */
   readonly isPooled: boolean;
-  /** Whether to add the layer that answers for each token, where the facts tell of one. */
+  /** Whether to add the per-token head, if the config describes one. */
   readonly hasTokenHead?: boolean | undefined;
-  /**
-   * The token behind the first of two texts that are read together; absent where texts come alone. Networks without
-   * types have no use for it.
-   */
+  /** ID of the separator token in a text pair; absent for single texts. Models without token types ignore it. */
   readonly separator?: number | undefined;
 }
 
 export interface PictureFamily extends FamilyOf<PictureFacts> {
   readonly className: string;
-  /**
-   * Adds what makes features of the layer `normed`, [places, width], whose first place is that of the whole picture.
-   */
-  features(add: Add, normed: string, shape: readonly [places: number, width: number]): string;
+  /** Adds the layers that pool `normed`, [positions, width], into features. Position 0 is the class token. */
+  features(add: Add, normed: string, shape: readonly [positions: number, width: number]): string;
 }
 
 export interface ClipFamily extends FamilyOf<ClipFacts> {
-  /** What suits the network where a job says nothing. */
+  /** Defaults for settings that the job omits. */
   readonly usual?: Pick<ModelSource, 'preprocessing' | 'usualRate' | 'usualFeatures' | 'usualHead'>;
 }
 
 export type TransformerFacts = TextFacts | PictureFacts | ClipFacts;
 
 export interface NetworkFacts extends BlockSizes {
-  /** Class names of the network's own classifier; none without one. */
+  /** Class names of the pretrained classifier; empty if there is none. */
   readonly labels: readonly string[];
-  /** What the network tells of each token of a text: classes by their names, or where an answer begins and ends. */
+  /** The per-token head: entity labels for NER, or start and end logits for question answering. */
   readonly ofTokens?: { readonly kind: 'entities' | 'answers'; readonly labels: readonly string[] };
-  /** What transformers drops when it trains the network. */
+  /** Dropout rates that transformers uses when it trains the model. */
   readonly dropout: DropoutRates;
 }
 
 export interface TextFacts extends NetworkFacts {
   readonly family: TextFamily;
-  /** How many rows the table of tokens has; `places` is the same for places. */
+  /** Vocabulary size. */
   readonly tokens: number;
-  readonly places: number;
-  /** Row of the table of places that a text's first place has; the first one where it is absent. */
-  readonly firstPlace?: number;
-  /** For how many types of texts files have a vector; absent where they have none. */
+  /** The config's limit on positions, such as `max_position_embeddings`. */
+  readonly maxPositions: number;
+  /** Position ID of the first token. Defaults to 0. */
+  readonly firstPosition?: number;
+  /** Number of token type embeddings; absent if the model has none. */
   readonly types?: number;
-  /** Set where the second of two texts has another type than the first. */
+  /** Set if the second text of a pair has its own token type. */
   readonly hasSecondType?: boolean;
 }
 
@@ -123,22 +115,20 @@ export interface PictureFacts extends NetworkFacts {
   readonly family: PictureFamily;
   /** Height and width of a patch, in pixels. */
   readonly patch: number;
-  /** Height and width of the pictures that it was made for. */
+  /** Image height and width in pretraining. */
   readonly side: number;
 }
 
 export interface ClipFacts extends NetworkFacts {
   readonly family: ClipFamily;
   readonly patch: number;
-  /** How many frames a patch reaches over. */
+  /** Number of frames that a patch spans. */
   readonly tubelet: number;
-  /** Frames and side of a clip, where a job says nothing. */
+  /** Default frame count and frame size of a clip. */
   readonly usualSize: { readonly frames: number; readonly side: number };
-  /**
-   * Whether patches have numbered places, those of a clip of the usual size. Otherwise places are turned, for any size.
-   */
-  readonly hasPlaces: boolean;
-  /** Whether the vectors of patches are normalised at the end. */
+  /** Whether the model has absolute position embeddings for the default clip size, instead of RoPE for any size. */
+  readonly hasAbsolutePositions: boolean;
+  /** Whether a final LayerNorm is applied to the patch embeddings. */
   readonly isNormed: boolean;
 }
 

@@ -1,10 +1,10 @@
-// Converts kernels into the layout of PyTorch, and divides and joins the matrices that it keeps as one.
+// Converts kernels to PyTorch's layout, and splits and joins fused matrices.
 
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { filledTensor, largeTensor, rowPieces, storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { transposed } from '@thaw/common/tensors/layouts.ts';
 
-/** Turns [height, width, in, out] into [out, in, height, width]; a large kernel when its values are asked for. */
+/** Converts [height, width, in, out] to [out, in, height, width]. Large kernels are converted lazily. */
 export function channelsFirst(kernel: Tensor): Tensor {
   const [height = 0, width = 0, inputs = 0, outputs = 0] = kernel.shape;
   const shape = [outputs, inputs, height, width];
@@ -26,14 +26,14 @@ function valuesByChannel({ shape, data }: Tensor): Float32Array {
 }
 
 /**
- * Zeros for what another weight contains already. They are -0, because the sum of 0 and -0 would be another number than
- * -0.
+ * Zeros for a tensor that was folded into another weight. They are -0, the exact additive identity: adding +0 would
+ * change a weight of -0.
  */
 export function nothing(shape: readonly number[]): Tensor {
   return { shape, data: new Float32Array(shape.reduce((product, size) => product * size, 1)).fill(-0) };
 }
 
-/** Divides a matrix' columns, or a vector's numbers, into `count` equal parts. */
+/** Splits a matrix's columns, or a vector, into `count` equal parts. */
 export function splitColumns({ shape, data }: Tensor, count: number): Tensor[] {
   const all = shape.at(-1) as number;
   const width = all / count;
@@ -48,7 +48,7 @@ export function splitColumns({ shape, data }: Tensor, count: number): Tensor[] {
   });
 }
 
-/** Joins the parts of splitColumns() again, when the values are asked for. */
+/** Lazily joins the parts from splitColumns(). */
 export function joinColumns(parts: readonly Tensor[]): Tensor {
   const [first] = parts as readonly [Tensor];
   const width = first.shape.at(-1) as number;

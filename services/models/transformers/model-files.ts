@@ -1,4 +1,4 @@
-// How the files of a model of transformers are found, in a folder or on a hub.
+// Access to the files of a transformers model, in a folder or on the Hugging Face Hub.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { OpenOptions } from '../sources/model-source.ts';
@@ -8,13 +8,10 @@ export type FetchFile<File> = (name: string) => Promise<File | null>;
 
 export interface TransformerOptions
   extends Pick<OpenOptions, 'inputShape' | 'frames' | 'arePairs' | 'isChat' | 'cacheDirectory' | 'keepsDigests'> {
-  /** What error messages call the model. */
+  /** Name of the model in error messages. */
   readonly what: string;
 }
 
 export function missing(what: string, name: string): ThawError {
-  return new ThawError(
-    'NotSupported',
-    `${what}: found no ${name}; expected a model with one, as save_pretrained writes it`,
-  );
+  return new ThawError('NotSupported', `${what}: found no ${name}; expected the files that save_pretrained() writes`);
 }

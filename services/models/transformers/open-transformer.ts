@@ -1,5 +1,5 @@
-// Opens networks in the files that transformers writes: config.json, the weights, and the files of the tokenizer or the
-// picture processor. They come from a folder or a hub.
+// Opens a transformers model from a folder or the Hugging Face Hub: config.json, the weights, and the tokenizer or
+// image processor files.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor } from '@thaw/common/model/graph.ts';
@@ -34,7 +34,7 @@ type Found<File> = ModelSource & { readonly files: readonly File[] };
 
 const usualPlaces = 128;
 
-/** Opens the network; null if it is of a family that Thaw does not know. Throws NotSupported or ModelInvalid. */
+/** Opens the model; returns null if its family is not in families.ts. Throws NotSupported or ModelInvalid. */
 export async function openTransformer<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
   options: TransformerOptions,
@@ -48,7 +48,7 @@ export async function openTransformer<File extends { readonly file: string }>(
   return {
     ...model,
     ...(model.tokenizer && { tokenizer: { ...model.tokenizer, ...endIdIn(read) } }),
-    origin: `the ${facts.family.type} ${what}`,
+    origin: `the ${facts.family.type} model ${what}`,
     transformersConfig: read as object,
     dropout: facts.dropout,
     files: [config, ...files],
@@ -64,7 +64,7 @@ function openFamily<File extends { readonly file: string }>(
   return isOfPictures(facts) ? openForPictures(fetch, facts, options) : openForTexts(fetch, facts, options);
 }
 
-/** The network with the file's weights. A new head takes the place of what makes classes, or tokens, of its vectors. */
+/** Loads the weights into the graph. The default cut is before the classifier or LM head, which a new head replaces. */
 function networkOf(
   graph: Graph,
   file: OriginFile,
@@ -94,7 +94,7 @@ async function openForTexts<File extends { readonly file: string }>(
   const { tensors, files } = await readTensors(fetch, options);
   const isPooled = hasPooler(facts, tensors.keys());
   const separator = arePairs && facts.hasSecondType ? await separatorOf(tokenizer) : undefined;
-  const places = inputShape[0] ?? Math.min(usualPlaces, facts.places);
+  const places = inputShape[0] ?? Math.min(usualPlaces, facts.maxPositions);
   const graph = textGraph(facts, { places, isPooled, separator });
   const { pooling: activation } = facts.family;
   return {
@@ -107,7 +107,7 @@ async function openForTexts<File extends { readonly file: string }>(
   };
 }
 
-/** The network's own layer that answers for each token, for a job that learns the same. */
+/** Extracts the pretrained per-token head, for a job with the same task. */
 function tokenHeadOf({ ofTokens }: TextFacts, tensors: ReadonlyMap<string, Tensor>): Pick<ModelSource, 'ownHead'> {
   if (!ofTokens) return {};
   const [kernel, bias] = ['weight', 'bias'].map((part) => tensors.get(`${tokenHead(ofTokens)}.${part}`));
@@ -121,7 +121,7 @@ async function openForPictures<File extends { readonly file: string }>(
 ): Promise<Omit<Found<File>, 'origin'>> {
   const { what, inputShape = [] } = options;
   const file = await fetch('preprocessor_config.json');
-  // A folder of `model.save_pretrained` alone has none. Then the job says how pixels are prepared.
+  // `model.save_pretrained` alone writes no processor config. The job must then specify the preprocessing.
   const processor = file && readPictureProcessor(await readModelJson(file.file), `${what}: preprocessor_config.json`);
   const { size = facts.side, preprocessing, interpolation = 'bicubic' } = processor ?? {};
   const [height = size, width = size] = inputShape.slice(-3);
@@ -166,7 +166,7 @@ async function openForClips<File extends { readonly file: string }>(
   };
 }
 
-/** Refuses sizes of which a part would not be seen, or nothing at all. */
+/** Rejects clip sizes that are not positive multiples of the patch size. */
 function requireClipPatches(facts: ClipFacts, size: ClipSize): void {
   const { patch, tubelet } = facts;
   if (size.frames % tubelet !== 0 || size.frames === 0) {

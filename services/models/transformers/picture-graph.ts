@@ -1,6 +1,5 @@
-// Networks of transformers for pictures as graphs: a picture is cut into patches, which are read like the tokens of a
-// text. Before them stands a place for the whole picture, which begins empty: its token is a part of the table of
-// places.
+// Builds the graph of a vision transformer. An image is split into patches, which are treated as tokens. The class
+// token's position starts as zeros, because the token is folded into the position embeddings.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Graph, graphVersion, type Layer } from '@thaw/common/model/graph.ts';
@@ -13,8 +12,8 @@ export interface PictureSize {
 }
 
 /**
- * How many patches of `patch` pixels there are along height and width. What is left over at the end is not seen. Throws
- * JobInvalid where there is none.
+ * Returns the number of patches along height and width, ignoring any remainder. Throws JobInvalid if the image is
+ * smaller than one patch.
  */
 export function requirePatches(patch: number, { height, width }: PictureSize): readonly [number, number] {
   if (Math.min(height, width) >= patch) return [Math.floor(height / patch), Math.floor(width / patch)];
@@ -28,11 +27,11 @@ interface Patches {
   readonly patch: number;
   readonly width: number;
   readonly grid: readonly [rows: number, columns: number];
-  /** How many empty places stand before the patches. */
+  /** Number of prefix positions (class and register tokens) before the patches. */
   readonly tokens: number;
 }
 
-/** Cuts a picture into a row of patches, and adds the table of places to them. */
+/** Adds the patch embedding and the position embeddings. */
 export function addPatches(
   add: Add,
   picture: string,
@@ -48,7 +47,7 @@ export function addPatches(
   return add('places', 'Positions', [x], { input_dim: places });
 }
 
-/** Builds the graph. It ends in a vector of features, or in the probabilities of its own classes. */
+/** Builds the graph. Its output is a feature vector, or the probabilities of the pretrained classes. */
 export function pictureGraph(facts: PictureFacts, size: PictureSize): Graph {
   const layers = new Map<string, Layer>();
   const add = addingTo(layers);

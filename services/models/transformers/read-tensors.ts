@@ -1,4 +1,4 @@
-// Reads the weights of a model of transformers from one file, or from several with a list of which tensor is in which.
+// Reads a transformers model's weights from one safetensors file, or from shards with an index file.
 
 import { digestOf } from '@thaw/common/data/digest.ts';
 import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
@@ -16,7 +16,7 @@ const listName = 'model.safetensors.index.json';
 const partsMax = 1000;
 const listSchema = z.object({ weight_map: z.record(z.string(), z.string().regex(/^[\w.-]+\.safetensors$/)) });
 
-/** Whether a tensor is no weight but a constant: a mask, or the numbers of places. */
+/** Whether a tensor is a constant buffer: an attention mask or position IDs. */
 const isBuffer = (name: string): boolean => /(^|\.)(attn\.(masked_)?bias|position_ids)$/.test(name);
 
 export interface ReadTensors<File> {
@@ -24,7 +24,7 @@ export interface ReadTensors<File> {
   readonly files: readonly File[];
 }
 
-/** Opens all weights that are not ignored; the large ones stay in their files. Throws NotSupported or ModelInvalid. */
+/** Opens all weights that are not ignored. Large tensors are read lazily. Throws NotSupported or ModelInvalid. */
 export async function readTensors<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
   options: TransformerOptions,

@@ -1,4 +1,4 @@
-// Turns the tensors of a file of transformers into the weights of its graph.
+// Converts the tensors of a transformers weights file to the weights of its graph.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor, WeightSpec, Weights } from '@thaw/common/model/graph.ts';
@@ -14,7 +14,7 @@ export interface OriginFile {
   readonly what: string;
 }
 
-/** Makes the weights. Throws ModelInvalid where a tensor is missing or has another shape. */
+/** Builds the weights. Throws ModelInvalid if a tensor is missing or has another shape. */
 export function transformerWeights(graph: Graph, { facts, tensors, what }: OriginFile): Weights {
   const found: Tensors = new Map([...tensors].map(([name, tensor]) => [usualName(facts, name), tensor]));
   facts.family.fold?.(found, facts, graph);
@@ -31,7 +31,7 @@ export function transformerWeights(graph: Graph, { facts, tensors, what }: Origi
   );
 }
 
-/** A tensor in the layout of the graph, which has matrices as [in, out]. */
+/** Converts a tensor to the graph's layout, in which matrices are [in, out]. */
 function ownLayout({ hasInputsFirst }: Family, { name }: WeightSpec, tensor: Tensor): Tensor {
   if (tensor.shape.length >= 4) return channelsLast(tensor);
   return !hasInputsFirst && name.endsWith('/kernel') ? transposed(tensor) : tensor;

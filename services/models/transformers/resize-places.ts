@@ -1,16 +1,15 @@
-// Resizes the table of places of a network that was trained on pictures of another size, as PyTorch does: each place is
-// a weighted mean of those that are nearest to it (Keys, 1981).
+// Resizes position embeddings to another image size with bicubic interpolation (Keys, 1981), as PyTorch does.
 
 import type { Tensor } from '@thaw/common/model/graph.ts';
 
 interface Fitting {
-  /** How many rows stand before those of the patches. They stay as they are. */
+  /** Number of prefix token rows before the patch rows. They are copied unchanged. */
   readonly tokens: number;
-  /** Whether a smaller table takes the mean of all that it leaves out, which PyTorch calls antialiasing. */
+  /** Whether to antialias when downsampling, like PyTorch's `antialias=True`. */
   readonly smooths: boolean;
 }
 
-/** The table of places for a grid of patches. One that fits, or is of no square grid, is returned as it is. */
+/** Resizes the embeddings to a patch grid. Returns them unchanged if they already fit or their grid is not square. */
 export function placesFor(table: Tensor, [rows, columns]: readonly [number, number], how: Fitting): Tensor {
   const [all = 0, width = 0] = table.shape;
   const side = Math.sqrt(all - how.tokens);
@@ -24,7 +23,7 @@ export function placesFor(table: Tensor, [rows, columns]: readonly [number, numb
   return { shape: [rows * columns + how.tokens, width], data };
 }
 
-/** The table with the token of the whole picture added to its first row. A token of another width gives no table. */
+/** Adds the class token to the first row. A token of the wrong width is returned instead, and fails the shape check. */
 export function withTokenAdded({ shape, data }: Tensor, token: Tensor): Tensor {
   const width = token.data.length;
   if (width !== shape[1]) return token;
@@ -32,24 +31,24 @@ export function withTokenAdded({ shape, data }: Tensor, token: Tensor): Tensor {
 }
 
 interface Axis {
-  /** How many numbers the axes before this one have together; `after` is the same for those after it. */
+  /** Product of the dimensions before this axis; `after` is the product of those after it. */
   readonly before: number;
   readonly after: number;
   readonly from: number;
   readonly to: number;
 }
 
-/** The places that a new one is made of, each with its factor. `centre`: where it lies among the old ones. */
-type Taps = (centre: number, axis: Axis) => readonly (readonly [place: number, factor: number])[];
+/** Returns the source positions and weights for one output position. `centre` is its source coordinate. */
+type Taps = (centre: number, axis: Axis) => readonly (readonly [position: number, factor: number])[];
 
-/** The four nearest places; what lies beyond the border is like the border. */
+/** The four nearest positions, with edge replication. */
 const nearestTaps: Taps = (centre, { from }) =>
   [0, 1, 2, 3].map((tap) => {
     const first = Math.floor(centre) - 1;
     return [Math.min(Math.max(first + tap, 0), from - 1), weightAt(Math.abs(centre - first - tap), -0.75)];
   });
 
-/** All places within two steps of the coarser grid; what lies beyond the border does not count. */
+/** All positions within two steps of the coarser grid. Positions beyond the border are excluded. */
 const smoothTaps: Taps = (centre, { from, to }) => {
   const factors = Array.from({ length: from }, (_, place) =>
     weightAt(Math.abs(centre - place) / Math.max(1, from / to), -0.5),

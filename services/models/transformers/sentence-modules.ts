@@ -1,5 +1,5 @@
-// Reads what a model of sentence-transformers does around its network: how it prepares a text, pools the tokens and
-// scales the vector. Steps that Thaw does not take are refused, because the vectors would differ from the library's.
+// Reads the modules of a sentence-transformers model: text preprocessing, pooling and normalization. Unsupported
+// modules are rejected, because the embeddings would differ from the library's.
 
 import { access } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,7 +11,7 @@ import { z } from 'zod';
 import { readModelJson } from '../sources/model-file.ts';
 
 export interface SentenceModules extends Omit<VectorPlace, 'layer'> {
-  /** Most tokens of a text that are read; absent where the network's places decide. */
+  /** Maximum sequence length; absent if the model's own limit applies. */
   readonly tokensMax?: number | undefined;
 }
 
@@ -29,7 +29,7 @@ const promptSchema = z.object({
 });
 const poolingSchema = z.looseObject({ pooling_mode: z.union([z.string(), z.array(z.string())]).optional() });
 
-/** The poolings by the names that earlier and later versions of the library have for them. */
+/** Pooling modes, by their names in older and newer versions of the library. */
 const poolings: ReadonlyMap<string, Pooling> = new Map([
   ['mean', 'mean'],
   ['mean_tokens', 'mean'],
@@ -41,8 +41,8 @@ const poolings: ReadonlyMap<string, Pooling> = new Map([
 ]);
 
 /**
- * The steps of a source. A network that names none gets the mean of its tokens, as in the library. Throws NotSupported,
- * ModelInvalid, and what fetching throws.
+ * Reads a source's modules. A model without modules.json gets mean pooling, as in the library. Throws NotSupported,
+ * ModelInvalid or a download error.
  */
 export async function sentenceModules(source: string, options: SentenceOptions): Promise<SentenceModules> {
   const fileOf = filesOf(source, options);
@@ -60,14 +60,14 @@ export async function sentenceModules(source: string, options: SentenceOptions):
   if (!modules) return { pooling: 'mean', isNormalised: false, texts: 'trimmed' };
   const steps = modules.map(({ type }) => type.split('.').at(-1)).join(', ');
   if (!/^Transformer, Pooling(, Normalize)?$/.test(steps)) {
-    refuse('modules.json', `the steps ${steps}`, 'a model with Transformer, Pooling and perhaps Normalize');
+    refuse('modules.json', `the modules ${steps}`, 'Transformer, Pooling and optionally Normalize');
   }
   const ofPooling = path.posix.join(modules[1]?.path ?? '', 'config.json');
-  const config = (await read(ofPooling, poolingSchema)) ?? refuse(ofPooling, 'no such file', 'the one of the pooling');
+  const config =
+    (await read(ofPooling, poolingSchema)) ?? refuse(ofPooling, 'no such file', 'the config of the Pooling module');
   const chosen = Object.keys(config).filter((key) => key.startsWith('pooling_mode_') && config[key] === true);
   const modes = [config.pooling_mode ?? chosen.map((key) => key.slice('pooling_mode_'.length))].flat().join(' and ');
-  const pooling =
-    poolings.get(modes) ?? refuse(ofPooling, `the pooling "${modes}"`, 'a model with mean, max, cls or lasttoken');
+  const pooling = poolings.get(modes) ?? refuse(ofPooling, `the pooling "${modes}"`, 'mean, max, cls or lasttoken');
   const ofPrompts = 'config_sentence_transformers.json';
   const { default_prompt_name: prompt, prompts } = (await read(ofPrompts, promptSchema)) ?? {};
   if (prompt && prompts?.[prompt]) refuse(ofPrompts, `the default prompt "${prompt}"`, 'a model without one');
@@ -81,7 +81,7 @@ export async function sentenceModules(source: string, options: SentenceOptions):
   };
 }
 
-/** Finds files of a source by their paths in it; null for one that it does not have. */
+/** Returns a function that resolves a path within the source, or gives null for a missing file. */
 function filesOf(source: string, options: SentenceOptions): (name: string) => Promise<string | null> {
   if (!isHubSource(source)) {
     const folder = path.resolve(options.baseDirectory, source.replace(/^file:/, ''));

@@ -1,17 +1,16 @@
-// Names of these graphs' weights in files of transformers, by the table of each family: where weights are read from,
-// and what they are called in a result, so that transformers opens it again.
+// Maps graph weights to transformers tensor names with each family's table, for both import and export.
 
 import type { TransformerFacts } from './family.ts';
 
-/** Names that the layers of a new head have in a classifier of transformers. */
+/** Maps the layers of a new head to the corresponding layers of a transformers classifier. */
 const ofHeads: Readonly<Record<string, string>> = {
   'head/dense': 'backbone/pooler',
   'head/output': 'backbone/predictions',
 };
 
 /**
- * A weight's name in files of transformers: `backbone/block_3_query/kernel` is
- * `bert.encoder.layer.3.attention.self.query.weight`. Null for a weight that no such file has.
+ * Returns a weight's transformers name, or null if it has none. For example, `backbone/block_3_query/kernel` is
+ * `bert.encoder.layer.3.attention.self.query.weight`.
  */
 export function originName({ family, ofTokens }: TransformerFacts, weight: string): string | null {
   const { network, block, modules, classifier } = family.names;
@@ -26,14 +25,14 @@ export function originName({ family, ofTokens }: TransformerFacts, weight: strin
   return `${network}${index === undefined ? '' : `${block}${index}.`}${module}.${last}`;
 }
 
-/** Name of the layer that answers for each token, which is the same in all families. */
+/** Module name of the per-token head, which is the same in all families. */
 export function tokenHead({ kind }: NonNullable<TransformerFacts['ofTokens']>): string {
   return kind === 'answers' ? 'qa_outputs' : 'classifier';
 }
 
 /**
- * The present name of a stored tensor. Older files call the parts of a normalisation otherwise, and files of a network
- * alone leave the prefix out.
+ * Returns the canonical name of a stored tensor. Older files use gamma and beta for LayerNorm parameters, and files
+ * without a head omit the base model prefix.
  */
 export function usualName({ family }: TransformerFacts, stored: string): string {
   const { network, block, modules } = family.names;
@@ -44,7 +43,7 @@ export function usualName({ family }: TransformerFacts, stored: string): string 
   return isBare && !name.startsWith(network) ? network + name : name;
 }
 
-/** Whether a file has the layer that transformers puts between the first token and a classifier. */
+/** Whether a file includes the pooler, the layer between the first token and the classifier. */
 export function hasPooler(facts: TransformerFacts, stored: Iterable<string>): boolean {
   const pooler = originName(facts, 'backbone/pooler/kernel');
   return [...stored].some((name) => usualName(facts, name) === pooler);

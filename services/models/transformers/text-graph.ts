@@ -1,17 +1,17 @@
-// Networks of transformers for texts as graphs: a table of tokens, and what their family has behind it.
+// Builds the graph of a text transformer: the token embedding, followed by the family's layers.
 
 import { type Graph, graphVersion, type Layer } from '@thaw/common/model/graph.ts';
 import { addingTo } from './add-blocks.ts';
 import type { TextEnding, TextFacts } from './family.ts';
 
 export interface TextGraphOptions extends Omit<TextEnding, 'text'> {
-  /** Most tokens of a text. */
+  /** Sequence length. */
   readonly places: number;
 }
 
 /**
- * Builds the graph. It ends in the probabilities of the next token, in a vector that stands for the whole text, or in
- * the probabilities of the network's own classes.
+ * Builds the graph. Its output is the next-token probabilities, a text embedding, or the probabilities of the
+ * pretrained classes.
  */
 export function textGraph(facts: TextFacts, { places, ...ending }: TextGraphOptions): Graph {
   const layers = new Map<string, Layer>();

@@ -1,5 +1,5 @@
-// Finds the tokenizer of a model of transformers. Older models have only BERT's list of words; for them a
-// tokenizer.json is written to the cache folder, once.
+// Finds the tokenizer of a transformers model. Older models have only BERT's vocab.txt, from which a tokenizer.json is
+// generated in the cache folder.
 
 import { createHash } from 'node:crypto';
 import path from 'node:path';
@@ -17,7 +17,7 @@ export interface FoundTokenizer<File> {
   readonly files: readonly File[];
 }
 
-/** The token that ends a text by the content of config.json, which may name several: the first one then. */
+/** Returns the EOS token ID from a parsed config.json; the first one if it lists several. */
 export function endIdIn(config: unknown): Pick<TokenizerFiles, 'endId'> {
   const [endId] = endsIn(config);
   return endId === undefined ? {} : { endId };
@@ -50,7 +50,7 @@ export async function tokenizerFiles<File extends { readonly file: string }>(
   return { tokenizer: { tokenizer: file, config: config.file }, files: [words, config] };
 }
 
-/** The tokens that end the answers of a chat model: those of generation_config.json, or else of config.json. */
+/** Returns a chat model's stop tokens from generation_config.json, or else from config.json. */
 async function answerEndsOf<File extends { readonly file: string }>(
   fetch: FetchFile<File>,
 ): Promise<Pick<TokenizerFiles, 'answerEnds'> & { readonly files: readonly File[] }> {
@@ -60,7 +60,7 @@ async function answerEndsOf<File extends { readonly file: string }>(
   return { answerEnds, files: generation ? [generation] : [] };
 }
 
-/** Writes a file that was made of others to the cache folder, once. */
+/** Writes a derived file to the cache folder, under the hash of its content. */
 async function keptFile(cacheDirectory: string, name: string, content: string): Promise<string> {
   const file = path.join(sourcesFolder(cacheDirectory), createHash('sha256').update(content).digest('hex'), name);
   await makeFolder(path.dirname(file));
@@ -68,7 +68,7 @@ async function keptFile(cacheDirectory: string, name: string, content: string): 
   return file;
 }
 
-/** The config with the chat template in it, which newer models have in a file of its own. */
+/** Returns the tokenizer config with the chat template merged in. Newer models store the template separately. */
 async function withChatTemplate<File extends { readonly file: string }>(
   config: File,
   fetch: FetchFile<File>,

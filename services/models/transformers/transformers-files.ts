@@ -1,5 +1,5 @@
-// Writes a result that the Python library transformers can open by from_pretrained: the weights under their original
-// names, config.json and, for pictures, their preprocessing.
+// Exports a trained model for from_pretrained() in Python transformers: the weights under their original names,
+// config.json and, for image models, the preprocessing.
 
 import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -14,11 +14,11 @@ import { originTensors } from './write-weights.ts';
 const doing = 'writing the model';
 
 interface TransformersForm extends ExportedConfig {
-  /** The content of preprocessor_config.json, for networks of pictures. */
+  /** The content of preprocessor_config.json, for image models. */
   readonly processor?: object;
 }
 
-/** The network as transformers knows it; null where it has no class like the network. */
+/** Returns the model's transformers config and processor, or null if no transformers class matches. */
 export function transformersForm(network: FinishedNetwork): TransformersForm | null {
   const { graph, transformersConfig: source, classes, preprocessing } = network;
   const exported = source && exportedConfig(graph, source, classes);
@@ -29,9 +29,9 @@ export function transformersForm(network: FinishedNetwork): TransformersForm | n
 }
 
 /**
- * Writes config.json, with whole numbers as fractions (1.0) in the fields that transformers has floats in: its classes
- * refuse others there, and JavaScript does not tell them apart. All of them are the config's own, at the first level:
- * below it, a class may be called "value".
+ * Writes config.json, formatting integers as floats (1.0) in the fields that transformers types as float. Its classes
+ * reject integers there, and JavaScript does not distinguish the two. Only top-level fields are rewritten, because a
+ * nested key may be a class label such as "value".
  */
 export async function writeConfig(file: string, config: object): Promise<void> {
   const floats =
@@ -39,7 +39,7 @@ export async function writeConfig(file: string, config: object): Promise<void> {
   await writeFileWhole(file, `${JSON.stringify(config, null, 2).replace(floats, '$1.0')}\n`, doing);
 }
 
-/** Writes the files, or returns false and writes nothing where transformers has no class like the network. */
+/** Writes the files. Returns false and writes nothing if no transformers class matches the model. */
 export async function writeForTransformers(out: string, network: FinishedNetwork): Promise<boolean> {
   const form = transformersForm(network);
   if (!form) return false;

@@ -1,5 +1,5 @@
-// Makes the tokenizer.json of BERT's tokenizer from its list of words. It cleans a text, splits it at spaces and
-// punctuation, and splits each word into the longest pieces that are in the list.
+// Builds the tokenizer.json of BERT's WordPiece tokenizer from vocab.txt. The tokenizer cleans the text, splits it at
+// whitespace and punctuation, and splits each word into the longest pieces in the vocabulary.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 
@@ -7,7 +7,7 @@ const signs = { unknown: '[UNK]', first: '[CLS]', last: '[SEP]' } as const;
 const special = ['[PAD]', signs.unknown, signs.first, signs.last, '[MASK]'];
 
 /**
- * Makes the content of tokenizer.json. `words` has one word per line, whose place is the word's number; `config` is
+ * Returns the content of tokenizer.json. `words` has one token per line, in ID order; `config` is
  * tokenizer_config.json. Throws ModelInvalid if a special token is missing.
  */
 export function wordPieceTokenizer(words: string, config: unknown, what: string): object {
@@ -15,7 +15,7 @@ export function wordPieceTokenizer(words: string, config: unknown, what: string)
   const vocab = Object.fromEntries(lines.map((word, id) => [word, id]));
   const lacking = Object.values(signs).find((sign) => !Object.hasOwn(vocab, sign));
   if (lacking !== undefined)
-    throw new ThawError('ModelInvalid', `${what}: found no ${lacking}; expected the words of a BERT`);
+    throw new ThawError('ModelInvalid', `${what}: found no ${lacking}; expected a BERT vocabulary`);
   const { do_lower_case: isLower = true, strip_accents: strip = null } = Object(config) as Readonly<
     Record<string, unknown>
   >;

@@ -1,5 +1,4 @@
-// Writes the weights of a graph as transformers' files have them. It is the reverse of transformerWeights(), to the
-// last bit.
+// Converts a graph's weights to transformers names and layouts. This is the exact inverse of transformerWeights().
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
@@ -8,7 +7,7 @@ import type { Family, Tensors, TransformerFacts } from './family.ts';
 import { channelsFirst } from './layouts.ts';
 import { originName } from './tensor-names.ts';
 
-/** Makes the tensors of the file. */
+/** Returns the tensors for the weights file. */
 export function originTensors(graph: Graph, weights: Weights, facts: TransformerFacts): Weights {
   const tensors: Tensors = new Map();
   for (const { name } of graph.layers.flatMap((layer) => layer.weights)) {

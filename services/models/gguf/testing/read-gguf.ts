@@ -1,4 +1,4 @@
-// Reads a file of GGUF as its specification says (github.com/ggml-org/ggml, docs/gguf.md).
+// Reads a GGUF file according to the specification (github.com/ggml-org/ggml, docs/gguf.md).
 
 import assert from 'node:assert/strict';
 import type { Tensor } from '@thaw/common/model/graph.ts';

@@ -1,4 +1,4 @@
-// Finds where a translated network has the features that its classifier reads, which is where a new head goes.
+// Finds the features that feed an imported model's classifier. A new head is attached there.
 
 import { kindOf } from '@thaw/common/layers/layers.ts';
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
@@ -8,11 +8,11 @@ import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 
 export interface WithFeatures {
   readonly graph: Graph;
-  /** The name of a layer whose output is a vector or a map, for both of which there is a usual head. */
+  /** Name of a layer that outputs a vector or a feature map. Both have a default head. */
   readonly defaultCut: string;
 }
 
-/** Layers between a map and the classifier that the usual head has too. */
+/** Layers between the feature map and the classifier that the default head also has. */
 const pooling = new Set(['Reshape', 'GlobalAveragePooling2D']);
 
 export function withFeatures(graph: Graph): WithFeatures {
@@ -24,21 +24,21 @@ export function withFeatures(graph: Graph): WithFeatures {
   const isPooledMap = pooled.outputShape.length === 3 && isAveraged(pooled, graph);
   const cut = isPooledMap ? pooled : read;
   if (cut.outputShape.length === 1 || cut.outputShape.length === 3) return { graph, defaultCut: nameOf(cut) };
-  // Tokens become a map of one column, which the usual head averages.
+  // Tokens are reshaped to a one-column feature map, which the default head averages.
   const config = { target_shape: [-1, 1, cut.outputShape.at(-1)] };
   const column = addLayer(layers, { path: `${cut.path}.as-map`, kind: 'Reshape', config, inputs: [cut.path] });
   const at = graph.layers.indexOf(cut) + 1;
   return { graph: { ...graph, layers: graph.layers.toSpliced(at, 0, column) }, defaultCut: nameOf(column) };
 }
 
-/** The last cut point before the classifier; the output of a network that has none. */
+/** Returns the last cut point before the classifier, or the output if the model has no classifier. */
 function beforeClassifier(graph: Graph, layers: ReadonlyMap<string, Layer>): Layer {
   const output = layers.get(graph.output) as Layer;
   const last = graph.layers.findLastIndex((layer) => kindOf(layer).affine);
   const cuts = new Set(cutPointsOf(graph));
   const cut = graph.layers.findLastIndex(({ path }, index) => index < last && cuts.has(path));
   const after = graph.layers.slice(cut + 1);
-  // A distilled network has two classifiers side by side. SqueezeNet has a convolution, which only its name gives away.
+  // A distilled model has two parallel classifiers. SqueezeNet's is a convolution, recognizable only by name.
   const classifies = (layer: Layer): boolean =>
     layer.outputShape.at(-1) === elementsOf(output.outputShape) && (isVector(layer) || /classifier/.test(layer.path));
   const isNormalised = graph.layers.slice(last + 1).some(({ kind }) => kind === 'LayerNormalization');
@@ -50,7 +50,7 @@ function isVector({ outputShape }: Layer): boolean {
   return outputShape.at(-1) === elementsOf(outputShape);
 }
 
-/** Whether a map is one pixel already, or the network takes its mean. */
+/** Whether a feature map is already 1 x 1 or goes into global average pooling. */
 function isAveraged(map: Layer, { layers }: Graph): boolean {
   return (
     isVector(map) || layers.some(({ kind, inputs }) => kind === 'GlobalAveragePooling2D' && inputs[0] === map.path)

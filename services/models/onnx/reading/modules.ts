@@ -1,22 +1,21 @@
-// Finds the module of the original network that a node came from, such as `layer4.1.conv2`, in what exporters keep of
-// it.
+// Recovers a node's module in the original model, such as `layer4.1.conv2`, from the exporter's names and metadata.
 
 import { byKey, type OnnxNode } from './onnx-model.ts';
 
-/** The module's name; empty where the file does not say. */
+/** Returns the module name, or an empty string if the file does not record it. */
 export function moduleOf(node: OnnxNode): string {
   const [output = ''] = node.output;
-  // Thaw names a value after its layer, also where the node has the name of another exporter.
+  // Thaw names a value after its layer, even if the node keeps another exporter's name.
   if (output.startsWith('backbone/')) return ofPath(output.slice('backbone'.length));
   return ofKernel(node) ?? ofScopes(node) ?? ofPath(node.name);
 }
 
-/** A kernel that kept its name says more than the node, which may be named after a normalisation that was folded in. */
+/** Prefers the kernel's name, because the node may be named after a normalization that was folded into it. */
 function ofKernel({ opType, input: [, kernel = ''] }: OnnxNode): string | undefined {
   return /^(Conv|Gemm|MatMul)$/.test(opType) ? /^([\w.]+)\.weight$/.exec(kernel)?.[1] : undefined;
 }
 
-/** PyTorch's exporter notes "['', 'layer4', 'layer4.1', 'layer4.1.conv2', 'conv2d_19']". */
+/** PyTorch's exporter records "['', 'layer4', 'layer4.1', 'layer4.1.conv2', 'conv2d_19']". */
 function ofScopes({ metadata }: OnnxNode): string | undefined {
   const scopes = byKey(metadata).get('pkg.torch.onnx.name_scopes') ?? '';
   return /'([^']*)', '[^']*'\]$/.exec(scopes)?.[1];

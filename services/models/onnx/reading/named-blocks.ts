@@ -1,10 +1,10 @@
-// Finds the blocks of a network in the names of its modules. A block is a numbered module with named parts, such as
-// `blocks.11` or `layer4.1`. A numbered module that mostly consists of others like that is a stage, and no block.
+// Infers a model's blocks from its module names. A block is a numbered module with named children, such as `blocks.11`
+// or `layer4.1`. A numbered module that mostly consists of such modules is a stage, not a block.
 
 import { kindOf } from '@thaw/common/layers/layers.ts';
 import type { Layer } from '@thaw/common/model/graph.ts';
 
-/** Gives each layer with weights its block as the setting `block`. `modules`: the layers' modules by their paths. */
+/** Sets `config.block` on each layer with weights. `modules` maps layer paths to module names. */
 export function withBlocks(layers: readonly Layer[], modules: ReadonlyMap<string, string>): Layer[] {
   const kernels = layers.filter((layer) => kindOf(layer).affine).map(({ path }) => modules.get(path) ?? '');
   const blocks = blocksAmong(kernels);
@@ -12,13 +12,13 @@ export function withBlocks(layers: readonly Layer[], modules: ReadonlyMap<string
   const aroundBlocks = new Set([...blocks].flatMap(around));
   return layers.map((layer) => {
     const module = modules.get(layer.path) ?? '';
-    // A module beside the blocks, such as `stem` or `stages.1.downsample`, is one too.
+    // A module outside the blocks, such as `stem` or `stages.1.downsample`, is a block of its own.
     const block = [...around(module), module].find((name) => blocks.has(name) || !aroundBlocks.has(name));
     return block && layer.weights.length > 0 ? { ...layer, config: { ...layer.config, block } } : layer;
   });
 }
 
-/** The modules that hold a module, from the outermost. */
+/** Lists a module's ancestors, outermost first. */
 function around(module: string): string[] {
   const parts = module.split('.');
   return parts.slice(1).map((_, i) => parts.slice(0, i + 1).join('.'));
@@ -36,7 +36,7 @@ function blocksAmong(kernels: readonly string[]): Set<string> {
     return own.length > 1 && own.some((kernel) => /^\D/.test(kernel.slice(module.length + 1)));
   };
   const numbered = [...inside.keys()].filter((module) => number.test(module) && hasNamedParts(module));
-  // The number of `layer4.1` is its place in a list. That of `conv2` counts only beside a `conv1` of the same kind.
+  // The number in `layer4.1` is a list index. The one in `conv2` counts only if there is a similar `conv1`.
   const isRepeated = (module: string): boolean =>
     numbered.some((other) => other !== module && other.replace(number, '') === module.replace(number, ''));
   const units = new Set(numbered.filter((module) => /(^|\.)\d+$/.test(module) || isRepeated(module)));

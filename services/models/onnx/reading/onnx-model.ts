@@ -1,11 +1,11 @@
-// Decodes a file of ONNX into its nodes, without looking at the numbers of any tensor. Field numbers:
+// Decodes the nodes of an ONNX file without reading tensor values. Field numbers:
 // https://github.com/onnx/onnx/blob/main/onnx/onnx.proto
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import protobuf from 'protobufjs';
 
 export interface OnnxModel {
-  /** The version of the standard operations that the nodes are of. */
+  /** Opset version of the default domain. */
   readonly version: number;
   /** The name of the program that wrote the file. */
   readonly producer: string;
@@ -22,14 +22,14 @@ export interface OnnxNode {
   readonly name: string;
   readonly opType: string;
   readonly domain: string;
-  /** Names of values; an input that is left out has an empty one. */
+  /** Input value names. An omitted optional input has an empty name. */
   readonly input: readonly string[];
   readonly output: readonly string[];
   readonly attribute: readonly Attribute[];
   readonly metadata: readonly Entry[];
 }
 
-/** A setting of a node. It has one of the values. */
+/** A node attribute. Only one of the value fields is set. */
 export interface Attribute {
   readonly name: string;
   readonly float: number;
@@ -49,14 +49,14 @@ export interface StoredTensor {
   readonly ints: readonly number[];
   readonly longs: readonly number[];
   readonly doubles: readonly number[];
-  /** Where the bytes lie in another file: `location`, `offset` and `length`. */
+  /** External data reference: `location`, `offset` and `length`. */
   readonly external: readonly Entry[];
 }
 
 export interface OnnxInput {
   readonly name: string;
   readonly dataType: number;
-  /** The sizes, with null for one that the caller chooses. */
+  /** Dimensions, with null for a dynamic one. */
   readonly shape: readonly (number | null)[];
 }
 
@@ -132,7 +132,7 @@ interface DecodedValue {
   } | null;
 }
 
-/** Outputs that are read in place of the first one, by the names that transformers gives them. */
+/** Output names of transformers exports that take priority over the first output. */
 const preferredOutputs = ['logits', 'image_embeds', 'pooler_output'];
 
 /** Decodes the file; `what` names it in errors. Throws ModelInvalid. */
@@ -141,7 +141,7 @@ export function decodeModel(file: Uint8Array, what: string): OnnxModel {
   const outputs = graph?.outputs.map(({ name }) => name) ?? [];
   const output = preferredOutputs.find((name) => outputs.includes(name)) ?? outputs[0];
   if (!graph || output === undefined) {
-    throw new ThawError('ModelInvalid', `${what}: found no graph with an output; expected a model of ONNX`);
+    throw new ThawError('ModelInvalid', `${what}: found no graph with an output; expected an ONNX model`);
   }
   const nodes = nodesFor(output, graph.nodes);
   const read = new Set(nodes.flatMap(({ input }) => input));
@@ -171,7 +171,7 @@ function decoded(file: Uint8Array, what: string): Decoded {
   try {
     return modelMessage.toObject(modelMessage.decode(file), { longs: Number, defaults: true }) as Decoded;
   } catch (cause) {
-    throw new ThawError('ModelInvalid', `${what} is no whole ONNX file: ${(cause as Error).message}`, { cause });
+    throw new ThawError('ModelInvalid', `${what} is not a valid ONNX file: ${(cause as Error).message}`, { cause });
   }
 }
 

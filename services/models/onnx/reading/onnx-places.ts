@@ -1,4 +1,4 @@
-// Finds a file of ONNX and what belongs to it on this machine, on the web or in a bucket.
+// Locates an ONNX file and its companion files on disk, on the web or in S3.
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
@@ -13,12 +13,12 @@ import { dataFileNames } from './stored-tensors.ts';
 
 export const processorName = 'preprocessor_config.json';
 
-/** Whether a source names a file of ONNX by its ending. */
+/** Whether a source has the .onnx extension. */
 export function isOnnxSource(source: string): boolean {
   return /^file:.*\.onnx$|^(https?|s3):[^?#]*\.onnx([?#]|$)/i.test(source);
 }
 
-/** Throws JobInvalid, SourceNotFound, ModelInvalid, NotSupported, or what fetching throws. */
+/** Throws JobInvalid, SourceNotFound, ModelInvalid, NotSupported, or a download error. */
 export function openOnnxSource(source: string, options: OpenOptions): Promise<ModelSource> {
   return isRemote(source) ? openRemote(source, options) : openLocal(source, options);
 }
@@ -42,7 +42,7 @@ function processorBeside(file: string): string | null {
   return existsSync(processor) ? processor : null;
 }
 
-/** Lists the files that opening a model on this machine reads. `location` is how the job names it. */
+/** Lists the files that are read to open a local model. `location` is the path as written in the job. */
 export async function onnxFilesAt(file: string, location: string): Promise<string[]> {
   const what = `spec.model.source: file:${location}`;
   const names = dataFileNames(decodeModel(await readModelFile(file, what), what), what);
@@ -52,13 +52,13 @@ export async function onnxFilesAt(file: string, location: string): Promise<strin
 
 async function openRemote(source: string, options: OpenOptions): Promise<ModelSource> {
   const { cacheDirectory, s3, fetching, inputShape } = options;
-  invariant(cacheDirectory !== undefined, 'what is fetched lies in a cache folder');
+  invariant(cacheDirectory !== undefined, 'downloads need a cache folder');
   const address = parseAddress(source, s3);
   const { file, shown, warning } = await fetchFile(address, { cacheDirectory, fetching });
   const warnings = warning === null ? [] : [warning];
   const beside = async (name: string): Promise<string> => {
     const fetched = await fetchFile(addressBeside(address, name), { cacheDirectory, fetching });
-    warnings.push(`${fetched.shown} has the weights of ${address.name} and is taken as it is today; no digest pins it`);
+    warnings.push(`${fetched.shown} contains the weights of ${address.name} and is not pinned by a digest`);
     return fetched.file;
   };
   const network = await openOnnx(

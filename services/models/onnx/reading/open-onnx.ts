@@ -1,5 +1,5 @@
-// Opens a file of ONNX as a pretrained network. Whatever can be refused by names and shapes is refused before any weight
-// is read, and before files with weights are fetched.
+// Opens an ONNX file as a pretrained model. Checks that need only names and shapes run before any weights are read or
+// external data is downloaded.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { readModelFile } from '../../sources/model-file.ts';
@@ -13,12 +13,12 @@ import { statedFacts } from './stated-facts.ts';
 import { dataFileNames } from './stored-tensors.ts';
 import { type Translated, type TranslateOptions, translate } from './translate.ts';
 
-/** Where a file of ONNX lies, with what belongs to it. All paths are of this machine. */
+/** Location of an ONNX file and its companion files. All paths are local. */
 export interface OnnxPlace {
-  /** What errors call the file. */
+  /** Name of the file in error messages. */
   readonly what: string;
   readonly file: string;
-  /** Finds a file with weights by its name. */
+  /** Resolves the name of an external data file to its path. */
   beside(name: string): Promise<string>;
   /** Finds the model's preprocessor_config.json; null where it has none. */
   processor(): Promise<string | null>;
@@ -26,7 +26,7 @@ export interface OnnxPlace {
 
 export type OnnxNetwork = Omit<ModelSource, 'origin' | 'warnings'> & { readonly warnings: readonly string[] };
 
-/** `inputShape`: the shape of a sample, where the job names it. Throws SourceNotFound, ModelInvalid or NotSupported. */
+/** `inputShape` is the sample shape, if the job sets it. Throws SourceNotFound, ModelInvalid or NotSupported. */
 export async function openOnnx(place: OnnxPlace, inputShape: readonly number[] = []): Promise<OnnxNetwork> {
   const { what } = place;
   const model = decodeModel(await readModelFile(place.file, what), what);
@@ -35,19 +35,19 @@ export async function openOnnx(place: OnnxPlace, inputShape: readonly number[] =
   const { size: statedSize, ...stated } = await statedFacts(model, place);
   const [height, width] = inputShape.length >= 3 ? inputShape.slice(-3) : (input.size ?? [statedSize, statedSize]);
   if (height === undefined || width === undefined) {
-    const found = `found that the input ${input.name} takes pictures of any size`;
-    const expected = 'model.input.size, or --size, with the size that the network was trained at';
-    throw new ThawError('NotSupported', `${what}: ${found}; expected ${expected}`);
+    const found = `the input ${input.name} has a dynamic image size`;
+    const expected = 'model.input.size (or --size) to the size that the model was trained at';
+    throw new ThawError('NotSupported', `${what}: ${found}; set ${expected}`);
   }
   const files = new Map<string, Uint8Array>();
   for (const name of dataFileNames(model, what)) {
-    files.set(name, await readModelFile(await place.beside(name), `${what}: ${name}, which has its weights,`));
+    files.set(name, await readModelFile(await place.beside(name), `${what}: external data file ${name}`));
   }
   const translated = translateFile(model, { input, size: [height, width], files }, what);
   const { graph, defaultCut } = withFeatures(translated.graph);
   const { weights } = translated;
-  // PyTorch's networks mostly want the same pixels, which a job is told when it does not say any.
-  const modelName = model.producer === 'pytorch' ? 'a network of PyTorch' : undefined;
+  // Most PyTorch models share one pixel normalization. A job that sets no preprocessing gets a hint about it.
+  const modelName = model.producer === 'pytorch' ? 'a PyTorch model' : undefined;
   return { ...stated, graph, weights, defaultCut, modelName, digest: digestOfNetwork(graph, weights) };
 }
 
@@ -62,5 +62,5 @@ function translateFile(model: OnnxModel, options: TranslateOptions, what: string
 
 function sizeAdvice({ size: own }: PictureInput, size: readonly number[]): string {
   if (!own || own.join() === size.join()) return '';
-  return `. The file was exported for pictures of ${own.join(' x ')}; leave model.input.size out`;
+  return `. The file was exported for ${own.join(' x ')} images; remove model.input.size`;
 }

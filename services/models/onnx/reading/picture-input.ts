@@ -1,4 +1,4 @@
-// Finds the input of a file's network, which has to be pictures, and the size at which it is translated.
+// Finds the input of an ONNX model, which must be an image, and its declared size.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { OnnxInput, OnnxModel } from './onnx-model.ts';
@@ -7,11 +7,11 @@ import { isFloat, typeName } from './stored-tensors.ts';
 export interface PictureInput {
   readonly name: string;
   readonly areChannelsLast: boolean;
-  /** The height and width that the file names; null where it leaves them open. */
+  /** Declared height and width; null if they are dynamic. */
   readonly size: readonly [number, number] | null;
 }
 
-/** Throws NotSupported for a network of other samples, or one for a batch of several pictures only. */
+/** Throws NotSupported if the input is not an image or has a fixed batch size above 1. */
 export function pictureInput({ inputs }: OnnxModel, what: string): PictureInput {
   const [input, ...others] = inputs;
   const [batch, ...sizes] = input?.shape ?? [];
@@ -20,11 +20,11 @@ export function pictureInput({ inputs }: OnnxModel, what: string): PictureInput 
   if (!input || others.length > 0 || sizes.length !== 3 || (channels ?? 3) !== 3 || !isFloat(input.dataType)) {
     const found =
       inputs.length === 0 ? 'no input' : `the input${others.length > 0 ? 's' : ''} ${inputs.map(described).join(', ')}`;
-    const expected = 'a network for pictures, with one input of float32 [batch, 3, height, width]';
+    const expected = 'an image model with one float32 input [batch, 3, height, width]';
     throw new ThawError('NotSupported', `${what}: found ${found}; expected ${expected}`);
   }
   if ((batch ?? 1) !== 1) {
-    const expected = 'a batch of 1 or an open one: export the network with one picture';
+    const expected = 'a batch size of 1 or a dynamic one: export the model with a single image';
     throw new ThawError('NotSupported', `${what}: found the input ${described(input)}; expected ${expected}`);
   }
   return { name: input.name, areChannelsLast, size: height && width ? [height, width] : null };

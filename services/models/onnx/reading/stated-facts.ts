@@ -1,5 +1,5 @@
-// Reads how a network of ONNX wants its pictures, which its graph does not say: from the notes that Thaw leaves in its
-// own files, or from a preprocessor_config.json. Where there is neither, the job has to say it.
+// Reads an ONNX model's image preprocessing, which is not part of its graph, from Thaw's export metadata or from a
+// preprocessor_config.json. Without either, the job must specify the preprocessing.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { StatedSettings } from '@thaw/common/modalities/images/settings.ts';
@@ -11,7 +11,7 @@ import type { OnnxModel } from './onnx-model.ts';
 export interface StatedFacts {
   readonly preprocessing?: object;
   readonly labels?: readonly string[];
-  /** The height and width of its pictures. */
+  /** Input image height and width. */
   readonly size?: number;
   readonly warnings: readonly string[];
 }
@@ -27,10 +27,10 @@ export async function statedFacts(model: OnnxModel, { what, processor }: Place):
   if (file === null) return { warnings: [] };
   try {
     const { interpolation, ...stated } = readPictureProcessor(await readModelJson(file), 'preprocessor_config.json');
-    return { ...stated, warnings: scaledOtherwise('the network', interpolation) };
+    return { ...stated, warnings: scaledOtherwise('the model', interpolation) };
   } catch (thrown) {
     if (!(thrown instanceof ThawError) || thrown.code !== 'NotSupported') throw thrown;
-    return { warnings: [`model.input has to say how pictures are prepared, because of ${thrown.message}`] };
+    return { warnings: [`set the image preprocessing in model.input, because Thaw cannot use ${thrown.message}`] };
   }
 }
 
@@ -43,7 +43,7 @@ function ofThaw({ metadata }: OnnxModel, what: string): StatedFacts {
   return { preprocessing: inRgb(preprocessing as StatedSettings), ...(labels && { labels }), warnings: [] };
 }
 
-/** The file takes red, green and blue, and turns them itself where its network wants another order. */
+/** An exported file takes RGB input and reorders the channels itself if its model needs BGR. */
 function inRgb(settings: StatedSettings): object {
   if (settings.channelOrder !== 'bgr') return settings;
   return { ...settings, channelOrder: 'rgb', mean: settings.mean.toReversed(), std: settings.std.toReversed() };

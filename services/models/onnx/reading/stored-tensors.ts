@@ -1,4 +1,4 @@
-// Reads the numbers of the tensors in a file of ONNX, or in the files beside it.
+// Reads tensor values from an ONNX file or its external data files.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
@@ -7,13 +7,13 @@ import { isFileName } from '@thaw/fetching/remote-address.ts';
 import { byKey, type OnnxModel, type StoredTensor } from './onnx-model.ts';
 import type { Constant, Numbers } from './values/value.ts';
 
-/** The bytes of the files beside a model, by their names. */
+/** Contents of the external data files, by name. */
 export type DataFiles = ReadonlyMap<string, Uint8Array>;
 
 interface ElementType {
   readonly name: string;
   readonly bytes: number;
-  /** Reads numbers from bytes that begin their buffer. */
+  /** Decodes bytes that start at offset 0 of their buffer. */
   read(bytes: Uint8Array): Numbers;
 }
 
@@ -23,7 +23,7 @@ const whole = (name: string, bytes: number, list: (buffer: ArrayBufferLike) => I
   read: ({ buffer }: Uint8Array) => Float64Array.from(list(buffer), Number),
 });
 
-/** The types of elements by ONNX' numbers for them. */
+/** Element types by ONNX data type number. */
 const elementTypes: Readonly<Record<number, ElementType>> = {
   1: { name: 'float32', bytes: 4, read: ({ buffer }) => new Float32Array(buffer) },
   2: whole('uint8', 1, (buffer) => new Uint8Array(buffer)),
@@ -37,19 +37,20 @@ const elementTypes: Readonly<Record<number, ElementType>> = {
 };
 
 export function typeName(dataType: number): string {
-  return elementTypes[dataType]?.name ?? `the type ${dataType}`;
+  return elementTypes[dataType]?.name ?? `type ${dataType}`;
 }
 
 export function isFloat(dataType: number): boolean {
   return typeName(dataType).includes('float');
 }
 
-/** Names of the files in which the model has tensors. Throws ModelInvalid for one that would lie elsewhere. */
+/** Lists the external data files. Throws ModelInvalid for one outside the model's folder. */
 export function dataFileNames({ tensors, nodes }: OnnxModel, what: string): string[] {
   const ofNodes = nodes.flatMap(({ attribute }) => attribute.flatMap(({ tensor }) => tensor ?? []));
   const names = new Set([...tensors, ...ofNodes].flatMap(({ external }) => byKey(external).get('location') ?? []));
   for (const name of names) {
-    if (!isFileName(name)) throw invalid(`${what}: found weights in "${name}"; expected the name of a file beside it`);
+    if (!isFileName(name))
+      throw invalid(`${what}: found weights in "${name}"; expected the name of a file in the same folder`);
   }
   return [...names];
 }
@@ -58,16 +59,16 @@ export function dataFileNames({ tensors, nodes }: OnnxModel, what: string): stri
 export function readTensor(tensor: StoredTensor, files: DataFiles): Constant {
   const { name, dims: shape, dataType } = tensor;
   const type = elementTypes[dataType];
-  if (!type) throw new ThawError('NotSupported', `${name}: found numbers of ${typeName(dataType)}; expected float32`);
+  if (!type) throw new ThawError('NotSupported', `${name}: found values of ${typeName(dataType)}; expected float32`);
   const bytes = bytesOf(tensor, files);
   const listed = [tensor.floats, tensor.ints, tensor.longs, tensor.doubles].find(({ length }) => length > 0);
   const count = listed?.length ?? bytes.length / type.bytes;
   if (count !== elementsOf(shape) || shape.some((size) => size < 0)) {
-    throw invalid(`${name}: found ${count} numbers; expected ${elementsOf(shape)} for the shape [${shape}]`);
+    throw invalid(`${name}: found ${count} values; expected ${elementsOf(shape)} for the shape [${shape}]`);
   }
-  // The bytes may begin anywhere in the file. A copy of them is aligned, as numbers must be.
+  // The data can start at any file offset. Copying gives the alignment that typed arrays need.
   if (!listed) return { shape, data: type.read(new Uint8Array(bytes)) };
-  // Numbers of 16 bits are listed by their bits.
+  // Half-precision values are listed as their bit patterns.
   if (type.bytes === 2) return { shape, data: type.read(new Uint8Array(Uint16Array.from(listed).buffer)) };
   return { shape, data: isFloat(dataType) ? Float32Array.from(listed) : Float64Array.from(listed) };
 }
@@ -80,7 +81,9 @@ function bytesOf({ name, raw, external, dims, dataType }: StoredTensor, files: D
   const offset = Number(place.get('offset') ?? 0);
   const end = offset + elementsOf(dims) * (elementTypes[dataType]?.bytes ?? 0);
   if (offset >= 0 && end <= file.length) return file.subarray(offset, end);
-  throw invalid(`${name}: found ${file.length} bytes in ${location}; expected its numbers from ${offset} to ${end}`);
+  throw invalid(
+    `${name}: found ${file.length} bytes in ${location}; expected tensor data from byte ${offset} to ${end}`,
+  );
 }
 
 function invalid(message: string): ThawError {

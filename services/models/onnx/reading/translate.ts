@@ -1,4 +1,4 @@
-// Translates the graph of a file into Thaw's layers, node by node, for pictures of one size.
+// Translates an ONNX graph into Thaw layers, node by node, for a fixed image size.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type Graph, graphVersion, type Layer, type Weights } from '@thaw/common/model/graph.ts';
@@ -22,7 +22,7 @@ export interface Translated {
 
 export interface TranslateOptions {
   readonly input: PictureInput;
-  /** The height and width of the pictures. */
+  /** Image height and width. */
   readonly size: readonly [number, number];
   readonly files: DataFiles;
 }
@@ -42,7 +42,7 @@ export function translate(model: OnnxModel, { input, size, files }: TranslateOpt
   translateNodes(model, { net, values, files });
   const answer = values.get(model.output);
   if (!answer || isConstant(answer))
-    throw malformed(`that ${model.output} does not depend on the picture`, 'a network');
+    throw malformed(`that ${model.output} does not depend on the image`, 'an output that does');
   const last = arranged(net, answer, storedOrder(answer));
   return finished(net, pictures, last);
 }
@@ -83,7 +83,7 @@ function valueNamed(name: string, values: ReadonlyMap<string, Value>): Value {
   throw malformed(`the input "${name}"`, 'the first output of an earlier node, or a weight');
 }
 
-/** Adds the node to what translating it throws. A RangeError comes of sizes that no list can have. */
+/** Prefixes translation errors with the node's name. A RangeError comes from an invalid array size. */
 function atNode<T>({ name, opType, output }: OnnxNode, work: () => T): T {
   try {
     return work();
@@ -94,7 +94,7 @@ function atNode<T>({ name, opType, output }: OnnxNode, work: () => T): T {
   }
 }
 
-/** Leaves out the layers of which only the shape was read. */
+/** Prunes the layers that were used only for their shape. */
 function finished({ layers: all, weights, modules }: Network, input: Layer, output: Layer): Translated {
   const layers = withBlocks(ancestorsOf({ layers: [...all.values()] }, output.path), modules);
   const names = new Set(layers.flatMap((layer) => layer.weights.map(({ name }) => name)));

@@ -1,4 +1,4 @@
-// A GPT-2 of one block and ten tokens with drawn weights, which needs no files.
+// A GPT-2 with one block, a vocabulary of ten tokens and random weights. It needs no files.
 
 import { caseValues } from '../../../../test/support/layer-gradients.ts';
 import { transformerFacts } from '../../transformers/families.ts';
@@ -6,7 +6,7 @@ import type { TextFacts } from '../../transformers/family.ts';
 import { textGraph } from '../../transformers/text-graph.ts';
 import type { Model } from '../model-program.ts';
 
-/** The weights are the same for every number of `places`. */
+/** The weights do not depend on the sequence length. */
 export function tinyWriter(places: number): Model {
   const config = { model_type: 'gpt2', n_layer: 1, n_head: 2, n_embd: 8, n_positions: 16, vocab_size: 10 };
   const graph = textGraph(transformerFacts(config, 'a test') as TextFacts, { places, isPooled: false });

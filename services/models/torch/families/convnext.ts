@@ -1,5 +1,5 @@
-// ConvNeXt (Liu et al., 2022) and its second version (Woo et al., 2023), which has a response normalisation in place of
-// the layer scale. Both normalise their features after they have pooled them, so a new head is put on a vector.
+// ConvNeXt (Liu et al., 2022) and ConvNeXt V2 (Woo et al., 2023), which replaces layer scale with global response
+// normalization (GRN). Both normalize after pooling, so a new head is attached to a vector.
 
 import { z } from 'zod';
 import { count } from '../../transformers/config-fields.ts';
@@ -13,9 +13,9 @@ interface Design {
   readonly depths: readonly number[];
   readonly widths: readonly number[];
   readonly version: 1 | 2;
-  /** Set where files have the two matrices of a block as convolutions of 1x1. */
+  /** Set if the weight files store a block's MLP as 1x1 convolutions. */
   readonly isAllConvolutions?: boolean;
-  /** The epsilon of the last normalisation, where it is not that of the others. */
+  /** Epsilon of the final normalization, if it differs from the others. */
   readonly lastEpsilon?: number;
 }
 
@@ -69,7 +69,7 @@ function addBlock(net: TorchBuilder, input: string, { design, name, within }: Pl
   return net.add('Add', [input, x], { name: `${name}_add` });
 }
 
-/** The sizes by their names: blocks in the third stage and in each other one, and channels in the first. */
+/** Variants by name: [depth of the third stage, depth of the other stages, width of the first stage]. */
 const sizes = {
   atto: [6, 2, 40], femto: [6, 2, 48], pico: [6, 2, 64], nano: [8, 2, 80],
   tiny: [9, 3, 96], small: [27, 3, 96], base: [27, 3, 128], large: [27, 3, 192],

@@ -1,5 +1,5 @@
-// DenseNet (Huang et al., 2017), in which each block adds a few channels to all that were there before. Layers are
-// called as in Keras' DenseNet.
+// DenseNet (Huang et al., 2017), in which each block concatenates new channels to its input. Layers are named as in
+// Keras' DenseNet.
 
 import { convolution, normalized, normalizedConvolution, stemPooling } from '../convolutions.ts';
 import { torchBuilder } from '../torch-builder.ts';
@@ -10,7 +10,7 @@ function densenetOf(growth: number, depths: readonly number[]): TorchNetwork {
   return (options) => {
     const net = torchBuilder(options);
     const activation = 'relu';
-    /** Normalises, activates and convolves, in this order. `module` has a `*` for `norm` and `conv`. */
+    /** Normalizes, activates and convolves, in this order. `module` has a `*` for `norm` and `conv`. */
     const step = (x: string, name: string, module: string, how: { filters: number; size?: number }): string => {
       const [norm = '', conv = ''] = ['norm', 'conv'].map((part) => `features.${module.replace('*', part)}`);
       return convolution(net, normalized(net, x, { name, norm, activation }), { name, module: conv, ...how });

@@ -1,5 +1,5 @@
-// EfficientNet (Tan and Le, 2019), its second version (Tan and Le, 2021), and MnasNet (Tan et al., 2019), which it was
-// scaled from. Names that begin with `tf_` have the authors' weights from TensorFlow.
+// EfficientNet (Tan and Le, 2019), EfficientNetV2 (Tan and Le, 2021), and MnasNet (Tan et al., 2019), from which
+// EfficientNet derives. Names that start with `tf_` have the authors' TensorFlow weights.
 
 import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
 import { roundedFilters } from '../../builtin/network.ts';
@@ -16,7 +16,7 @@ interface Design {
   /** How many filters the last convolution has. */
   readonly top: number;
   readonly activation?: ActivationName;
-  /** Set where numbers of filters go to the nearest multiple of 8, also if that takes more than a tenth away. */
+  /** Set if filter counts round to the nearest multiple of 8 even when that removes more than 10%. */
   readonly roundsFreely?: true;
 }
 
@@ -57,7 +57,7 @@ const designs = {
   ] },
 } as const satisfies Readonly<Record<string, Design>>;
 
-/** Factors on the numbers of filters and of blocks. */
+/** Width and depth multipliers. */
 type Scaling = readonly [width: number, depth: number];
 
 /** The scalings of B0 to B7. */

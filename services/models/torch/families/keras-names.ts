@@ -1,5 +1,5 @@
-// timm's MobileNetV2 and EfficientNet-B0, which are built as those of Keras and have their layers' names: job files
-// select layers by them. This file says which of timm's modules (`blocks.2.0.conv_pw`) each layer is.
+// timm's MobileNetV2 and EfficientNet-B0. They share their builders and layer names with the Keras versions, and job
+// files select layers by those names. This file maps each layer to its timm module (`blocks.2.0.conv_pw`).
 
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { efficientnetDepths, timmEfficientnetB0 } from '../../builtin/efficientnet-b0.ts';
@@ -10,10 +10,10 @@ import { classifierCut } from '../../sources/classifier-cut.ts';
 import type { TorchNetwork } from '../torch-network.ts';
 import { plainWeight } from '../torch-weights.ts';
 
-/** Names of timm's modules by the names of layers. */
+/** timm module names by layer name. */
 type Modules = ReadonlyMap<string, string>;
 
-/** timm's names for the parts of a block, by the number of its convolutions: a block that does not expand has two. */
+/** timm's names for the parts of a block, with expansion (three convolutions) and without (two). */
 interface BlockParts {
   readonly expanding: Readonly<Record<string, string>>;
   readonly plain: Readonly<Record<string, string>>;

@@ -1,5 +1,5 @@
-// MobileNetV2 (Sandler et al., 2018), V3 (Howard et al., 2019) and V4 without attention (Qin et al., 2024). The two
-// later ones widen their features after they have pooled them, so a new head is put on a vector.
+// MobileNetV2 (Sandler et al., 2018), V3 (Howard et al., 2019) and V4 without attention (Qin et al., 2024). V3 and V4
+// expand their features after pooling, so a new head is attached to a vector.
 
 import { roundedFilters } from '../../builtin/network.ts';
 import { normalizedConvolution } from '../convolutions.ts';
@@ -35,7 +35,7 @@ const third = {
   ] },
 } as const satisfies Readonly<Record<string, Design>>;
 
-/** A stage of universal blocks, each by its repeats, its kernels before and after widening, and its expansion. */
+/** A stage of universal inverted bottlenecks. Rows are [repeats, kernel before expansion, kernel after, expansion]. */
 function universal(filters: number, ...rows: readonly (readonly [number, number, number, number])[]): Blocks[] {
   return rows.map(([repeats, before, kernel, expansion]) => [
     'universal',

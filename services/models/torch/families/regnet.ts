@@ -1,11 +1,11 @@
-// RegNetX and RegNetY (Radosavovic et al., 2020): residual blocks with groups of channels, in Y with squeeze and
-// excitation. A name says the work for a picture, in hundreds of millions of products.
+// RegNetX and RegNetY (Radosavovic et al., 2020): residual blocks with grouped convolutions, plus
+// squeeze-and-excitation in RegNetY. The number in a name is the cost per image in units of 100 million MACs.
 
 import { excited, normalizedConvolution } from '../convolutions.ts';
 import { type TorchBuilder, torchBuilder } from '../torch-builder.ts';
 import type { TorchFamily, TorchNetwork } from '../torch-network.ts';
 
-/** How many channels a group has, and how many blocks and channels each stage. */
+/** Group width, and the depth and width of each stage. */
 type Design = readonly [group: number, depths: readonly number[], widths: readonly number[]];
 
 // biome-ignore format: a table

@@ -1,7 +1,7 @@
-// ResNet (He et al., 2015) as torchvision, timm and transformers build it, with the stride in the 3x3 convolution, and
-// its relatives: wide ones, ResNeXt (Xie et al., 2017), ResNet-D (He et al., 2018) and those with squeeze and
-// excitation. Layers are called as in Keras' ResNet50. The order of a layer's settings is part of a network's digest.
-// The weights fit the shapes of Keras' ResNet50, which strides elsewhere, pads otherwise and has another epsilon.
+// ResNet (He et al., 2015) as in torchvision, timm and transformers, with the stride in the 3x3 convolution, and its
+// variants: Wide ResNet, ResNeXt (Xie et al., 2017), ResNet-D (He et al., 2018) and SE-ResNet. Layers are named as in
+// Keras' ResNet50. The order of a layer's settings is part of the model's digest. The weight shapes also fit Keras'
+// ResNet50, but that model differs in stride placement, padding and epsilon.
 
 import { z } from 'zod';
 import { evenPad, roundedFilters } from '../../builtin/network.ts';
@@ -14,13 +14,13 @@ import type { TorchFamily, TorchNetwork } from '../torch-network.ts';
 interface Design {
   /** How many blocks each stage has. */
   readonly depths: readonly number[];
-  /** Set where blocks have two convolutions of 3x3, and not a narrow one between two of 1x1. */
+  /** Set for basic blocks (two 3x3 convolutions) instead of bottleneck blocks. */
   readonly isBasic?: boolean;
-  /** How many channels the stem and each stage end in, where they are not the usual ones. */
+  /** Output channels of the stem and of each stage, if not the defaults. */
   readonly widths?: { readonly stem: number; readonly stages: readonly number[] };
-  /** How many groups the 3x3 convolution has, and how many channels one has in the first stage. */
+  /** Cardinality of the 3x3 convolution, and the group width in the first stage. */
   readonly groups?: readonly [count: number, width: number];
-  /** Set where the stem has three convolutions of 3x3, and shortcuts take the mean of what a stride passes over. */
+  /** Set for ResNet-D: a stem of three 3x3 convolutions, and average pooling in the downsampling shortcuts. */
   readonly isDeep?: true;
   readonly excites?: true;
 }
@@ -67,7 +67,7 @@ function addBlock(net: TorchBuilder, input: string, { design, stage, index }: Pl
     isBasic
       ? { filters: count, use_bias: false, kernel_size: [size, size] }
       : { kernel_size: [size, size], filters: count, use_bias: false };
-  /** Adds the block's n-th convolution; that of the shortcut has the number 0. */
+  /** Adds the block's n-th convolution; 0 is the shortcut. */
   const step = (x: string, n: number, config: object): string => {
     const shortcut = [0, 1].map((part) => `downsample.${part + Number(isDeep ?? false)}`);
     const [module, norm] = (n === 0 ? shortcut : [`conv${n}`, `bn${n}`]).map((part) => `${within}.${part}`);

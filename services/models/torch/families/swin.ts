@@ -1,5 +1,5 @@
-// Swin (Liu et al., 2021): a transformer whose places attend within windows of a map. Every second block rolls the map
-// by half a window first, and each stage but the first begins by merging four places into one.
+// Swin Transformer (Liu et al., 2021): attention within windows of a feature map. Every second block shifts the map
+// cyclically by half a window, and each stage after the first starts with 2x2 patch merging.
 
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { z } from 'zod';
@@ -15,9 +15,9 @@ interface Design {
   /** How many blocks and heads each stage has. */
   readonly depths: readonly number[];
   readonly heads: readonly number[];
-  /** Height and width of a window, in places. */
+  /** Window height and width, in patches. */
   readonly window: number;
-  /** Set where a map is filled up to whole windows before it is rolled, as in transformers. timm rolls it first. */
+  /** Set if the map is padded to whole windows before the cyclic shift, as in transformers. timm shifts first. */
   readonly padsFirst?: true;
 }
 
@@ -44,13 +44,13 @@ function swinOf(design: Design): TorchNetwork {
   };
 }
 
-/** Adds zeros below and beside a map, up to a multiple of `side`. */
+/** Zero-pads a feature map at the bottom and right to a multiple of `side`. */
 function filledUp(net: TorchBuilder, x: string, side: Pair, name: string): string {
   const missing = side.map((length, axis) => (length - ((net.shapeOf(x)[axis] as number) % length)) % length);
   return Math.max(...missing) === 0 ? x : net.add('ZeroPadding2D', x, { padding: missing.map((n) => [0, n]), name });
 }
 
-/** Views a layer's output in the shape `from`, puts its axes into another order, and views it in the shape `to`. */
+/** Reshapes to `from`, permutes by `dims`, and reshapes to `to`. */
 function moved(
   net: TorchBuilder,
   x: string,
@@ -62,7 +62,7 @@ function moved(
   return net.add('Reshape', turned, { target_shape: how.to, name });
 }
 
-/** Halves a map. The four places that become one stand column by column. */
+/** Patch merging: halves the resolution by concatenating each 2x2 group of patches in column-major order. */
 function merged(net: TorchBuilder, input: string, stage: number): string {
   const [name, within] = [`merge${stage}`, `layers.${stage}.downsample`];
   const even = filledUp(net, input, [2, 2], `${name}_pad`);
@@ -95,7 +95,7 @@ function addBlock(net: TorchBuilder, input: string, block: Block): string {
   return net.add('Add', [sum, add('Dense', x, ['mlp2', 'mlp.fc2'], { units: width })], { name: `${name}_add2` });
 }
 
-/** Attention within the windows of a map. Along an axis that one window covers, nothing is rolled. */
+/** Shifted-window attention. An axis that fits in one window is not shifted. */
 function attended(net: TorchBuilder, input: string, block: Block): string {
   const { design, name, isRolled } = block;
   const [height = 0, width = 0] = net.shapeOf(input);
@@ -119,7 +119,7 @@ function attended(net: TorchBuilder, input: string, block: Block): string {
   return design.padsFirst ? cropped(rolled(seen, 1, 'unroll')) : rolled(cropped(seen), 1, 'unroll');
 }
 
-/** Cuts a map of whole windows apart, lets the places of each attend, and puts the map together again. */
+/** Partitions a padded feature map into windows, applies attention within each, and reassembles the map. */
 function inWindows(net: TorchBuilder, map: string, block: Block & Record<'window' | 'shift', Pair>): string {
   const { name, within, heads, window, shift } = block;
   const [height = 0, width = 0, units = 0] = net.shapeOf(map);
@@ -138,7 +138,7 @@ function inWindows(net: TorchBuilder, map: string, block: Block & Record<'window
   return moved(net, output, `${name}_map`, { from: [below, beside, window[0], row], dims, to: [height, width, units] });
 }
 
-/** The biases by distance. A window that a small map has made smaller keeps those of the distances that it has. */
+/** The relative position bias table. If a small feature map shrinks the window, the table is center-cropped. */
 function distancesWithin(window: Pair, name: string): StoredWeight {
   const [rows, columns] = [2 * window[0] - 1, 2 * window[1] - 1];
   const read = (table: Tensor): Tensor => {

@@ -1,18 +1,18 @@
-// VGG (Simonyan and Zisserman, 2015) as timm builds it, with and without batch normalisation. Its two large matrices are
-// convolutions there, the first of 7x7: for pictures of less than 224 pixels the network ends before them.
+// VGG (Simonyan and Zisserman, 2015) as in timm, with and without batch normalization. timm implements the two fully
+// connected layers as convolutions, the first 7x7, so for images under 224 pixels the model ends before them.
 
 import { normalized } from '../convolutions.ts';
 import { torchBuilder } from '../torch-builder.ts';
 import type { TorchFamily, TorchNetwork } from '../torch-network.ts';
 
-/** How many convolutions each stage has, by the number in the network's name. */
+/** How many convolutions each stage has, by the number in the model's name. */
 const depths = { 11: [1, 1, 2, 2, 2], 13: [2, 2, 2, 2, 2], 16: [2, 2, 3, 3, 3], 19: [2, 2, 4, 4, 4] } as const;
 const widths = [64, 128, 256, 512, 512] as const;
 
 function vggOf(stages: readonly number[], isNormalized: boolean): TorchNetwork {
   return (options) => {
     const net = torchBuilder(options);
-    // timm numbers all modules in a row, activations and poolings too.
+    // timm numbers all modules consecutively, including activations and pooling.
     let modules = 0;
     let x = net.input;
     for (const [stage, filters] of widths.entries()) {

@@ -1,5 +1,5 @@
-// ViT (Dosovitskiy et al., 2020) as timm builds it, and what has its blocks: DeiT, DeiT III, DINOv2, and the picture
-// sides of CLIP and SigLIP. transformers' own ViT and DINOv2 are among the families of transformers/.
+// ViT (Dosovitskiy et al., 2020) as in timm, and the models that share its blocks: DeiT, DeiT III, DINOv2, and the
+// vision towers of CLIP and SigLIP. The transformers versions of ViT and DINOv2 are in transformers/families/.
 
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { z } from 'zod';
@@ -16,11 +16,11 @@ import { sameWeight } from '../torch-weights.ts';
 interface Design extends BlockSizes, Pick<BlockStyle, 'activation' | 'isScaled'> {
   /** Height and width of a patch, in pixels. */
   readonly patch: number;
-  /** What stands for the whole picture: a token before the patches, a learned query's answer, or their mean. */
+  /** How the image embedding is pooled: class token, attention pooling, or mean of the patches. */
   readonly features: 'token' | 'attention' | 'mean';
-  /** How many tokens follow the picture's own; where it is set, none of these has a row in the table of places. */
+  /** Number of register tokens. If set, neither they nor the class token have a position embedding. */
   readonly registers?: number;
-  /** Set for CLIP, which normalises patches before the first block, and gives them no bias. */
+  /** Set for CLIP, which normalizes before the first block and has no patch embedding bias. */
   readonly normsFirst?: true;
 }
 
@@ -49,7 +49,7 @@ function vitOf(design: Design): TorchNetwork {
   };
 }
 
-/** Where timm has the weights of a layer of addBlocks(). */
+/** Maps a layer of addBlocks() to its timm weights. */
 function inBlock(layer: string): ModuleSettings {
   const [, index, part = ''] = /^block_(\d+)_(\w+)$/.exec(layer) ?? [];
   const within = `blocks.${index}`;
@@ -63,9 +63,9 @@ const places = { name: 'pos_embed', rank: 3 };
 const token = { name: 'cls_token', rank: 3 };
 const registerTokens = { name: 'reg_token', rank: 3 };
 
-/** The table of places, fitted to the grid of patches. The tokens before the patches begin as its first rows. */
+/** Position embeddings, resized to the patch grid. Class and register tokens are folded into the first rows. */
 function placesOf({ features, registers, width }: Design, grid: readonly [number, number]): StoredWeight {
-  // timm smooths a table that it makes smaller. Only transformers takes the mean of patches, and it does not.
+  // timm antialiases when it downsamples the embeddings. transformers, the only user of mean pooling, does not.
   const fitted = (table: Tensor, tokens: number): Tensor =>
     placesFor(table, grid, { tokens, smooths: features !== 'mean' });
   const rows = (data: Float32Array): Tensor => ({ shape: [data.length / width, width], data });
@@ -132,7 +132,7 @@ const sizes = {
   so400m: { width: 1152, blocks: 27, heads: 16, inner: 4304 },
 } as const;
 
-/** Networks by names that say their size and their patch, as `vit_base_patch16_224` does. */
+/** Builds architectures from names that encode model size and patch size, such as `vit_base_patch16_224`. */
 function named(changes: Partial<Design>, ...names: readonly string[]): Record<string, TorchNetwork> {
   const networks = names.map((name) => {
     const [, size, patch] = /_([a-z\d]+)_patch(\d+)/.exec(name) ?? [];
@@ -194,7 +194,7 @@ const siglipConfig = z
     const { hidden_size: width, intermediate_size: inner, num_hidden_layers: blocks, patch_size: patch } = config;
     const { num_attention_heads: heads, layer_norm_eps: epsilon } = config;
     const build = vitOf({ width, inner, blocks, heads, patch, epsilon, activation: 'gelu_tanh', features: 'mean' });
-    // transformers' classifier takes the mean of the patches, and leaves the pooling and the side for texts unused.
+    // The transformers classifier averages the patches, so the pooling head and the text tower are unused.
     const unused = /^(text_model\.|logit_|vision_model\.head\.)/;
     return (options) => ({ ...renamed(build(options), siglipRenamings), unused });
   });

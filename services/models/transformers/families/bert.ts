@@ -1,4 +1,4 @@
-// BERT (Devlin et al., 2018), which makes a vector of a whole text. Its relatives are read and built in the same way.
+// BERT (Devlin et al., 2018), a text encoder. Related families reuse its config parser and graph builder.
 
 import { z } from 'zod';
 import { addBlocks } from '../add-blocks.ts';
@@ -17,8 +17,8 @@ export const bertConfig = z.object({
 });
 
 export function bertFacts(config: z.infer<typeof bertConfig>): Omit<TextFacts, 'family'> {
-  const { vocab_size: tokens, max_position_embeddings: places, type_vocab_size: types } = config;
-  return { ...encoderFacts(config, config.intermediate_size), tokens, places, types: types ?? 2 };
+  const { vocab_size: tokens, max_position_embeddings: maxPositions, type_vocab_size: types } = config;
+  return { ...encoderFacts(config, config.intermediate_size), tokens, maxPositions, types: types ?? 2 };
 }
 
 const typesOf = ({ family }: TextFacts): string => `${family.names.network}embeddings.token_type_embeddings.weight`;
@@ -46,8 +46,8 @@ export const bert: TextFamily = {
   pooling: 'tanh',
 
   build(add, tokens, facts, { text, isPooled, hasTokenHead, separator }) {
-    const { family, width, epsilon, labels, ofTokens, firstPlace: offset, types: input_dim } = facts;
-    const placed = add('places', 'Positions', [tokens], { input_dim: facts.places, ...(offset && { offset }) });
+    const { family, width, epsilon, labels, ofTokens, firstPosition: offset, types: input_dim } = facts;
+    const placed = add('places', 'Positions', [tokens], { input_dim: facts.maxPositions, ...(offset && { offset }) });
     const hasTypes = facts.hasSecondType && separator !== undefined;
     const typed = hasTypes ? add('types', 'TokenTypes', [placed, text], { input_dim, separator }) : placed;
     const normed = add('places_norm', 'LayerNormalization', [typed], { epsilon });
@@ -64,8 +64,7 @@ export const bert: TextFamily = {
   },
 
   /**
-   * Adds the vector for the type of a text to its places, for a network that reads one text at a time: it has one type,
-   * so that the vector is the same everywhere.
+   * Folds the token type embedding into the position embeddings for single-text input, where every token has type 0.
    */
   fold(tensors, facts: TextFacts, graph) {
     if (separatorIn(graph) !== undefined) return;

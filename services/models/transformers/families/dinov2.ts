@@ -1,4 +1,4 @@
-// DINOv2 (Oquab et al., 2023): a ViT with a factor for each channel behind each branch, whose classifier also reads the
+// DINOv2 (Oquab et al., 2023): a ViT with LayerScale after each branch. Its classifier reads the class token and the
 // mean of the patches.
 
 import type { Tensor } from '@thaw/common/model/graph.ts';
@@ -8,7 +8,7 @@ import type { PictureFacts, PictureFamily } from '../family.ts';
 import { nothing } from '../layouts.ts';
 import { attentionAsLoaded, vit } from './vit.ts';
 
-/** Modules by the factors behind them, which are a part of their matrices here. */
+/** For each LayerScale, the preceding module, into whose weights Thaw folds it. */
 const scaled = { layer_scale1: 'attention.output.dense', layer_scale2: 'mlp.fc2' } as const;
 
 export const dinov2: PictureFamily = {
@@ -74,7 +74,7 @@ export const dinov2: PictureFamily = {
   },
 };
 
-/** Multiplies each output with a factor. `tensor`: [out, in] or [out]. */
+/** Scales each output channel by a factor. The tensor is [out, in] or [out]. */
 function byOutput({ shape, data }: Tensor, factors: Float32Array): Tensor {
   const inputs = data.length / factors.length;
   return { shape, data: data.map((value, i) => value * (factors[Math.floor(i / inputs)] as number)) };

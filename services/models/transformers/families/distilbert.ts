@@ -1,4 +1,4 @@
-// DistilBERT (Sanh et al., 2019): BERT with half the blocks, without types of texts, and with names of its own.
+// DistilBERT (Sanh et al., 2019): BERT with half the blocks, no token types and different tensor names.
 
 import { z } from 'zod';
 import { answersOf, common, count, dropped } from '../config-fields.ts';
@@ -32,7 +32,7 @@ export const distilbert: TextFamily = {
       ...answersOf(config),
       dropout: { embedded: config.dropout, attention: config.attention_dropout, mixed: config.dropout },
       tokens: config.vocab_size,
-      places: config.max_position_embeddings,
+      maxPositions: config.max_position_embeddings,
     })),
   names: {
     network: 'distilbert.',

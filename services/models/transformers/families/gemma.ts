@@ -1,6 +1,6 @@
-// Gemma (Gemma Team, 2024 and 2025): Llama's layout with GELU, scaled vectors of tokens, and normalisations whose weights
-// lie around 0. From Gemma 2 on, a block also normalises what it adds, and some blocks see only a window. Gemma 3 turns
-// the places of these by another base, and normalises queries and keys where Gemma 2 limits their products.
+// Gemma (Gemma Team, 2024 and 2025): a Llama-style decoder with GELU, scaled token embeddings and zero-centered RMSNorm
+// weights. Gemma 2 adds post-norms and sliding-window attention in some blocks. Gemma 3 uses a separate RoPE base in
+// those blocks, and replaces the soft cap on attention scores with QK-norm.
 
 import { z } from 'zod';
 import type { GgufLayout } from '../../gguf/gguf-layout.ts';
@@ -16,11 +16,11 @@ const positive = z.number().gt(0);
 const gelu = 'gelu_pytorch_tanh';
 
 const firstConfig = decoderConfig.extend({
-  // The first published files say gelu, by which transformers understands the same.
+  // The first published configs have "gelu", which transformers treats as the tanh approximation here.
   hidden_act: z.enum([gelu, 'gelu']).nullish(),
   hidden_activation: z.literal(gelu).nullish(),
   tie_word_embeddings: z.boolean().default(true),
-  use_bidirectional_attention: z.literal(false, 'expected a model that writes texts, not one for embeddings').nullish(),
+  use_bidirectional_attention: z.literal(false, 'expected a text generation model, not an embedding model').nullish(),
 });
 
 const secondConfig = firstConfig.extend({
@@ -31,7 +31,7 @@ const secondConfig = firstConfig.extend({
 });
 
 const thirdConfig = secondConfig.extend({
-  // transformers does not apply it, and other programs do.
+  // transformers ignores this setting, but other runtimes apply it.
   attn_logit_softcapping: z.null().default(null),
   final_logit_softcapping: positive.nullable().default(null),
   sliding_window_pattern: count.default(6),
@@ -45,14 +45,14 @@ function firstFacts(config: z.infer<typeof firstConfig>, keyHeads: number): Fact
   const biases = config.attention_bias ? 'all' : 'none';
   return {
     ...decoderFacts({ ...config, hidden_act: 'silu' }, { keyHeads, headWidth: 256, biases }),
-    places: config.max_position_embeddings,
+    maxPositions: config.max_position_embeddings,
     activation: 'gelu_tanh',
     tokenScale: Math.sqrt(config.hidden_size),
     normOffset: 1,
   };
 }
 
-/** `period`: every so many blocks one sees the whole text, where the config does not list them. */
+/** Every `period`-th block has full attention, unless the config lists `layer_types`. */
 function secondFacts(config: z.infer<typeof secondConfig>, period: number) {
   const facts = firstFacts(config, 4);
   const { layer_types: types, sliding_window: window } = config;
@@ -77,31 +77,31 @@ function thirdFacts({ rope_parameters: rotary, ...config }: z.infer<typeof third
   };
 }
 
-/** Only the layer that reads the table of tokens again can limit its logits. */
+/** Only the tied LM head supports soft-capping its logits. */
 const isTiedOrUnlimited = [
   (config: Pick<z.infer<typeof secondConfig>, 'tie_word_embeddings' | 'final_logit_softcapping'>): boolean =>
     config.tie_word_embeddings || config.final_logit_softcapping === null,
-  { path: ['tie_word_embeddings'], error: 'found false beside final_logit_softcapping; expected true' },
+  { path: ['tie_word_embeddings'], error: 'found false together with final_logit_softcapping; expected true' },
 ] satisfies [unknown, unknown];
 
 interface InLlamaCpp {
   readonly architecture: string;
-  /** Every so many blocks one sees the whole text. */
+  /** Every `period`-th block has full attention. */
   readonly period?: number;
-  /** The number of blocks by which llama.cpp knows the largest network, whose queries it scales by width / heads. */
+  /** Block count by which llama.cpp detects the largest variant, whose query scalar is width / heads. */
   readonly largest?: number;
 }
 
-/** The layout, or the setting in which the network differs from what llama.cpp takes for granted. */
+/** Returns the layout, or the setting in which the model differs from llama.cpp's assumptions. */
 function gemmaGguf(facts: DecoderFacts, { architecture, period = 1, largest }: InLlamaCpp): GgufLayout | string {
   const { blocks, sliding, queryScale, scoreCap, logitCap } = facts;
   const scalar = blocks === largest ? facts.width / facts.heads : facts.headWidth;
   const sliders = [...Array(blocks).keys()].filter((block) => (block + 1) % period > 0);
   if (facts.biases !== 'none') return 'attention_bias';
-  if (!facts.isTied) return 'an output table of its own';
-  if (facts.rotary.scaling?.kind === 'llama3' || sliding?.rotary.scaling) return 'scaled rotary places';
-  if (queryScale && queryScale !== 1 / Math.sqrt(scalar)) return `another query_pre_attn_scalar than ${scalar}`;
-  if (sliding && sliding.blocks.join() !== sliders.join()) return 'layer_types of its own';
+  if (!facts.isTied) return 'an untied LM head';
+  if (facts.rotary.scaling?.kind === 'llama3' || sliding?.rotary.scaling) return 'RoPE scaling';
+  if (queryScale && queryScale !== 1 / Math.sqrt(scalar)) return `a query_pre_attn_scalar other than ${scalar}`;
+  if (sliding && sliding.blocks.join() !== sliders.join()) return 'custom layer_types';
   if (architecture === 'gemma2' && !(scoreCap && logitCap)) return 'no softcapping';
   const { settings, ...layout } = decoderGguf(architecture, facts);
   return {
@@ -113,7 +113,7 @@ function gemmaGguf(facts: DecoderFacts, { architecture, period = 1, largest }: I
       ...(scoreCap && { attn_logit_softcapping: { float: scoreCap } }),
       ...(logitCap && { final_logit_softcapping: { float: logitCap } }),
     },
-    // llama.cpp adds nothing to the weights of normalisations.
+    // llama.cpp does not add 1 to RMSNorm weights, so the export does.
     convert: (layer, tensor) =>
       /norm\d?$/.test(layer) ? { ...tensor, data: tensor.data.map((one) => one + 1) } : tensor,
   };

@@ -1,4 +1,4 @@
-// GPT-2 (Radford et al., 2019), which tells the next token of a text.
+// GPT-2 (Radford et al., 2019), a causal language model.
 
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { z } from 'zod';
@@ -7,14 +7,14 @@ import { common, count, dropped, epsilon } from '../config-fields.ts';
 import type { TextFamily } from '../family.ts';
 import { joinColumns, splitColumns } from '../layouts.ts';
 
-/** Files have these three matrices of a block side by side, as one that is called c_attn. */
+/** Weight files fuse these three projections into one matrix, c_attn. */
 const parts = ['query', 'key', 'value'];
 
 export const gpt2: TextFamily = {
   type: 'gpt2',
   title: 'GPT-2',
   className: 'GPT2',
-  writer: 'LMHeadModel',
+  causalLmSuffix: 'LMHeadModel',
   config: z
     .object({
       ...common,
@@ -42,7 +42,7 @@ export const gpt2: TextFamily = {
       labels: [],
       dropout: { embedded, attention, attended: hidden, mixed: hidden },
       tokens: config.vocab_size,
-      places: config.n_positions,
+      maxPositions: config.n_positions,
     })),
   names: {
     network: 'transformer.',
@@ -56,7 +56,7 @@ export const gpt2: TextFamily = {
   hasInputsFirst: true,
 
   build(add, tokens, facts) {
-    const placed = add('places', 'Positions', [tokens], { input_dim: facts.places });
+    const placed = add('places', 'Positions', [tokens], { input_dim: facts.maxPositions });
     const seen = addBlocks(add, placed, facts, { norms: 'before', activation: 'gelu_tanh', causal: true });
     const normed = add('norm', 'LayerNormalization', [seen], { epsilon: facts.epsilon });
     const logits = add('vocabulary', 'TiedDense', [normed], { of: tokens, units: facts.tokens });

@@ -1,4 +1,4 @@
-// Llama (Touvron et al., 2023), which tells the next token of a text. Networks of other families have its layout too.
+// Llama (Touvron et al., 2023), a causal language model. Several other families share its architecture.
 
 import { decoderConfig, decoderFacts } from '../decoder-facts.ts';
 import { llamaGguf } from '../decoder-gguf.ts';
@@ -9,7 +9,7 @@ export const llama: TextFamily = {
   type: 'llama',
   title: 'Llama',
   className: 'Llama',
-  writer: 'ForCausalLM',
+  causalLmSuffix: 'ForCausalLM',
   config: decoderConfig.transform((config) =>
     decoderFacts(config, { biases: config.attention_bias ? 'all' : 'none', hasBiasedMlp: config.mlp_bias }),
   ),

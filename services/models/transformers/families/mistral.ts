@@ -1,4 +1,4 @@
-// Mistral (Jiang et al., 2023): Llama without biases, whose places see a window behind them.
+// Mistral (Jiang et al., 2023): Llama without biases and with sliding-window attention.
 
 import { decoderConfig, decoderFacts } from '../decoder-facts.ts';
 import type { TextFamily } from '../family.ts';

@@ -13,6 +13,6 @@ export const qwen2: TextFamily = {
   config: decoderConfig.transform((config) => decoderFacts(config, { keyHeads: 32, biases: 'inputs' })),
   gguf(facts: DecoderFacts) {
     if (facts.rotary.scaling?.kind === 'llama3') return 'the rope_type llama3';
-    return facts.heads * facts.headWidth === facts.width ? decoderGguf('qwen2', facts) : 'a head_dim of its own';
+    return facts.heads * facts.headWidth === facts.width ? decoderGguf('qwen2', facts) : 'a custom head_dim';
   },
 };

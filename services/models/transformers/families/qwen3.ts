@@ -1,4 +1,4 @@
-// Qwen3 (Yang et al., 2025): Llama with heads of a width of their own, whose queries and keys are normalised.
+// Qwen3 (Yang et al., 2025): Llama with an independent head size and QK-norm.
 
 import { type DecoderFacts, decoderConfig, decoderFacts } from '../decoder-facts.ts';
 import { decoderGguf } from '../decoder-gguf.ts';

@@ -1,4 +1,4 @@
-// RoBERTa (Liu et al., 2019): BERT with other numbers for places, and a classifier that has the pooling.
+// RoBERTa (Liu et al., 2019): BERT with offset position IDs and the pooler inside the classifier.
 
 import { z } from 'zod';
 import type { TextFamily } from '../family.ts';
@@ -9,10 +9,10 @@ export const roberta: TextFamily = {
   type: 'roberta',
   title: 'RoBERTa',
   className: 'Roberta',
-  // The places before the first one belong to the token that fills texts up.
+  // Position IDs up to pad_token_id are reserved for padding.
   config: bertConfig
     .extend({ pad_token_id: z.int().min(0).default(1) })
-    .transform((config) => ({ ...bertFacts(config), firstPlace: config.pad_token_id + 1 })),
+    .transform((config) => ({ ...bertFacts(config), firstPosition: config.pad_token_id + 1 })),
   names: {
     ...bert.names,
     network: 'roberta.',

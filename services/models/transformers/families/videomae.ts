@@ -1,5 +1,5 @@
-// VideoMAE (Tong et al., 2022): a ViT for clips. Results keep Thaw's names, because what its weights get when they are
-// read, places above all, is not taken away again.
+// VideoMAE (Tong et al., 2022): a ViT for video. Exports keep Thaw's weight names, because the tensors that are added
+// on import, mainly the position embeddings, are not removed again.
 
 import type { Graph } from '@thaw/common/model/graph.ts';
 import { z } from 'zod';
@@ -11,7 +11,7 @@ import { vit } from './vit.ts';
 export const videomae: ClipFamily = {
   type: 'videomae',
   title: 'VideoMAE',
-  // What the config says of the decoder, which only its own training needs, is passed over.
+  // Decoder settings are ignored: only pretraining uses the decoder.
   config: z
     .object({
       ...patchEncoder,
@@ -30,7 +30,7 @@ export const videomae: ClipFamily = {
         patch: config.patch_size,
         tubelet: config.tubelet_size,
         usualSize: { frames: config.num_frames, side: config.image_size },
-        hasPlaces: true,
+        hasAbsolutePositions: true,
         isNormed: !isPooled,
       };
     }),
@@ -41,8 +41,8 @@ export const videomae: ClipFamily = {
   },
 
   /**
-   * Adds what files leave out: places, which are waves of many lengths (Vaswani et al., 2017), and in older files the
-   * keys' bias, which is nothing.
+   * Adds the tensors that files omit: sinusoidal position embeddings (Vaswani et al., 2017) and, in older files, the
+   * key bias, which is zero.
    */
   fold(tensors, facts: ClipFacts, graph) {
     for (const { name, shape } of graph.layers.flatMap(({ weights }) => weights)) {
@@ -56,10 +56,7 @@ export const videomae: ClipFamily = {
   },
 };
 
-/**
- * The vector of each place. In a clip of another size a patch has the place that is nearest in the clips it was trained
- * on.
- */
+/** Computes the position embeddings. At another clip size, each patch gets the nearest pretraining position. */
 function waves(graph: Graph, { usualSize, tubelet, patch }: ClipFacts): Float32Array {
   const [frames = 0, rows = 0, columns = 0, width = 0] =
     graph.layers.find(({ kind }) => kind === 'Conv3D')?.outputShape ?? [];

@@ -1,4 +1,4 @@
-// ViT (Dosovitskiy et al., 2020), which reads the patches of a picture like the tokens of a text.
+// ViT (Dosovitskiy et al., 2020), which treats image patches as tokens.
 
 import type { Tensor } from '@thaw/common/model/graph.ts';
 import { z } from 'zod';
@@ -7,12 +7,12 @@ import type { PictureFacts, PictureFamily } from '../family.ts';
 import { nothing } from '../layouts.ts';
 import { placesFor, withTokenAdded } from '../resize-places.ts';
 
-const namesOf = ({ family }: PictureFacts): { readonly places: string; readonly token: string } => {
+const namesOf = ({ family }: PictureFacts): { readonly positions: string; readonly token: string } => {
   const embeddings = `${family.names.network}embeddings`;
-  return { places: `${embeddings}.position_embeddings`, token: `${embeddings}.cls_token` };
+  return { positions: `${embeddings}.position_embeddings`, token: `${embeddings}.cls_token` };
 };
 
-/** Renames the matrices of an attention as transformers 5 does when it loads a ViT or a DINOv2. */
+/** Renames the attention projections as transformers 5 does when it loads a ViT or a DINOv2. */
 export const attentionAsLoaded = (name: string): string =>
   name
     .replace(/\.attention\.attention\.(q|k|v)\w+/, '.attention.$1_proj')
@@ -47,21 +47,21 @@ export const vit: PictureFamily = {
     return add('class_token', 'TakeToken', [normed]);
   },
 
-  /** Fits the places to the graph's patches, and adds the token of the whole picture to the first of them. */
+  /** Resizes the position embeddings to the graph's patch grid, and folds the class token into the first one. */
   fold(tensors, facts: PictureFacts, graph) {
     const names = namesOf(facts);
-    const [places, token] = [tensors.get(names.places), tensors.get(names.token)];
+    const [places, token] = [tensors.get(names.positions), tensors.get(names.token)];
     const [, all = 0, width = 0] = places?.shape ?? [];
     if (!places || token?.data.length !== width || !Number.isInteger(Math.sqrt(all - 1))) return;
     const [rows = 0, columns = 0] = graph.layers.find(({ kind }) => kind === 'Conv2D')?.outputShape ?? [];
     const table = placesFor({ shape: [all, width], data: places.data }, [rows, columns], { tokens: 1, smooths: false });
-    tensors.set(`${names.places}.weight`, withTokenAdded(table, token));
+    tensors.set(`${names.positions}.weight`, withTokenAdded(table, token));
   },
   unfold(tensors, facts: PictureFacts) {
     const names = namesOf(facts);
-    const { shape, data } = tensors.get(`${names.places}.weight`) as Tensor;
-    tensors.delete(`${names.places}.weight`);
-    tensors.set(names.places, { shape: [1, ...shape], data });
+    const { shape, data } = tensors.get(`${names.positions}.weight`) as Tensor;
+    tensors.delete(`${names.positions}.weight`);
+    tensors.set(names.positions, { shape: [1, ...shape], data });
     tensors.set(names.token, nothing([1, 1, facts.width]));
   },
 };

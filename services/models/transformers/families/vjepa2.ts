@@ -1,5 +1,5 @@
-// V-JEPA 2 (Assran et al., 2025), which was trained on clips without labels. Its own classifier has four more blocks,
-// which no head of a job has: it is left out, and results keep Thaw's names.
+// V-JEPA 2 (Assran et al., 2025), a self-supervised video encoder. Its own classifier has four extra blocks that no
+// Thaw head matches, so the classifier is dropped and exports keep Thaw's weight names.
 
 import { z } from 'zod';
 import { count, dropped, encoderFacts, epsilon, patchEncoder } from '../config-fields.ts';
@@ -8,7 +8,7 @@ import type { ClipFamily } from '../family.ts';
 export const vjepa2: ClipFamily = {
   type: 'vjepa2',
   title: 'V-JEPA 2',
-  // What the config says of the predictor, which only its own training needs, is passed over.
+  // Predictor settings are ignored: only pretraining uses the predictor.
   config: z
     .object({
       ...patchEncoder,
@@ -30,10 +30,9 @@ export const vjepa2: ClipFamily = {
         dropout: { ...(attention && { attention }), branches },
         patch: config.patch_size,
         tubelet: config.tubelet_size,
-        // A processor reads such a clip in some two seconds; at the size that the network was trained on, 16 frames of
-        // 256 pixels, it would take half a minute.
+        // A clip of this size takes about 2 s on a CPU. The pretraining size, 16 frames at 256 px, takes about 30 s.
         usualSize: { frames: 8, side: 112 },
-        hasPlaces: false,
+        hasAbsolutePositions: false,
         isNormed: true,
       };
     }),
@@ -49,11 +48,11 @@ export const vjepa2: ClipFamily = {
   },
   usual: {
     preprocessing: { framesPerSecond: 4 },
-    // The rate is for the vectors of patches, of which some numbers are fifteen times as large as the others.
+    // This learning rate suits the patch embeddings, in which some dimensions are 15 times larger than the rest.
     usualRate: 1e-4,
-    // A coarser grid is behind every patch in float32 in four of five folds (docs/benchmarks.md).
+    // A coarser grid scored below all patches in float32 in four of five folds (docs/benchmarks.md).
     usualFeatures: { grid: 2, precision: 'float16' },
-    // The mean over all patches loses how things moved.
+    // Mean pooling over all patches loses motion information.
     usualHead: [{ attentivePooling: { heads: 16 } }],
   },
 };

@@ -1,11 +1,10 @@
-// Finds the bias of a product or a convolution in the addition after it, which is how exporters write that of a linear
-// layer. The two become one layer.
+// Folds an Add into the preceding matmul or convolution as its bias. Exporters write linear layers that way.
 
 import { sourceNames } from '../../source-names.ts';
 import { isConstant, type Value } from '../values/value.ts';
 import { type Call, inputOf } from './call.ts';
 
-/** The sum as the output of the layer before it; null for any other sum. */
+/** Returns the preceding layer with the bias folded in, or null if the Add is not a bias. */
 export function withBias(call: Call): Value | null {
   const at = isConstant(inputOf(call, 0)) ? 1 : 0;
   const [x, bias] = [inputOf(call, at), inputOf(call, 1 - at)];

@@ -1,4 +1,4 @@
-// What the translation of an operation gets: the node's inputs and attributes, and the network to add layers to.
+// The context for translating one operator: the node's inputs and attributes, and the builder that receives layers.
 
 import type { SourceNames } from '../../source-names.ts';
 import type { Attribute, OnnxNode, StoredTensor } from '../onnx-model.ts';
@@ -12,9 +12,9 @@ export type Operations = Readonly<Record<string, Operation>>;
 export interface Call {
   readonly net: Network;
   readonly node: OnnxNode;
-  /** The version of the standard operations that the file is of. */
+  /** Opset version of the file. */
   readonly version: number;
-  /** The inputs, with undefined for one that is left out. */
+  /** The inputs, with undefined for an omitted one. */
   readonly inputs: readonly (Value | undefined)[];
   /** Whether an input comes straight from a node with weights, and is read by no other node. */
   isFresh(index: number): boolean;
@@ -31,11 +31,11 @@ export function allInputs(call: Call): Value[] {
   return [inputOf(call), ...call.inputs.slice(1).map((_, index) => inputOf(call, index + 1))];
 }
 
-/** An input that has to be known while the file is read, such as a kernel or a shape. */
+/** Returns an input that must be constant at import time, such as a kernel or a shape. */
 export function constantOf(call: Call, index: number): Constant {
   const value = inputOf(call, index);
   if (isConstant(value)) return value;
-  throw unsupported(`that its input "${call.node.input[index]}" depends on the picture`, 'a constant');
+  throw unsupported(`that its input "${call.node.input[index]}" depends on the image`, 'a constant');
 }
 
 export function optionalConstant(call: Call, index: number): Constant | undefined {
@@ -50,24 +50,24 @@ export const intOf = (call: Call, name: string, usual: number): number => attrib
 export const floatOf = (call: Call, name: string, usual: number): number => attributeOf(call, name)?.float ?? usual;
 export const textOf = (call: Call, name: string, usual: string): string => attributeOf(call, name)?.text ?? usual;
 
-/** Reads whole numbers from an attribute, or from the input that later versions of the operation have in its place. */
+/** Reads integers from an attribute, or from the input that replaces the attribute in later opsets. */
 export function intsOf(call: Call, name: string, index = -1): readonly number[] | undefined {
   const given = optionalConstant(call, index);
   return given ? Array.from(given.data) : attributeOf(call, name)?.ints;
 }
 
-/** Counts an axis from the front. */
+/** Normalizes a possibly negative axis. */
 export function axisIn(rank: number, axis: number): number {
   if (axis >= -rank && axis < rank) return axis < 0 ? axis + rank : axis;
-  throw malformed(`the axis ${axis}`, `one of ${rank}`);
+  throw malformed(`the axis ${axis}`, `an axis of a rank-${rank} tensor`);
 }
 
-/** The node's attribute `axis`, of its first input. */
+/** Returns the `axis` attribute, normalized for the first input. */
 export function axisOf(call: Call, usual: number): number {
   return axisIn(inputOf(call).shape.length, intOf(call, 'axis', usual));
 }
 
-/** What the file calls the node and its weights. `weights`: Thaw's names for the inputs from the second on. */
+/** Returns the original node and weight names. `weights` lists Thaw's names for the inputs after the first. */
 export function namesOf({ node }: Call, ...weights: readonly string[]): SourceNames {
   const named = weights.flatMap((name, i) => (node.input[i + 1] ? [[name, node.input[i + 1]]] : []));
   return { node: node.name, weights: Object.fromEntries(named) };

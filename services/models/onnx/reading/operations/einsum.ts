@@ -1,4 +1,4 @@
-// Translates a product of two tensors in Einstein's notation into one of matrices.
+// Translates a two-operand Einsum into a matmul.
 
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { reshaped, transposed } from '../values/move.ts';
@@ -33,18 +33,18 @@ export function einsum(call: Call): Value {
   );
   const shape = [...flat.shape.slice(0, -2), ...sizesOf(left, rows), ...sizesOf(right, columns)];
   const whole = { value: reshaped(net, flat, shape), letters: [...outer, ...rows, ...columns] };
-  // A letter that only one tensor has, and the result has not, is summed over last.
+  // A subscript that occurs in only one operand and not in the output is summed last.
   const summed = whole.letters.filter((letter) => !wanted.includes(letter));
   const ordered = grouped(net, whole, [...wanted.map((letter) => [letter]), summed]);
   return reshaped(net, sumAlong(net, ordered, [wanted.length]), sizesOf(whole, wanted));
 }
 
-/** The letters of both tensors and of the result. */
+/** Parses the subscripts of both operands and of the output. */
 function lettersOf(equation: string): Letters[] {
   const [, ...parts] = /^([a-z]+),([a-z]+)->([a-z]*)$/i.exec(equation.replaceAll(' ', '')) ?? [];
   if (parts.length > 0 && parts.every((part) => new Set(part).size === part.length))
     return parts.map((part) => [...part]);
-  throw unsupported(`the equation "${equation}"`, 'a product of two tensors with a letter for each axis');
+  throw unsupported(`the equation "${equation}"`, 'two operands with a distinct letter for each axis');
 }
 
 function sizesOf({ value, letters }: Term, some: Letters): number[] {

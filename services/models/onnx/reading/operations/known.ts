@@ -1,5 +1,5 @@
-// Operations that are translated for constants only: exporters leave them in a graph to reckon sizes, masks and
-// tables of places.
+// Operators that are supported only through constant folding. Exporters use them to compute shapes, masks and position
+// embeddings.
 
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import {
@@ -54,7 +54,7 @@ export const knownOperations: Operations = {
   },
   Floor: each(Math.floor),
   Ceil: each(Math.ceil),
-  // A half goes to the even neighbour.
+  // Round half to even.
   Round: each((x) => (Math.abs(x % 1) === 0.5 ? 2 * Math.round(x / 2) : Math.round(x))),
   Sign: each(Math.sign),
   Sin: each(Math.sin),
@@ -124,7 +124,7 @@ function runningSum(call: Call): Constant {
   return { shape, data };
 }
 
-/** The first input as a matrix, the rows of it that the second one names by their coordinates, and their shape. */
+/** Returns the first input as a matrix, the rows that the second input's coordinates select, and the output shape. */
 function rowsAt(call: Call): { readonly flat: Constant; readonly rows: number[]; readonly shape: number[] } {
   const [x, indices] = [constantOf(call, 0), constantOf(call, 1)];
   const depth = indices.shape.at(-1) ?? 1;
@@ -133,7 +133,7 @@ function rowsAt(call: Call): { readonly flat: Constant; readonly rows: number[];
     outer.reduce((row, size, axis) => {
       const index = indices.data[i * depth + axis] as number;
       if (index >= -size && index < size) return row * size + (index < 0 ? index + size : index);
-      throw malformed(`the index ${index}`, `one of the ${size} entries`);
+      throw malformed(`the index ${index}`, `an index within ${size} entries`);
     }, 0),
   );
   const flat = { shape: [elementsOf(outer), elementsOf(inner)], data: x.data };

@@ -1,4 +1,4 @@
-// Operations that compute each number from those in the same place: arithmetic, functions and activations.
+// Elementwise operators: arithmetic, math functions and activations.
 
 import type { FunctionName } from '@thaw/common/layers/functions.ts';
 import type { ActivationName } from '@thaw/common/layers/layer-config.ts';
@@ -43,7 +43,7 @@ const pointwise =
   (call) =>
     applied(call.net, name, inputOf(call));
 
-/** An activation of Thaw. `ofNumber` computes it of a constant, which otherwise becomes a layer. */
+/** Maps to a Thaw activation. `ofNumber` folds a constant input, which would otherwise become a layer. */
 const activation =
   (name: ActivationName, ofNumber?: (x: number) => number): Operation =>
   (call) => {
@@ -94,7 +94,7 @@ export const numberOperations: Operations = {
     const like = inputOf(call, 1);
     return cast(inputOf(call), isConstant(like) && isWhole(like) ? int64 : float32);
   },
-  // A run stops at its first NaN, so that a guard against one never acts.
+  // A run stops at its first NaN, so a NaN guard never triggers.
   IsNaN(call) {
     const x = inputOf(call);
     return isConstant(x) ? computed([x], (a) => Number(Number.isNaN(a)), true) : { shape: [], data: zeros([], true) };
@@ -107,13 +107,13 @@ const [float32, int64] = [1, 7];
 function cast(x: Value, type: number): Value {
   if (!isConstant(x)) {
     if (isFloat(type)) return x;
-    throw unsupported(`a cast to ${typeName(type)} of what depends on the picture`, 'fractions throughout');
+    throw unsupported(`a cast of an input-dependent tensor to ${typeName(type)}`, 'a floating-point type');
   }
   if (isFloat(type) && !isWhole(x)) return x;
   return computed([x], (value) => (typeName(type) === 'bool' ? Number(value !== 0) : value), !isFloat(type));
 }
 
-/** The highest whole power that is computed by multiplying. Others go through a logarithm, and need a base above 0. */
+/** Largest integer exponent computed by multiplication. Other exponents use a logarithm and need a positive base. */
 const factorsMax = 8;
 
 function power(call: Call): Value {
@@ -137,7 +137,7 @@ interface BelowZero {
   of(below: Value): Value;
 }
 
-/** An activation that keeps what is above 0, and multiplies a function of what is below. */
+/** An activation that passes positive values through and scales a function of the negative ones. */
 function twoSided(call: Call, { slope, of }: BelowZero): Value {
   const { net } = call;
   const above = clipped(net, inputOf(call), 0);
@@ -149,7 +149,7 @@ function elu(call: Call, slope: number): Value {
   return slope === 1 ? of(inputOf(call)) : twoSided(call, { slope, of });
 }
 
-/** Chooses by a condition that is known, as a mask is. */
+/** Translates a Where with a constant condition, such as a mask. */
 function choose(call: Call): Value {
   const { net } = call;
   const [condition, then, otherwise] = [constantOf(call, 0), inputOf(call, 1), inputOf(call, 2)];

@@ -1,4 +1,4 @@
-// The table of the operations that Thaw reads, by ONNX' names, and the refusal of a file with any other.
+// The table of supported ONNX operators, and the check that rejects a file with any other operator.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isStandard, type OnnxModel, type OnnxNode } from '../onnx-model.ts';
@@ -27,30 +27,30 @@ export function operationOf(node: OnnxNode): Operation | undefined {
   return isStandard(node) && Object.hasOwn(operations, node.opType) ? operations[node.opType] : undefined;
 }
 
-/** The oldest version of the standard operations that is read. Earlier ones stretch shapes by other rules. */
+/** Oldest supported opset. Earlier ones have different broadcasting rules. */
 const versionMin = 7;
 const namesShownMax = 5;
 
-/** Why a file has operations that Thaw does not read, with what to do about it. The first reason that fits is given. */
+/** Causes of unsupported operators, each with a remedy. The first match is reported. */
 const reasons = [
   {
     fits: ({ opType }: OnnxNode) => /^Q[A-Z]|[qQ]uantize|Integer|NBits|Bnb4/.test(opType),
-    kind: 'a quantised network, which cannot learn',
-    expected: 'the file from before it was quantised',
+    kind: 'a quantized model, which cannot be trained',
+    expected: 'the unquantized file',
   },
   {
     fits: (node: OnnxNode) => /^com\.microsoft/.test(node.domain) || /^(Attention|RotaryEmbedding)$/.test(node.opType),
-    kind: 'a network whose operations were fused for a runtime',
-    expected: 'the file from before it was optimised, of opset 20 or lower',
+    kind: 'a model with runtime-specific fused operators',
+    expected: 'the unoptimized file, with opset 20 or lower',
   },
   {
     fits: () => true,
-    kind: 'a network with operations that Thaw does not read',
-    expected: 'those of networks that classify pictures (docs/onnx.md)',
+    kind: 'unsupported operators',
+    expected: 'the operators of image classification models (docs/onnx.md)',
   },
 ];
 
-/** Throws NotSupported, naming the operations that are not in the table. It looks at no weight. */
+/** Throws NotSupported, naming the operators that are not in the table. Reads no weights. */
 export function requireOperations({ nodes, version }: OnnxModel, what: string): void {
   const unknown = nodes.filter((node) => !operationOf(node));
   for (const { fits, kind, expected } of reasons) {

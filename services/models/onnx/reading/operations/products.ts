@@ -1,4 +1,4 @@
-// Products of matrices. One with a constant matrix is a Dense layer, which can have an adapter.
+// MatMul and Gemm. A matmul with a constant matrix becomes a Dense layer, which can have a LoRA adapter.
 
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import type { SourceNames } from '../../source-names.ts';
@@ -69,7 +69,7 @@ function turned(x: Value): Value {
   return transposed(x, [...range(length - 2), length - 1, length - 2]);
 }
 
-/** Multiplies the matrices in the last two axes. The axes before them are stretched. */
+/** Multiplies the matrices in the last two axes, broadcasting the leading axes. */
 export function multiplied(net: Network, left: Value, right: Value): Value {
   const [rows = 0, inner = 0] = left.shape.slice(-2);
   const [shared, columns = 0] = right.shape.slice(-2);
@@ -89,7 +89,7 @@ export function multiplied(net: Network, left: Value, right: Value): Value {
     return { shape, data };
   }
   const order = range(shape.length);
-  // Keys mostly lie as rows. The product reads them so, which is faster than turning them.
+  // Attention keys are usually stored as rows. A transposed matmul is faster than transposing them first.
   const isTransposed = !isConstant(b) && runsOf(b, [shape.length - 2]).at(-1)?.stride === 1;
   const inputs = [
     arranged(net, a, order, [count, rows, inner]),

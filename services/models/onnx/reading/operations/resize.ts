@@ -1,5 +1,5 @@
-// Resizes a tensor axis by axis. Each new entry is a weighted sum of a few old ones, which is written with the
-// operations that there are for both constants and layers. Formulas: https://onnx.ai/onnx/operators/onnx__Resize.html
+// Translates Resize axis by axis. Each output element is a weighted sum of a few input elements, expressed with
+// operations that work on both constants and layers. Formulas: https://onnx.ai/onnx/operators/onnx__Resize.html
 
 import { product, sum } from '../values/arithmetic.ts';
 import { fractions } from '../values/constants.ts';
@@ -13,7 +13,7 @@ interface Lengths {
   readonly scale: number;
 }
 
-/** Where a new entry lies among the old ones, by `coordinate_transformation_mode`. */
+/** Maps an output index to an input coordinate, by `coordinate_transformation_mode`. */
 const coordinates: Readonly<Record<string, (entry: number, lengths: Lengths) => number>> = {
   half_pixel: (entry, { scale }) => (entry + 0.5) / scale - 0.5,
   pytorch_half_pixel: (entry, { to, scale }) => (to > 1 ? (entry + 0.5) / scale - 0.5 : 0),
@@ -21,7 +21,7 @@ const coordinates: Readonly<Record<string, (entry: number, lengths: Lengths) => 
   asymmetric: (entry, { scale }) => entry / scale,
 };
 
-/** Which old entry is the nearest, by `nearest_mode`. */
+/** Rounds a coordinate to an input index, by `nearest_mode`. */
 const roundings: Readonly<Record<string, (place: number) => number>> = {
   round_prefer_floor: (place) => Math.ceil(place - 0.5),
   round_prefer_ceil: (place) => Math.floor(place + 0.5),
@@ -30,12 +30,12 @@ const roundings: Readonly<Record<string, (place: number) => number>> = {
 };
 
 interface Filter {
-  /** How many old entries on each side count. */
+  /** Filter radius, in input elements. */
   readonly reach: number;
   weight(distance: number, a: number): number;
 }
 
-/** The filters by `mode`. The cubic one is Keys' (1981), whose `a` the node names. */
+/** Interpolation filters by `mode`. The cubic filter is Keys' (1981), with the coefficient `a` from the node. */
 const filters: Readonly<Record<string, Filter | null>> = {
   nearest: null,
   linear: { reach: 1, weight: (distance) => 1 - distance },
@@ -45,14 +45,13 @@ const filters: Readonly<Record<string, Filter | null>> = {
   },
 };
 
-/** The version from which the node has its present inputs and attributes. */
+/** First opset with the current Resize signature. */
 const presentSince = 11;
 
 export function resize(call: Call): Value {
-  if (call.version < presentSince)
-    throw unsupported(`opset ${call.version}`, `at least ${presentSince} for a resizing`);
+  if (call.version < presentSince) throw unsupported(`opset ${call.version}`, `at least ${presentSince} for Resize`);
   for (const name of ['antialias', 'exclude_outside']) {
-    if (intOf(call, name, 0) !== 0) throw unsupported(`the attribute ${name}`, 'a resizing without it');
+    if (intOf(call, name, 0) !== 0) throw unsupported(`the attribute ${name}`, 'a Resize without it');
   }
   chosen(call, 'keep_aspect_ratio_policy', { stretch: null });
   const { shape } = inputOf(call);
@@ -66,7 +65,7 @@ export function resize(call: Call): Value {
   }, inputOf(call));
 }
 
-/** The entry of a table that an attribute names. The first entry is the usual one. */
+/** Looks up an attribute's value in a table. The first entry is the default. */
 function chosen<T>(call: Call, name: string, table: Readonly<Record<string, T>>): T {
   const known = Object.keys(table);
   const key = textOf(call, name, known[0] as string);

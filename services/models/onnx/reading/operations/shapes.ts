@@ -1,4 +1,4 @@
-// Operations that give a tensor another shape, take parts of it, or join several.
+// Operators that reshape, slice or concatenate tensors.
 
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { stretched, sum } from '../values/arithmetic.ts';
@@ -22,7 +22,7 @@ import {
 
 export const shapeOperations: Operations = {
   Identity: (call) => inputOf(call),
-  // Networks are read as they answer, when nothing is dropped.
+  // Models are imported in inference mode, where dropout is the identity.
   Dropout: (call) => inputOf(call),
   Shape: (call) => integers(inputOf(call).shape.slice(intOf(call, 'start', 0), intOf(call, 'end', Infinity))),
   Size: (call) => integers([elementsOf(inputOf(call).shape)], []),
@@ -97,7 +97,7 @@ function slice(call: Call): Value {
   return axes.reduce((x: Value, given, i) => {
     const axis = axisIn(x.shape.length, given);
     const [size, step] = [sizeOf(x, axis), steps[i] ?? 1];
-    if (step === 0) throw malformed('a step of 0', 'another one');
+    if (step === 0) throw malformed('a step of 0', 'a nonzero step');
     const [lowest, highest] = step > 0 ? [0, size] : [-1, size - 1];
     const within = (index = 0): number => Math.max(lowest, Math.min(highest, index < 0 ? index + size : index));
     const [start, end] = [Math.max(0, within(starts[i])), within(ends[i])];
@@ -116,7 +116,7 @@ function split(call: Call): Value[] {
   });
 }
 
-/** The entry that a place outside of an axis gets, for each way of padding with the tensor's own numbers. */
+/** Maps an out-of-range position to a source index, for each padding mode that copies the tensor's own values. */
 export const ownPaddings: Readonly<Record<string, (place: number, size: number) => number>> = {
   edge: (place, size) => Math.max(0, Math.min(size - 1, place)),
   reflect: (place, size) => size - 1 - Math.abs(size - 1 - Math.abs(place)),

@@ -1,5 +1,5 @@
-// Convolutions and poolings. ONNX has channels first and pads each side as it likes; Thaw's layers have channels last
-// and pad as TensorFlow does or not at all, so that other paddings become a layer before them.
+// Convolution and pooling operators. ONNX is channels-first with arbitrary padding per side. Thaw's layers are
+// channels-last with `same` or `valid` padding, so any other padding becomes a separate layer.
 
 import type { Settings } from '@thaw/common/layers/layer-kind.ts';
 import { sameSliding } from '@thaw/common/layers/window.ts';
@@ -24,12 +24,12 @@ export const slidingOperations: Operations = {
 /** The axes of [1, channels, height, width] in the order of Thaw's layers. */
 const channelsLast = [2, 3, 1];
 
-/** Gives an operation its input as one picture. A line, such as the channels that ECA convolves, is one row of pixels. */
+/** Runs an operator on a single image. A 1D input, such as the channels that ECA convolves, becomes one pixel row. */
 function onPictures(call: Call, slide: (call: Call, x: Value) => Value): Value {
   const { net } = call;
   const x = inputOf(call);
   if (x.shape[0] !== 1 || x.shape.length < 3 || x.shape.length > 4) {
-    throw unsupported(`an input of the shape [${x.shape}] for one sample`, 'one picture or one line');
+    throw unsupported(`an input of shape [${x.shape}] for one sample`, 'one image or one 1D signal');
   }
   if (x.shape.length === 4) return slide(call, x);
   const row = slide(call, reshaped(net, x, x.shape.toSpliced(2, 0, 1)));
@@ -42,7 +42,7 @@ function convolution(call: Call, x: Value): Value {
   const window = [1, ...sizes].slice(-2);
   const groups = intOf(call, 'group', 1);
   if (depth * groups !== sizeOf(x, 1)) {
-    throw malformed(`a kernel of [${stored.shape}] in ${groups} groups for [${x.shape}]`, 'one for as many channels');
+    throw malformed(`a kernel of [${stored.shape}] in ${groups} groups for [${x.shape}]`, 'matching channel counts');
   }
   const kernel = transposedConstant({ ...stored, shape: [filters, depth, ...window] }, [2, 3, 1, 0]);
   const bias = optionalConstant(call, 2);
@@ -63,7 +63,7 @@ function convolution(call: Call, x: Value): Value {
   const [down, across] = axes.map(({ stride }) => stride);
   const hasStrides = axes.every(({ dilation }) => dilation === 1) && (!isByChannel || down === across);
   if (hasStrides) return slid(call, x, axes, layer);
-  // TensorFlow has no such strides, so that all places are computed and some of them are kept.
+  // TensorFlow does not support these strides, so compute all positions and subsample.
   const everywhere = axes.map((axis) => ({ ...axis, stride: 1 }));
   return axes.reduce(
     (map, { stride }, i) => taken(call.net, map, i + 2, range(Math.ceil(sizeOf(map, i + 2) / stride), 0, stride)),
@@ -74,7 +74,7 @@ function convolution(call: Call, x: Value): Value {
 function maxPooling(call: Call, x: Value): Value {
   const axes = poolingAxes(call, x);
   const layer = { kind: 'MaxPooling2D', config: { pool_size: axes.map(({ extent }) => extent) } };
-  // Zeros beside the picture change no largest value after a ReLU. Copies of its edges never do.
+  // Zero padding cannot change a maximum after a ReLU. Edge padding never changes it.
   if (isSame(axes) || (!isConstant(x) && x.layer.kind === 'ReLU')) return slid(call, x, axes, layer);
   const framed = axes.reduce((picture, { size, before, after }, i) => {
     const places = range(before + size + after, -before).map((place) => Math.max(0, Math.min(size - 1, place)));
@@ -95,7 +95,7 @@ function averagePooling(call: Call, x: Value): Value {
     ...layer,
     config: { ...layer.config, ...stepsOf(axes, 'valid') },
   });
-  // The layer divides by the whole window, also where a part of it does not count.
+  // The layer divides by the full window size, so correct the windows that include uncounted padding.
   const [rows = [], columns = []] = axes.map(({ size, extent, stride, before, after, beyond }, i) => {
     const [first, end] = countsPadding ? [-before, size + after - beyond] : [0, size];
     const starts = range(sizeOf(pooled, i + 2), -before, stride);
@@ -110,14 +110,14 @@ function averagePooling(call: Call, x: Value): Value {
 function poolingAxes(call: Call, x: Value): SlidingAxis[] {
   const axes = slidingAxes(call, x, [1, ...(intsOf(call, 'kernel_shape') ?? [])].slice(-2));
   if (axes.every(({ dilation }) => dilation === 1)) return axes;
-  throw unsupported('a dilated pooling', 'dilations of 1');
+  throw unsupported('dilated pooling', 'dilations of 1');
 }
 
 function isUnpadded(axes: readonly SlidingAxis[]): boolean {
   return axes.every(({ before, after }) => before === 0 && after === 0);
 }
 
-/** Whether the padding is that which TensorFlow calls `same`. */
+/** Whether the padding equals TensorFlow's `same` padding. */
 function isSame(axes: readonly SlidingAxis[]): boolean {
   return axes.every(
     ({ size, extent, stride, before, after }) => sameSliding(size, extent, stride).pad.join() === `${before},${after}`,
@@ -128,7 +128,7 @@ function stepsOf(axes: readonly SlidingAxis[], padding: 'same' | 'valid'): Setti
   return { strides: axes.map(({ stride }) => stride), padding };
 }
 
-/** Adds a layer that slides over the picture, with the padding that the axes have. */
+/** Adds a convolution or pooling layer with the padding of `axes`. */
 function slid(call: Call, x: Value, axes: readonly SlidingAxis[], layer: Omit<NewLayer, 'inputs'>): Value {
   const padsItself = isSame(axes) && !isUnpadded(axes);
   const input = padsItself ? arranged(call.net, x, channelsLast) : withZeros(call, x, axes);

@@ -1,4 +1,4 @@
-// Operations that look along whole axes: reductions, normalisations and the softmax.
+// Operators over whole axes: reductions, normalizations and softmax.
 
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { applied, difference, product, quotient, sum } from '../values/arithmetic.ts';
@@ -61,7 +61,7 @@ export const statisticOperations: Operations = {
   },
 };
 
-/** The version from which a softmax is along one axis. Before, it was over all axes from that one on. */
+/** First opset in which Softmax uses a single axis. Earlier opsets flatten all axes from `axis` on. */
 const singleAxisSince = 13;
 
 function softmax(call: Call): Value {
@@ -75,16 +75,16 @@ function softmax(call: Call): Value {
   return reshaped(net, quotient(net, raised, sumAlong(net, raised, [axis])), shape);
 }
 
-/** The share of the moving statistics that a step keeps, where the file does not say. */
+/** Default momentum: the fraction of the running statistics retained at each step. */
 const usualMomentum = 0.9;
 
 function batchNormalization(call: Call): Value {
   const { net } = call;
   const x = inputOf(call);
   if (intOf(call, 'training_mode', 0) === 1 || call.node.output.length > 1) {
-    // This is how kernels are standardised (Qiao et al., 2019).
+    // Weight standardization (Qiao et al., 2019) is exported this way.
     if (isConstant(x)) return byChannel(call, standardised(net, x, [0, ...axesFrom(x, 2)], epsilonOf(call)));
-    throw unsupported('a normalisation by its batch', 'a network that was exported after model.eval()');
+    throw unsupported('batch normalization in training mode', 'a model exported after model.eval()');
   }
   const weights = ['gamma', 'beta', 'moving_mean', 'moving_variance'];
   return alongAxis(net, x, 1, {
@@ -107,7 +107,7 @@ function layerNormalization(call: Call): Value {
   return alongAxis(net, x, axis, { kind: 'LayerNormalization', config, weights: { gamma, beta }, names });
 }
 
-/** Multiplies each channel with the node's second input and adds its third, unless these change nothing. */
+/** Applies the per-channel scale (second input) and shift (third input), skipping no-ops. */
 function byChannel(call: Call, x: Value): Value {
   const { net } = call;
   const shape = [sizeOf(x, 1), ...x.shape.slice(2).fill(1)];

@@ -1,4 +1,4 @@
-// Reads how the window of a convolution or a pooling slides along height and width.
+// Reads the kernel size, stride, dilation and padding of a convolution or pooling node.
 
 import { sameSliding } from '@thaw/common/layers/window.ts';
 import { sizeOf, type Value } from '../values/value.ts';
@@ -7,18 +7,18 @@ import { type Call, intOf, intsOf, textOf } from './call.ts';
 export interface SlidingAxis {
   /** The length of the input. */
   readonly size: number;
-  /** The length of the window from its first position to its last. */
+  /** Effective kernel size, including dilation. */
   readonly extent: number;
   readonly stride: number;
   readonly dilation: number;
-  /** The positions that are added on each side. */
+  /** Padding on each side. */
   readonly before: number;
   readonly after: number;
   /** The part of `after` that is there only so that a last window fits (`ceil_mode`). */
   readonly beyond: number;
 }
 
-/** `x` is [1, channels, height, width]. The attributes of a node for lines are those of the width. */
+/** `x` is [1, channels, height, width]. The attributes of a 1D node apply to the width. */
 export function slidingAxes(call: Call, x: Value, window: readonly number[]): SlidingAxis[] {
   const pair = (given: readonly number[] = [], usual = 1): number[] => [usual, usual, ...given].slice(-2);
   const [strides, dilations] = [pair(intsOf(call, 'strides')), pair(intsOf(call, 'dilations'))];
@@ -32,7 +32,7 @@ export function slidingAxes(call: Call, x: Value, window: readonly number[]): Sl
     const sides = rule === 'SAME_UPPER' ? same : rule === 'SAME_LOWER' ? same.toReversed() : [befores[i], afters[i]];
     const [before = 0, after = 0] = sides;
     const lastStart = Math.ceil((before + size + after - extent) / stride) * stride;
-    // A window that would begin behind the input is left out.
+    // A window that would start past the end of the input is dropped.
     const hasMore = intOf(call, 'ceil_mode', 0) === 1 && lastStart < before + size;
     const beyond = hasMore ? lastStart + extent - (before + size + after) : 0;
     return { size, extent, stride, dilation, before, after: after + beyond, beyond };

@@ -1,4 +1,4 @@
-// Makes small files of ONNX for tests, and runs what was read from one.
+// Builds small ONNX files for tests, and runs imported models.
 
 import * as tf from '@tensorflow/tfjs-core';
 import '@tensorflow/tfjs-backend-cpu';
@@ -8,16 +8,16 @@ import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { layerOutput } from '../../../../../test/support/layer-gradients.ts';
 import { modelMessage, type StoredTensor } from '../onnx-model.ts';
 
-/** A node's name is that of its output too. An operation of another domain is `DOMAIN:OPERATION`. */
+/** The node name is also its output name. An operator of another domain is written `DOMAIN:OPERATION`. */
 export type NodeRow = readonly [name: string, operation: string, inputs: string, attributes?: Record<string, number[]>];
 
 export interface FileWishes {
   readonly nodes: readonly NodeRow[];
   /** The shapes of the weights, by their names. */
   readonly weights?: Readonly<Record<string, readonly number[]>>;
-  /** The shape of the input `x`, with 0 for an open size. */
+  /** The shape of the input `x`, with 0 for a dynamic dimension. */
   readonly input?: readonly number[];
-  /** The name of a file that has all weights, each from its first byte on. */
+  /** Name of an external data file in which every weight starts at offset 0. */
   readonly dataFile?: string;
   readonly version?: number;
 }
@@ -26,7 +26,7 @@ export function someNumbers(shape: readonly number[]): Tensor {
   return { shape, data: Float32Array.from({ length: elementsOf(shape) }, (_, i) => Math.sin(1 + 7 * i)) };
 }
 
-/** A tensor as it is decoded, with nothing in the fields that are not given. */
+/** Builds a decoded tensor with empty defaults. */
 export function aTensor(fields: Partial<StoredTensor>): StoredTensor {
   const lists = { floats: [], ints: [], longs: [], doubles: [], external: [] };
   return { name: 'w', dims: [2], dataType: 1, raw: new Uint8Array(), ...lists, ...fields };
@@ -60,7 +60,7 @@ export function anOnnxFile({
   return modelMessage.encode(modelMessage.fromObject({ sets: [{ version }], graph })).finish();
 }
 
-/** What a network gives for a batch, in plain JavaScript. */
+/** Computes a model's output for a batch, in plain JavaScript. */
 export async function outputOf(
   { graph, weights }: { readonly graph: Graph; readonly weights: Weights },
   input: Tensor,

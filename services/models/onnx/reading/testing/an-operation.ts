@@ -1,4 +1,4 @@
-// Translates one node of ONNX for tests. Tensors are written as nested lists, as in ONNX' own examples.
+// Translates a single ONNX node for tests. Tensors are written as nested lists, as in the ONNX examples.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -15,23 +15,23 @@ import { viewOf } from '../values/views.ts';
 import { outputOf } from './an-onnx-file.ts';
 
 export type Nested = number | readonly Nested[];
-/** Lists are tensors of fractions. An input that is left out is null. */
+/** Lists are float tensors. An omitted input is null. */
 export type Input = Nested | Value | null;
 export type Attributes = Readonly<Record<string, number | string | readonly number[] | Pick<Attribute, 'tensor'>>>;
 
 /** An operation of an earlier opset is `OPERATION@VERSION`. */
 export type Case = readonly [operation: string, inputs: readonly Input[], expected: Nested, attributes?: Attributes];
-export type Refusal = readonly [operation: string, inputs: readonly Input[], said: RegExp, attributes?: Attributes];
+export type Refusal = readonly [operation: string, inputs: readonly Input[], message: RegExp, attributes?: Attributes];
 
 const isNested = (input: Nested | Value): input is Nested => typeof input === 'number' || Array.isArray(input);
 const shapeOf = (x: Nested = 0): number[] => (typeof x === 'number' ? [] : [x.length, ...shapeOf(x[0])]);
 const numbersOf = (x: Nested): number[] => (typeof x === 'number' ? [x] : x.flatMap(numbersOf));
 const valueFor = (x: Nested | Value): Value => (isNested(x) ? fractions(numbersOf(x), shapeOf(x)) : x);
 
-/** A tensor of whole numbers or truth values. */
+/** An integer or boolean tensor. */
 export const whole = (x: Nested): Constant => integers(numbersOf(x), shapeOf(x));
 
-/** Begins a network with a tensor that depends on the sample. */
+/** Adds an input layer and returns it as a symbolic tensor. */
 export function flowingInput(shape: readonly number[], net = startNetwork()): Value {
   const config = { batch_input_shape: [null, shape.reduce((product, size) => product * size, 1)] };
   return viewOf(net.add({ kind: 'InputLayer', config, inputs: [] }), shape);
@@ -78,7 +78,7 @@ export function assertNear(found: Value | undefined, expected: Nested): void {
   assert.ok(numbersOf(expected).every(isNear), `found ${found.data}; expected ${numbersOf(expected)}`);
 }
 
-/** What layers compute of a node whose input of this index depends on the sample. */
+/** Runs the layers of a node, with the input at `index` as the model input. */
 async function ofLayers([operation, inputs, , attributes]: Case, index: number): Promise<Constant> {
   const net = startNetwork();
   const { shape, data } = valueFor(inputs[index] ?? 0) as Constant;
@@ -95,7 +95,7 @@ function titleOf([operation, inputs, , attributes]: Case | Refusal): string {
   return [operation, ...shapes, ...(attributes ? [JSON.stringify(attributes)] : [])].join(' ');
 }
 
-/** Tests cases with constants alone, and again for each index in `flowing` with that input as the sample. */
+/** Tests each case with constant inputs, and again with each input in `flowing` as the model input. */
 export function testCases(name: string, cases: readonly Case[], flowing: readonly number[] = [0]): void {
   test(name, async () => {
     for (const one of cases) {
@@ -104,7 +104,7 @@ export function testCases(name: string, cases: readonly Case[], flowing: readonl
       flowingInput([1], net);
       try {
         const [y] = translated(operation, inputs, { attributes, net });
-        // Operations with weights become layers also where they read a constant.
+        // Operators with weights become layers even if their input is constant.
         if (flowing.length === 0 || net.layers.size === 1) assertNear(y, expected);
         for (const index of flowing) assertNear(await ofLayers(one, index), expected);
       } catch (cause) {

@@ -1,4 +1,4 @@
-// Computes with values of both kinds, number by number: constants at once, the others by the plainest layer that does.
+// Elementwise arithmetic during import. Constants are folded, and symbolic tensors get the simplest suitable layer.
 
 import type { FunctionName } from '@thaw/common/layers/functions.ts';
 import type { Shape } from '@thaw/common/layers/layer-kind.ts';
@@ -30,7 +30,7 @@ export const difference = (net: Network, a: Operand, b: Operand): Value => combi
 export const product = (net: Network, a: Operand, b: Operand): Value => combined(net, 'mul', a, b);
 export const quotient = (net: Network, a: Operand, b: Operand): Value => combined(net, 'div', a, b);
 
-/** Computes an operation of two values. Sizes of 1 are stretched, and the shorter shape counts from the end. */
+/** Applies a binary operation with NumPy-style broadcasting. */
 export function combined(net: Network, operation: ArithmeticOperation, left: Operand, right: Operand): Value {
   const given = [left, right].map((one) => (typeof one === 'number' ? scalar(one) : one));
   if (given.every(isConstant)) return computed(given, ofNumbers[operation]);
@@ -68,7 +68,7 @@ function withConstant(net: Network, x: Flowing, { operation, constant, reversed,
     return viewOf(net.add({ kind: 'Scale', inputs, weights: { gamma: constant }, names }), shape, order);
   }
   const table = tableOf(constant, order, sizes);
-  // Tables that are multiplied are the sines of rotary places, or masks. No parameter has that form.
+  // A multiplied table holds RoPE sines or a mask. No trainable parameter has that form.
   const isFixed = operation !== 'add' && !sizes.includes(elementsOf(sizes));
   const config = { ...table.config, operation, reversed, ...(isFixed && { learns: false }) };
   return viewOf(net.add({ ...table, kind: 'Arithmetic', config, inputs }), shape, order);
@@ -92,7 +92,7 @@ export function rescaled(net: Network, x: Value, { scale, offset }: Rescaling): 
   return scale === 1 && offset === 0 ? x : eachNumber(net, x, 'Rescaling', { scale, offset });
 }
 
-/** Stretches the axes of size 1 to a shape. */
+/** Broadcasts a value to a shape. */
 export function stretched(net: Network, x: Value, wanted: Shape): Value {
   const shape = commonShape([x.shape, wanted]);
   if (isConstant(x)) return stretchedConstant(x, shape);

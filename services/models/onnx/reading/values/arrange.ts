@@ -1,4 +1,4 @@
-// Brings values into the order and shape in which a layer takes them.
+// Materializes values in the axis order and shape that a layer needs.
 
 import type { Settings, Shape } from '@thaw/common/layers/layer-kind.ts';
 import type { Layer } from '@thaw/common/model/graph.ts';
@@ -9,8 +9,8 @@ import { type Constant, type Flowing, isConstant, range, sizeOf, type Value } fr
 import { runsOf, sizesAlong, storedOrder, viewOf } from './views.ts';
 
 /**
- * A layer whose output is the value with its axes in an `order`, which may leave out those of size 1, read as `shape`.
- * Numbers move only if they lie otherwise.
+ * Returns a layer that outputs the value with its axes in `order` (size-1 axes may be omitted), reshaped to `shape`.
+ * Adds a Permute only if the memory order differs.
  */
 export function arranged(net: Network, x: Value, order: readonly number[], shape: Shape = sizesAlong(x, order)): Layer {
   if (isConstant(x)) return net.add({ kind: 'Table', inputs: [net.latest()], ...tableOf(x, order, shape) });
@@ -26,15 +26,15 @@ function inShape(net: Network, layer: Layer, shape: Shape): Layer {
   return layer.outputShape.join() === shape.join() ? layer : net.shared('Reshape', { target_shape: shape }, layer);
 }
 
-/** Makes a layer of a constant, for an operation that is not computed while the file is read. */
+/** Wraps a constant in a layer, for an operation that is not constant-folded. */
 export function flowing(net: Network, x: Value): Flowing {
   return isConstant(x) ? viewOf(arranged(net, x, range(x.shape.length)), x.shape) : x;
 }
 
-/** The numbers that stand for the infinities of a mask. They hide as well, and give no NaN when multiplied by 0. */
+/** Finite replacement for the infinities in a mask. It masks equally well and gives no NaN when multiplied by 0. */
 const hugeNumber = 1e30;
 
-/** The settings and the weight of a layer that has a constant as its table. */
+/** Returns the config and weight of a layer that stores a constant as its table. */
 export function tableOf(
   x: Constant,
   order: readonly number[],
@@ -51,8 +51,8 @@ export function tableOf(
 }
 
 /**
- * Whether a constant is a parameter, which ONNX does not say. Stored vectors are, and stored tables with more than two
- * values: the others are masks.
+ * Guesses whether a constant is a trainable parameter, which ONNX does not record. Stored vectors are parameters, and
+ * so are stored tables with more than two distinct values. Other tables are masks.
  */
 export function learns({ shape, data, weight }: Constant): boolean {
   if (weight === undefined || data.length === 1) return false;
@@ -62,18 +62,18 @@ export function learns({ shape, data, weight }: Constant): boolean {
   return data.some((value) => value !== one && value !== other);
 }
 
-/** Adds a layer that computes each number from the one in its place, so that the order does not matter. */
+/** Adds an elementwise layer, for which the axis order does not matter. */
 export function eachNumber(net: Network, x: Value, kind: string, config: Settings): Flowing {
   const from = flowing(net, x);
   return { ...from, layer: net.add({ kind, config, inputs: [from.layer] }) };
 }
 
-/** Adds a layer that works along its last axis, and may change its size, for any axis of a value. */
+/** Applies a layer that operates on its last axis, and may resize it, to any axis of a value. */
 export function alongAxis(net: Network, x: Value, axis: number, layer: Omit<NewLayer, 'inputs'>): Flowing {
   const from = flowing(net, x);
   const order = [...storedOrder(from).filter((other) => other !== axis), axis];
   const own = from.layer.outputShape;
-  // A picture of one pixel stays a picture.
+  // A 1 x 1 feature map keeps its spatial axes.
   const isPixel = order.length === 1 && own.at(-1) === sizeOf(x, axis) && own.at(-1) === elementsOf(own);
   const keepsShape = isPixel && layer.kind !== 'Dense';
   const added = net.add({ ...layer, inputs: [arranged(net, from, order, keepsShape ? own : sizesAlong(x, order))] });

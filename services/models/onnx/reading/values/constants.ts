@@ -1,10 +1,10 @@
-// Computes with constants: sizes, masks, tables of places, and weights that the graph changes before it uses them.
+// Constant folding for shapes, masks, position embeddings and weights that the graph transforms before use.
 
 import type { Shape } from '@thaw/common/layers/layer-kind.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 import { type Constant, commonShape, type Numbers, range, sizeOf, unsupported } from './value.ts';
 
-/** Most numbers of a computed constant: 1 GB in float32. */
+/** Maximum element count of a folded constant: 1 GB in float32. */
 const elementsMax = 2 ** 28;
 
 export function scalar(value: number): Constant {
@@ -23,24 +23,24 @@ export function isWhole({ data }: Constant): boolean {
   return data instanceof Float64Array;
 }
 
-/** Zeros for a shape, which are whole numbers or fractions. */
+/** Allocates integer or float zeros for a shape. */
 export function zeros(shape: Shape, areWhole: boolean): Numbers {
   const length = elementsOf(shape);
   if (length <= elementsMax && shape.every((size) => Number.isInteger(size) && size >= 0)) {
     return areWhole ? new Float64Array(length) : new Float32Array(length);
   }
-  throw unsupported(`a constant of the shape [${shape}]`, `at most ${elementsMax} numbers`);
+  throw unsupported(`a constant of shape [${shape}]`, `at most ${elementsMax} elements`);
 }
 
 export function stridesOf(shape: Shape): number[] {
   return shape.map((_, axis) => elementsOf(shape.slice(axis + 1)));
 }
 
-/** Reads a constant in a new shape. `offsets`: for each axis, how far each of its entries lies from the first number. */
+/** Gathers a constant into a new shape. `offsets` lists, per axis, the element offset of each index. */
 function read(x: Constant, offsets: readonly (readonly number[])[]): Constant {
   const shape = offsets.map(({ length }) => length);
   const data = zeros(shape, isWhole(x));
-  // Axes of one entry only move the start, and the innermost of the others is a plain loop.
+  // Size-1 axes only shift the start, and the innermost remaining axis is a plain loop.
   const start = offsets.reduce((sum, along) => (along.length === 1 ? sum + (along[0] as number) : sum), 0);
   const [innermost = [0], ...outer] = offsets.filter(({ length }) => length !== 1).reverse();
   const from = x.data;
@@ -94,7 +94,7 @@ export function joinedConstants(parts: readonly Constant[], axis: number, shape:
   return { shape, data };
 }
 
-/** Computes a function of up to three constants, number by number. Whole results are cut towards 0. */
+/** Applies a function elementwise to up to three constants. Integer results are truncated toward 0. */
 export function computed(
   inputs: readonly Constant[],
   compute: (a: number, b: number, c: number) => number,
@@ -110,7 +110,7 @@ export function computed(
   return { shape, data };
 }
 
-/** Folds the numbers along some axes, which keep a size of 1. */
+/** Reduces along `axes`, which keep a size of 1. */
 export function foldedConstant(x: Constant, axes: readonly number[], fold: (numbers: Numbers) => number): Constant {
   const kept = range(x.shape.length).filter((axis) => !axes.includes(axis));
   const rows = transposedConstant(x, [...kept, ...axes]).data;

@@ -1,5 +1,5 @@
-// Moves the numbers of values of both kinds: constants at once, the others by layers where seeing them otherwise is
-// not enough.
+// Reshape, transpose, gather, concatenate and pad during import. Constants are folded, and symbolic tensors get a layer
+// only if a view is not enough.
 
 import type { Shape } from '@thaw/common/layers/layer-kind.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
@@ -11,32 +11,32 @@ import { reshapedView, sizesAlong, storedOrder, viewOf } from './views.ts';
 
 export function reshaped(net: Network, x: Value, shape: Shape): Value {
   if (elementsOf(shape) !== elementsOf(x.shape) || !shape.every((size) => Number.isInteger(size) && size >= 0)) {
-    throw malformed(`the shape [${shape}] for a tensor of [${x.shape}]`, 'as many numbers in both');
+    throw malformed(`the shape [${shape}] for a tensor of [${x.shape}]`, 'the same number of elements');
   }
   if (isConstant(x)) return { ...x, shape };
   const order = range(x.shape.length).filter((axis) => sizeOf(x, axis) > 1);
   return reshapedView(x, shape) ?? viewOf(arranged(net, x, order), shape);
 }
 
-/** Puts axes of size 1 before the others. */
+/** Prepends size-1 axes up to a rank. */
 export function withRank(net: Network, x: Value, rank: number): Value {
   return reshaped(net, x, [...Array<number>(rank - x.shape.length).fill(1), ...x.shape]);
 }
 
 export function transposed(x: Value, order: readonly number[]): Value {
   if (order.toSorted((a, b) => a - b).join() !== range(x.shape.length).join()) {
-    throw malformed(`the order [${order}] for a tensor of [${x.shape}]`, 'each axis once');
+    throw malformed(`the permutation [${order}] for a tensor of [${x.shape}]`, 'each axis once');
   }
   if (isConstant(x)) return transposedConstant(x, order);
   return { ...x, shape: order.map((axis) => sizeOf(x, axis)), axes: order.map((axis) => x.axes[axis] ?? []) };
 }
 
-/** Takes entries along an axis. Negative indices count from the end. */
+/** Gathers along an axis. Negative indices count from the end. */
 export function taken(net: Network, x: Value, axis: number, wanted: readonly number[]): Value {
   const size = sizeOf(x, axis);
   const indices = wanted.map((index) => (index < 0 ? index + size : index));
   const outside = indices.find((index) => !(index >= 0 && index < size));
-  if (outside !== undefined) throw malformed(`the index ${outside}`, `one of the ${size} entries`);
+  if (outside !== undefined) throw malformed(`the index ${outside}`, `an index within ${size} entries`);
   if (indices.length === size && indices.every((index, i) => index === i)) return x;
   if (isConstant(x)) return takenConstant(x, axis, indices);
   const shape = x.shape.with(axis, indices.length);
@@ -60,7 +60,7 @@ export function joined(net: Network, all: readonly Value[], axis: number): Value
   }
   if (parts.every(isConstant)) return joinedConstants(parts, axis, shape);
   const order = storedOrder(largestOf(parts), [axis]);
-  // Layers join along their last axis, so that the axes after the joined one become a part of it.
+  // Concatenate works on the last axis, so the axes after `axis` are merged into it.
   const at = order.indexOf(axis);
   const inputs = parts.map((part) => {
     const sizes = sizesAlong(part, order);
@@ -82,7 +82,7 @@ export function padded(net: Network, x: Value, axis: number, [before = 0, after 
   }
   const order = storedOrder(x, [axis]);
   const [sizes, at] = [sizesAlong(x, order), order.indexOf(axis)];
-  // Any axis is the width of some picture.
+  // Any axis can be padded as the width of a reshaped image.
   const isPicture = sizes.length === 3 && at < 2;
   const picture = isPicture
     ? sizes
@@ -92,7 +92,7 @@ export function padded(net: Network, x: Value, axis: number, [before = 0, after 
   return viewOf(layer, x.shape.with(axis, sizeOf(x, axis) + before + after), order);
 }
 
-/** Finds the operand whose numbers stay where they are. One of them has to depend on the sample. */
+/** Picks the largest symbolic operand, whose memory order is preserved. At least one operand must be symbolic. */
 export function largestOf(values: readonly Value[]): Flowing {
   return values
     .filter((value): value is Flowing => !isConstant(value))

@@ -1,4 +1,4 @@
-// The network that grows while a graph is translated: its layers, their names, and the values of their weights.
+// Accumulates the model during ONNX translation: its layers, their names and their weight values.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Settings, Shape } from '@thaw/common/layers/layer-kind.ts';
@@ -14,15 +14,15 @@ export interface NewLayer {
   readonly kind: string;
   readonly config?: Settings;
   readonly inputs: readonly Layer[];
-  /** Values by the last parts of the weights' names, with their numbers in the layer's order. */
+  /** Weight values in the layer's layout, keyed by the last part of the weight name. */
   readonly weights?: Readonly<Record<string, Constant | undefined>>;
-  /** What the file calls the layer's node and weights, where the layer is the whole of a node. */
+  /** Original node and weight names, if the layer corresponds to a whole node. */
   readonly names?: SourceNames | undefined;
 }
 
 /** The node that is being translated. */
 export interface Place {
-  /** The module of the network that the node is of, such as `blocks.3.attn`; empty where the file does not say. */
+  /** The node's module, such as `blocks.3.attn`; empty if the file does not record it. */
   readonly module: string;
   readonly operation: string;
 }
@@ -32,12 +32,12 @@ export interface Network {
   readonly weights: ReadonlyMap<string, Tensor>;
   /** The modules of the layers, by their paths. */
   readonly modules: ReadonlyMap<string, string>;
-  /** Says which node the next layers are of. */
+  /** Sets the node that the next layers belong to. */
   begin(place: Place): void;
   add(layer: NewLayer): Layer;
-  /** Adds a layer of one input and no weights, unless the same one is there already. */
+  /** Adds a single-input layer without weights, or reuses an identical one. */
   shared(kind: string, config: Settings, input: Layer): Layer;
-  /** Puts a layer with more settings and weights in the place of one that nothing reads yet. */
+  /** Adds config and weights to a layer that has no consumers yet. */
   amend(layer: Layer, more: Pick<NewLayer, 'config' | 'weights'>): Layer;
   /** The layer that was added last. */
   latest(): Layer;
@@ -86,10 +86,10 @@ export function startNetwork(): Network {
   };
 }
 
-/** Layers that only bring numbers into the order that another layer needs. */
+/** Helper layers that only rearrange data for another layer. */
 const serving = new Set(['Reshape', 'Permute', 'ZeroPadding2D']);
 
-/** A layer that is the whole of a module has its name; others have that of their operation behind it. */
+/** A layer that is a whole module takes the module's name. Other layers append their operator. */
 function nameOf({ module, operation }: Place, kind: string, names: SourceNames | undefined): string {
   const last = (serving.has(kind) ? kind : operation).toLowerCase();
   const name = names?.node !== undefined && module !== '' ? module : `${module}.${last}`;
@@ -97,7 +97,7 @@ function nameOf({ module, operation }: Place, kind: string, names: SourceNames |
 }
 
 function weightOf({ data, weight }: Constant, name: string, shape: Shape): Tensor {
-  if (data.length !== elementsOf(shape)) throw malformed(`${data.length} numbers for ${name}`, `the shape [${shape}]`);
+  if (data.length !== elementsOf(shape)) throw malformed(`${data.length} values for ${name}`, `the shape [${shape}]`);
   const values = data instanceof Float32Array ? data : Float32Array.from(data);
   requireFinite(values, weight ?? name);
   return { shape, data: values };

@@ -1,4 +1,4 @@
-// Reduces values of both kinds along some axes, which keep a size of 1.
+// Reductions of constants and symbolic tensors. Reduced axes keep a size of 1.
 
 import type { ReducingOperation } from '@thaw/common/layers/reduction.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
@@ -49,14 +49,14 @@ export const sumAlong: Reduce = (net, x, axes) => {
   return product(net, meanAlong(net, x, axes), elementsOf(sizesAlong(x, axes)));
 };
 
-/** The least sum of squares that a root is taken of. The root has no gradient at 0, where PyTorch's length has 0. */
+/** Lower bound for the sum of squares: sqrt has no gradient at 0, where PyTorch's norm has gradient 0. */
 const squaresMin = 1e-30;
 
-/** The Euclidean length. */
+/** The L2 norm. */
 export const lengthAlong: Reduce = (net, x, axes) =>
   applied(net, 'sqrt', clipped(net, sumAlong(net, product(net, x, x), axes), squaresMin));
 
-/** Brings the numbers along some axes to a mean of 0 and a variance of 1. */
+/** Standardizes to mean 0 and variance 1 along `axes`. */
 export function standardised(net: Network, x: Value, axes: readonly number[], epsilon: number): Value {
   const centred = difference(net, x, meanAlong(net, x, axes));
   const variance = meanAlong(net, product(net, centred, centred), axes);

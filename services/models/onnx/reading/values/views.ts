@@ -1,11 +1,11 @@
-// Reckons with the ways in which a layer's output is seen. It adds no layers.
+// Strided views of a layer's output. These functions add no layers.
 
 import type { Shape } from '@thaw/common/layers/layer-kind.ts';
 import type { Layer } from '@thaw/common/model/graph.ts';
 import { stridesOf } from './constants.ts';
 import { type Flowing, type Run, range, sizeOf } from './value.ts';
 
-/** Sees a layer's output in a shape. `order`: the axes as they lie in it; those of size 1 may be left out. */
+/** Views a layer's output in a shape. `order` lists the axes in memory order, and may omit size-1 axes. */
 export function viewOf(layer: Layer, shape: Shape, order: readonly number[] = range(shape.length)): Flowing {
   const strides = stridesOf(order.map((axis) => shape[axis] as number));
   const axes = shape.map((size, axis) =>
@@ -14,7 +14,7 @@ export function viewOf(layer: Layer, shape: Shape, order: readonly number[] = ra
   return { shape, layer, axes };
 }
 
-/** The runs of some axes one after the other, with those as one that continue each other. */
+/** Lists the runs of the given axes in order, merging contiguous ones. */
 export function runsOf({ axes }: Flowing, order: readonly number[]): Run[] {
   const runs: Run[] = [];
   for (const { size, stride } of order.flatMap((axis) => axes[axis] ?? [])) {
@@ -24,7 +24,7 @@ export function runsOf({ axes }: Flowing, order: readonly number[]): Run[] {
   return runs;
 }
 
-/** Sees a value in another shape; null where a new axis would end in the middle of a run. */
+/** Reshapes a view without moving data. Returns null if a new axis would split a run unevenly. */
 export function reshapedView(x: Flowing, shape: Shape): Flowing | null {
   const runs = runsOf(x, range(x.shape.length));
   const axes: Run[][] = [];
@@ -44,8 +44,8 @@ export function reshapedView(x: Flowing, shape: Shape): Flowing | null {
 }
 
 /**
- * The order of the axes that moves least: that in which they lie. Axes of size 1 are left out, but for the `kept` ones,
- * which follow the axis before them.
+ * Returns the axes in memory order, which needs the least data movement. Size-1 axes are omitted unless listed in
+ * `kept`; those follow their preceding axis.
  */
 export function storedOrder(x: Flowing, kept: readonly number[] = []): number[] {
   const innermost = (axis: number): number => Math.min(...(x.axes[axis] ?? []).map(({ stride }) => stride));
@@ -60,7 +60,7 @@ export function storedOrder(x: Flowing, kept: readonly number[] = []): number[] 
   return order;
 }
 
-/** The shape of a layer's output that has these axes of a value. A single number is a vector of one. */
+/** Returns the layer output shape for these axes of a value. A scalar has shape [1]. */
 export function sizesAlong(x: Pick<Flowing, 'shape'>, order: readonly number[]): number[] {
   return order.length === 0 ? [1] : order.map((axis) => sizeOf(x, axis));
 }
