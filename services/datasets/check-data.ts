@@ -1,4 +1,4 @@
-// Reads every sample of a job's data before a run does, and finds those that are missing, unreadable, or there twice.
+// Reads every sample of a job's dataset before training, and reports missing, unreadable and duplicate samples.
 
 import { badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
@@ -26,12 +26,12 @@ import type { SampleList } from './sample-list.ts';
 
 export interface FoundSample {
   readonly id: string;
-  /** The sample's set; null for a listed sample that cannot be used. */
+  /** The sample's split; null for a listed sample that cannot be used. */
   readonly set: SplitName | null;
   readonly reason: string;
-  /** The sample's label as it is written; absent where it is not known. */
+  /** The sample's label as written in the source; absent if unknown. */
   readonly label?: string;
-  /** Line of the sample in its list; absent for folders and missing files. */
+  /** Line of the sample in its CSV/JSONL file; absent for folders and missing files. */
   readonly line?: number;
 }
 
@@ -39,21 +39,21 @@ export interface CheckedData {
   readonly samples: number;
   /** Listed samples whose files are missing, or whose rows lack a value. */
   readonly missing: readonly FoundSample[];
-  /** Moments of videos that do not fit them, of how many; absent where samples have none. */
+  /** Number of listed action segments, and those that do not fit their videos; absent for other tasks. */
   readonly moments?: { readonly listed: number; readonly unusable: readonly FoundSample[] };
-  /** Samples that cannot be read, by set and in its order. */
+  /** Samples that cannot be read, ordered by split and then by manifest row. */
   readonly unreadable: readonly FoundSample[];
-  /** Repeated samples, which are trained on all the same; each names the first one. */
+  /** Duplicate samples, which are still trained on. Each entry names the first occurrence. */
   readonly copies: readonly FoundSample[];
-  /** Samples that a job takes though something is amiss, such as conversations that are cut off; absent for none. */
+  /** Usable samples that have a warning, such as truncated conversations; absent if there are none. */
   readonly doubtful?: readonly FoundSample[];
-  /** Whether a job would go on without those that are missing or unreadable. */
+  /** Whether a job could run without the missing and unreadable samples. */
   readonly isEnough: boolean;
-  /** Where too many samples are bad: sets, or the list if too many of its files or values are missing. */
+  /** The splits with too many bad samples, and the listing itself if too many files or values are missing. */
   readonly over: readonly TooManyBad[];
-  /** Why a job could not begin with the samples that are there, which were not read then. */
+  /** Why a job could not start with the remaining samples. If this is set, no sample was read. */
   readonly problem?: string;
-  /** What the user must not overlook in how the list was read and divided, as sentences. */
+  /** Warnings about how the dataset was parsed and split. */
   readonly warnings: readonly string[];
 }
 
@@ -61,19 +61,16 @@ export interface TooManyBad {
   readonly of: SplitName | 'listed' | 'moments';
   readonly bad: number;
   readonly samples: number;
-  /** Most bad samples that a job may leave out. */
+  /** Maximum number of bad samples that a job may skip. */
   readonly allowed: number;
 }
 
 export interface CheckOptions extends IndexOptions {
-  /** The job's model, for samples that only its tokenizer can judge. */
+  /** The job's model, for checks that need its tokenizer. */
   readonly model?: (Pick<CutOptions, 'source'> & Pick<UncutData, 'samples'>) | undefined;
 }
 
-/**
- * Checks a job's data. Throws what is wrong with the source or its list, except for missing files and values, which are
- * reported.
- */
+/** Checks a job's dataset. Reports missing files and values, and throws for other problems with the source. */
 export async function checkData(
   spec: JobSpec,
   { model, ...options }: CheckOptions,
@@ -84,7 +81,7 @@ export async function checkData(
   const { momentCount } = found.listed;
   const misplaced = found.listed.misplaced.map((one) => ({ ...one, set: null }));
   const missing = [
-    ...found.listed.missing.map((id) => ({ id, set: null, reason: 'is not there' })),
+    ...found.listed.missing.map((id) => ({ id, set: null, reason: 'is missing' })),
     ...found.listed.lacking.map((row) => ({ id: row.id, set: null, reason: lackText(row), line: row.line })),
     ...(momentCount > 0 ? [] : misplaced),
   ];
@@ -147,7 +144,7 @@ export async function checkData(
   };
 }
 
-/** Adds to a found sample what its list says of it. */
+/** Returns a function that adds a sample's label and line number to a finding. */
 function toldBy(listed: SampleList): (one: FoundSample) => FoundSample {
   const places = new Map(Array.from(listed.ids, (id, place) => [id, place]));
   const lines = listed.lists.flatMap(({ lines }) => [...lines]);
@@ -207,8 +204,8 @@ async function readEach(
 }
 
 /**
- * Repeated samples, which are known only where files were read before they were listed. `bad`: sets and ids of samples
- * that are left out anyway.
+ * Finds exact duplicates, which requires content digests in the manifest. `bad` contains the split and id of each
+ * sample that is skipped anyway.
  */
 function copiesIn({ sets, classes }: DataManifest, bad: ReadonlySet<string>): FoundSample[] {
   const firsts = new Map<string, { readonly name: string; readonly label: number }>();
@@ -222,8 +219,8 @@ function copiesIn({ sets, classes }: DataManifest, bad: ReadonlySet<string>): Fo
       if (first === undefined) firsts.set(key, { name: `${id} (${set})`, label });
       if (first === undefined) return [];
       const [one, other] = [classes[first.label], classes[label]];
-      const isTorn = one !== other ? `, and has the label "${other}" where that has "${one}"` : '';
-      return [{ set, id, reason: `is the same as ${first.name}, byte for byte${isTorn}` }];
+      const isTorn = one !== other ? `, but has the label "${other}" instead of "${one}"` : '';
+      return [{ set, id, reason: `is an exact duplicate of ${first.name}${isTorn}` }];
     }),
   );
 }

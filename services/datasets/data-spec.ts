@@ -1,4 +1,4 @@
-// Extracts from a job file what is needed to list its data.
+// Extracts the job settings that are needed to list a dataset.
 
 import { resolveSplit } from '@thaw/common/job/resolve.ts';
 import type { JobSpec } from '@thaw/common/job/schema/job.ts';
@@ -19,7 +19,7 @@ export function dataSpecOf({ task, data, repeat }: Pick<JobSpec, 'task' | 'data'
   };
 }
 
-/** The data's format. Formats that are not supported were refused with the job file. */
+/** Returns the dataset format. Job validation has already rejected unsupported formats. */
 function formatOf({ format }: JobSpec['data']): DataSpec['format'] {
   if (format === 'jsonl') return 'csv';
   return format === 'kinetics' ? undefined : format;

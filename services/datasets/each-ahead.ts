@@ -1,4 +1,4 @@
-// Works on several items at once and yields the results in order, as for small files of which there are many.
+// Maps items concurrently and yields the results in order. Used to read many small files.
 
 export async function* eachAhead<T, R>(
   items: Iterable<T> | AsyncIterable<T>,
@@ -8,7 +8,7 @@ export async function* eachAhead<T, R>(
   const begun: Promise<R>[] = [];
   for await (const item of items) {
     const working = work(item);
-    // An error is thrown when the item's turn comes.
+    // A rejection is thrown later, when this item's result is awaited.
     working.catch(() => undefined);
     begun.push(working);
     if (begun.length >= atOnce) yield await (begun.shift() as Promise<R>);

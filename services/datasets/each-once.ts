@@ -1,9 +1,9 @@
-// Reads files that hold several samples only once.
+// Reads each file only once, even if it contains several samples.
 
 import { type Column, type DigestColumn, TextList } from '@thaw/common/data/columns.ts';
 import { FactColumn, type LookedAt } from './digests/digest-files.ts';
 
-/** Calls `read` with each different file once, and returns its facts at the places of all samples in that file. */
+/** Calls `read` with the distinct files, and expands the result to one entry per sample. */
 export async function eachOnce(
   files: Column<string>,
   read: (files: Column<string>) => Promise<FactColumn | LookedAt>,

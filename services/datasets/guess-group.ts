@@ -1,4 +1,4 @@
-// Reads a list as a job would that names its columns, to say what the job should keep together and what it would miss.
+// Reads a table as the job would, to suggest a group column and report unusable samples.
 
 import { resolveSplit } from '@thaw/common/job/resolve.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
@@ -10,15 +10,15 @@ import type { SampleList } from './sample-list.ts';
 import { divideSamples } from './splits/divide-samples.ts';
 
 interface GuessedGroup {
-  /** The column whose values lie in one set each, where that leaves samples for every set. */
+  /** The column to group by, if grouping leaves samples for every split. */
   readonly group?: string | undefined;
-  /** Samples that cannot be used, as a sentence; absent where there are none. */
+  /** A sentence about unusable samples; absent if there are none. */
   readonly missing?: string | undefined;
-  /** Whether most files have several rows, as where somebody has marked what happens in long videos. */
+  /** Whether most files have several rows, which suggests action segments in long videos. */
   readonly hasMoments: boolean;
 }
 
-/** Throws DataInvalid for a list with a mistake. */
+/** Throws DataInvalid for an invalid table. */
 export async function guessGroup(
   file: string,
   { task, columns }: { readonly task: TaskName; readonly columns: ColumnNames | undefined },
@@ -29,7 +29,7 @@ export async function guessGroup(
   const isWhole = samples.missing.length + samples.lacking.length === 0;
   const missing = isWhole ? undefined : missingText(samples);
   const { groupColumn } = divideSamples(samples, { split: resolveSplit({}), of, labels });
-  // A job that names the column would leave out samples without a value in it.
+  // A job that names the column would skip samples that have no value in it.
   const isFilled = Array.from(samples, ({ likelyGroup }) => likelyGroup).every((group) => group !== undefined);
   return { group: isFilled ? groupColumn : undefined, missing, hasMoments: haveMoments(samples) };
 }

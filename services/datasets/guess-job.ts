@@ -1,5 +1,4 @@
-// Guesses what somebody wants to learn from a folder by the files in it, and makes the shortest job for that. No sample
-// is opened.
+// Infers the task from a dataset's files and proposes a minimal job for it. No sample is decoded.
 
 import { open } from 'node:fs/promises';
 import path from 'node:path';
@@ -31,34 +30,34 @@ import { requireClasses } from './splits/class-checks.ts';
 
 export interface GuessedJob {
   readonly task: TaskName;
-  /** A small network that can learn the task on a laptop. */
+  /** A small model that can be trained for the task on a laptop. */
   readonly model: string;
-  /** What was found, as words that follow "found". */
+  /** A description of the dataset, as a phrase to follow "found". */
   readonly found: string;
-  /** Samples that a shard gives to a step, for a set that is too small for the usual number. */
+  /** The micro-batch size, if the dataset is too small for the default. */
   readonly microBatch?: number | undefined;
-  /** Shards, where fewer than usual make steps small enough for a small set. */
+  /** The number of shards, if a small dataset needs a smaller global batch than the default. */
   readonly shards?: number;
-  /** Names of a list's columns, where they are not the usual ones. */
+  /** The table's column names, if they are not the defaults. */
   readonly columns?: ColumnNames | undefined;
-  /** The list's column whose values lie in one set each. */
+  /** The column to group by when splitting. */
   readonly group?: string | undefined;
   /** Listed samples that cannot be used, as a sentence. */
   readonly missing?: string | undefined;
-  /** Whether the list may be meant as moments of whole videos too. */
+  /** Whether the table could also describe action segments in long videos. */
   readonly hasMoments?: boolean;
-  /** What objects have beside their boxes, which other tasks learn. */
+  /** Annotation types that the objects have in addition to boxes, which other tasks can use. */
   readonly beside?: readonly ('points' | 'outlines')[];
-  /** Whether adapters learn, because the network is large. */
+  /** Whether to train LoRA adapters, because the model is large. */
   readonly hasAdapters?: true;
 }
 
-/** Whether a file is a list in columns, as spreadsheets write it. */
+/** Whether a file is a CSV or TSV file. */
 export function isTable(file: string): boolean {
   return /\.(csv|tsv)$/i.test(file);
 }
 
-/** Whether a file lists samples, in columns or as JSON lines, and is no job file. */
+/** Whether a file is a CSV, TSV or JSONL file of samples, as opposed to a job file. */
 export function isList(file: string): boolean {
   return isTable(file) || /\.(jsonl|ndjson)$/i.test(file);
 }
@@ -83,11 +82,11 @@ export async function guessJob(location: string): Promise<GuessedJob> {
     const found = files.length === 0 ? 'nothing' : fileKinds(files);
     throw new ThawError(
       'DataInvalid',
-      `${location}: found ${found}; expected pictures, videos or texts in a folder for each class`,
+      `${location}: found ${found}; expected images, videos or texts in one folder per class`,
     );
   }
   if (task === 'imageClassification') return ofPictures(place, files, most);
-  // YOLO has a text for each picture, and often one more for the classes.
+  // A YOLO dataset has one text file per image, and often one more for the classes.
   const ofBoxes = { labels: 'boxes', of: modalityOf('objectDetection') } as const;
   const pictures = files.filter((file) => isFileOf(ofBoxes.of, file)).length;
   if (task === 'textClassification' && pictures > 0 && (await yolo.find(place, ofBoxes).catch(() => null)))
@@ -99,14 +98,17 @@ export async function guessJob(location: string): Promise<GuessedJob> {
 
 const classTasks = ['imageClassification', 'videoClassification', 'textClassification'] as const;
 
-/** The task for which most of the files are samples, and how many are. */
+/** Returns the task whose modality matches the most files, and their number. */
 function mostOf(files: readonly string[]) {
   const counts = classTasks.map((task) => files.filter((file) => isFileOf(modalityOf(task), file)).length);
   const most = Math.max(...counts);
   return { task: classTasks[counts.indexOf(most)] ?? 'imageClassification', most };
 }
 
-/** The task for the samples in the tars of a place; null where there are none, or more is said beside them. */
+/**
+ * Returns the task for the samples in the tars at a path; null if there are none, or if extracted samples are next to
+ * them.
+ */
 async function taskInTars(place: ListedPlace): Promise<(typeof classTasks)[number] | null> {
   const extensions = new Set(classTasks.slice(0, 2).flatMap((task) => [...modalityOf(task).extensions]));
   const names = await firstNames(place, { extensions });
@@ -115,23 +117,23 @@ async function taskInTars(place: ListedPlace): Promise<(typeof classTasks)[numbe
   return most === 0 || (task === 'textClassification' && hasTexts) ? null : task;
 }
 
-/** A job for a folder of pictures, with the labels of an annotation tool or with a folder for each class. */
+/** Proposes a job for a folder of images, with annotation files or one subfolder per class. */
 async function ofPictures(place: ListedPlace, files: readonly string[], count: number): Promise<GuessedJob> {
-  const samples = plural(count, 'picture');
+  const samples = plural(count, 'image');
   const wishes = { labels: 'boxes', of: modalityOf('objectDetection') } as const;
   const areNoClasses = !files.some((file) => isFileOf(wishes.of, file) && liesInClass(file));
   let lacking: unknown;
   for (const format of formats.boxes) {
     const found = await format.find(place, wishes).catch((thrown: unknown) => {
-      // Masks are known by their names alone, and a class may be called so too.
+      // Masks are detected only by name, and a class folder could have such a name too.
       if (format !== masks || areNoClasses) lacking ??= thrown;
       return null;
     });
     if (found && format === masks)
-      return { task: 'semanticSegmentation', model: pictureModel, found: 'pictures with masks' };
+      return { task: 'semanticSegmentation', model: pictureModel, found: 'images with masks' };
     if (!found) continue;
     const beside = ((await found.besideBoxes?.()) ?? []).filter((kind) => formats[kind].includes(format));
-    const labels = `labels as ${format.title} has them`;
+    const labels = `${format.title} annotations`;
     return {
       task: 'objectDetection',
       model: detectorModel,
@@ -140,7 +142,8 @@ async function ofPictures(place: ListedPlace, files: readonly string[], count: n
     };
   }
   if (lacking !== undefined && areNoClasses) throw lacking;
-  // Something that only looks like labels may lie beside folders of classes; without these, it is what was meant.
+  // Files that only resemble annotations may be next to class folders. Without class folders, report the annotation
+  // error.
   return ofClasses(place, 'imageClassification').catch((thrown: unknown) => {
     throw lacking ?? thrown;
   });
@@ -154,18 +157,16 @@ async function ofClasses(place: ListedPlace, task: (typeof classTasks)[number]):
   return { task, model: modelFor(task), found, microBatch: microBatchFor(samples.length) };
 }
 
-/** Fewest steps that an epoch should have, of the usual shards and the usual part of the samples that is trained on. */
+/** The minimum number of steps per epoch, the default number of shards, and the default training fraction. */
 const [stepsMin, shards, trainedShare] = [10, 8, 0.8];
 
-/**
- * With the usual number of samples in a step, a small set would have an epoch of a step or two, which learns little.
- */
+/** Reduces the micro-batch size for a small dataset, whose epochs would otherwise have only one or two steps. */
 function microBatchFor(samples: number): number | undefined {
   const most = Math.max(2, Math.floor((trainedShare * samples) / (shards * stepsMin)));
   return most < usualMicroBatch ? most : undefined;
 }
 
-/** A job for what a tool wrote of the events in videos; null for other tables. */
+/** Proposes a job for a BORIS export; null for other tables. */
 async function ofEvents(place: ListedPlace): Promise<GuessedJob | null> {
   const { labels } = objectiveOf('actionDetection');
   return (await boris.find(place, { labels, of: modalityOf('actionDetection') })) && ofMoments(place);
@@ -176,7 +177,7 @@ async function ofMoments(place: ListedPlace): Promise<GuessedJob> {
   const data = await findData(place, { labels: objectiveOf(task).labels, of: modalityOf(task) });
   const { samples } = await data.read();
   const isWhole = samples.missing.length + samples.lacking.length === 0;
-  const found = `${plural(samples.length, 'video')} with ${plural(samples.momentCount, 'moment')}`;
+  const found = `${plural(samples.length, 'video')} with ${plural(samples.momentCount, 'action segment')}`;
   return { task, model: pictureModel, found, missing: isWhole ? undefined : missingText(samples) };
 }
 
@@ -185,7 +186,7 @@ async function ofTable(location: string): Promise<GuessedJob> {
   const areTagged = objectiveOf(task).labels === 'tags';
   const shown = areTagged ? `with any of ${plural(classes, 'label')}` : `in ${classes} classes`;
   const found = `${plural(samples, arePairs ? 'text pair' : modalityOf(task).noun)} ${shown}`;
-  // A mistake in the list is said by the commands that read its samples.
+  // The commands that read the samples report errors in the table.
   const kept = await guessGroup(location, { task, columns }).catch((thrown: unknown) => {
     if (thrown instanceof ThawError) return {};
     throw thrown;
@@ -193,7 +194,7 @@ async function ofTable(location: string): Promise<GuessedJob> {
   return { task, model: modelFor(task), found, columns, microBatch: microBatchFor(samples), ...kept };
 }
 
-/** A job for a list of JSON whose objects are rows with a class; null for other files. */
+/** Proposes a job for a JSON file of labeled rows; null for other files. */
 async function ofLabelled(location: string): Promise<GuessedJob | null> {
   if (!objectLists.test(location)) return null;
   return ofTable(location).catch((thrown: unknown) => {
@@ -208,18 +209,20 @@ function modelFor(task: TaskName): string {
 
 function ofFile(location: string): GuessedJob {
   if (path.extname(location).toLowerCase() === '.txt')
-    return { task: 'languageModeling', model: 'hf:distilbert/distilgpt2', found: 'a text' };
+    return { task: 'languageModeling', model: 'hf:distilbert/distilgpt2', found: 'a text file' };
   const page = manualPage('data.md');
-  const expected = `expected a folder, or a job file with task, model and data for a list (${page})`;
+  const expected = `expected a folder, or a job file that sets task, model and data (${page})`;
   if (isList(location)) {
     const titles = toldFormats.map(({ title }) => title).join('; ');
-    const found = 'found a list whose first object tells no task';
+    const found = 'cannot infer the task from the first object';
     throw new ThawError('DataInvalid', `${location}: ${found}; expected a job file for it, or one of these: ${titles}`);
   }
   throw new ThawError('DataInvalid', `${location}: found a file; ${expected}`);
 }
 
-/** A job for a list of JSON, which its first object tells; null where there is none, or one of something else. */
+/**
+ * Proposes a job for a JSON file, based on its first object; null if there is no such file or its format is unknown.
+ */
 async function ofObjects(place: ListedPlace): Promise<GuessedJob | null> {
   const [list] = (await listsAt(place, objectLists)).filter((file) => objectLists.test(file));
   const first = list === undefined ? null : await firstObject(list, place);
@@ -228,7 +231,7 @@ async function ofObjects(place: ListedPlace): Promise<GuessedJob | null> {
   return (told && (await listJobs[told.labels]?.(place))) ?? null;
 }
 
-/** The jobs for lists that their first object tells, by what is learned. */
+/** Job builders for the formats that are detected from their first object, by label type. */
 const listJobs: Partial<Record<Objective['labels'], (place: ListedPlace) => Promise<GuessedJob>>> = {
   replies: ofConversations,
   async answers(place) {
@@ -248,7 +251,7 @@ async function ofEntities(place: ListedPlace): Promise<GuessedJob> {
 
 const headBytes = 4096;
 
-/** The beginning of a file, which may be a large text. */
+/** Reads the start of a file, which may be large. */
 async function headOf(file: string): Promise<string> {
   const handle = await open(file);
   try {
@@ -269,7 +272,7 @@ async function firstObject(list: string, { isFile }: ListedPlace): Promise<Liste
     const [first] = objectsOf(await textOf(list), list);
     return first?.object;
   } catch (thrown) {
-    // Any JSON may lie in a folder.
+    // A folder may contain unrelated JSON files.
     if (isFile || isList(list)) throw thrown;
     return undefined;
   }
@@ -279,7 +282,7 @@ async function ofConversations(place: ListedPlace): Promise<GuessedJob> {
   let rows = 0;
   const add = (sample: string) => {
     const turns = JSON.parse(sample) as readonly Turn[];
-    // A long conversation has a row of its own, which is as long as it.
+    // Estimate the number of packed sequences. A long conversation takes exactly one, however long it is.
     rows += Math.min(1, turns.reduce((sum, { content }) => sum + content.length, turnCharacters) / rowCharacters);
     return { file: place.location, offset: 0, bytes: sample.length };
   };
@@ -291,9 +294,9 @@ async function ofConversations(place: ListedPlace): Promise<GuessedJob> {
   return { task: 'chat', model, found, hasAdapters: true, ...(isSmall && { shards: fewShards }) };
 }
 
-/** Characters that fill a row of conversations, and what a template writes around the turns of one. */
+/** Estimated characters per packed sequence, and the chat template's overhead per conversation. */
 const [rowCharacters, turnCharacters] = [4 * usualTokens, 120];
-/** Rows in a usual step of a model that writes, and fewest steps of an epoch that has them. */
+/** The default number of sequences per step for a generative model, and the minimum number of steps per epoch. */
 const [usualStepRows, answerStepsMin] = [16, 30];
-/** Shards of a list of which an epoch would have fewer steps. */
+/** Number of shards for a dataset that would have fewer steps per epoch. */
 const fewShards = 4;

@@ -1,5 +1,4 @@
-// Guesses what a list in columns, such as a spreadsheet, has to teach: which column holds the samples, and which the
-// classes.
+// Infers the task of a table, and which columns contain the samples and the labels.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -15,7 +14,7 @@ import { guessTags } from './guess-tags.ts';
 
 type ClassTask = 'imageClassification' | 'videoClassification' | 'textClassification';
 
-/** The tasks for samples that may have several labels, by those for samples with one. */
+/** The multi-label counterpart of each classification task. */
 const taggings = {
   imageClassification: 'imageTagging',
   videoClassification: 'videoTagging',
@@ -26,9 +25,9 @@ interface GuessedList {
   readonly task: ClassTask | (typeof taggings)[ClassTask];
   readonly samples: number;
   readonly classes: number;
-  /** Whether each sample is two texts that are judged together. */
+  /** Whether each sample is a text pair. */
   readonly arePairs: boolean;
-  /** Names of the columns, where they are not the usual ones. */
+  /** The column names, if they are not the defaults. */
   readonly columns?: ColumnNames;
 }
 
@@ -38,13 +37,13 @@ interface Column {
   readonly distinct: number;
 }
 
-/** Throws DataInvalid for a list without a column of classes, or of samples. */
+/** Throws DataInvalid if the table has no sample column or no label column. */
 export async function guessList(file: string, field: string): Promise<GuessedList> {
   const of = modalityOf('textClassification');
   const { header, rows } = await readRows({ file, field, encoding: undefined, of });
   const all = [...rows];
   const columns = header.map((name, place): Column => {
-    // Some cells may be empty, and so are most of the rows below a table in which one column goes on.
+    // Ignore empty cells, including those below the table if one column is longer than the others.
     const values = all.map((row) => row.values[place] ?? '').filter((value) => value !== '');
     return { name, values, distinct: new Set(values).size };
   });
@@ -71,7 +70,7 @@ export async function guessList(file: string, field: string): Promise<GuessedLis
       ...(!isUsual && { columns: { ...named, ...(label && { label }) } }),
     };
   }
-  // A class has several samples; a column with another value in each row is none.
+  // A class has several samples, so a column of mostly unique values is not a label.
   const labels = columns
     .filter(
       (column) =>
@@ -84,7 +83,7 @@ export async function guessList(file: string, field: string): Promise<GuessedLis
     const found = `found columns ${header.join(', ')}`;
     throw new ThawError(
       'DataInvalid',
-      `${file}: ${found}; expected one with texts or files, and one with their classes`,
+      `${file}: ${found}; expected a column of texts or files, and a column of labels`,
     );
   }
   const place = header.indexOf(label.name);
@@ -100,10 +99,12 @@ export async function guessList(file: string, field: string): Promise<GuessedLis
   };
 }
 
-/** Number of names without an extension that are looked for on the disk. */
+/** Number of extensionless names to look up on disk. */
 const lookedMax = 8;
 
-/** Whether a column holds files of a task: by their extensions, or by what lies in the folder of the list. */
+/**
+ * Whether a column contains file paths for a task, judging by their extensions or by the files in the table's folder.
+ */
 function holds(task: 'imageClassification' | 'videoClassification', folder: string): (column: Column) => boolean {
   const { extensions } = modalityOf(task);
   const isNamed = (name: string): boolean => extensions.has(path.extname(name).toLowerCase());

@@ -1,5 +1,4 @@
-// Finds out whether the samples of a list have several labels each, where that is certain: several in a cell, a column
-// of its own for each label, or several rows for one file.
+// Detects tables that are clearly multi-label: several labels per cell, one column per label, or several rows per file.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
@@ -20,18 +19,17 @@ interface ListOfTask {
 
 export interface GuessedTags {
   readonly samples: number;
-  /** How many labels there are. */
+  /** Number of distinct labels. */
   readonly classes: number;
-  /** Name of the column with the labels, where it has no usual one. */
+  /** Name of the label column, if it is not a common one. */
   readonly label?: string;
 }
 
-/** Fewest columns of 0 and 1 that are labels for certain; two may as well be a class and a note. */
+/** Minimum number of 0/1 columns that indicates multi-label data; two could be a class and a note. */
 const flagsMin = 3;
 
 /**
- * Null where samples have one label each, or where that is not certain. Throws DataInvalid for a mistake in columns that
- * are labels for certain.
+ * Returns null unless the table is clearly multi-label. Throws DataInvalid for an invalid value in multi-hot columns.
  */
 export function guessTags(list: CsvRows, of: ListOfTask): GuessedTags | null {
   const { columns = of.columns, ...labelled } = withLabelColumn(list, of);
@@ -46,11 +44,11 @@ export function guessTags(list: CsvRows, of: ListOfTask): GuessedTags | null {
   return found.length === 1 ? (found[0] ?? null) : null;
 }
 
-/** The labels of a column; null where it has one in each cell, or something else. */
+/** Counts the labels of a multi-label column; null for any other column. */
 function severalIn(list: CsvRows, of: ListOfTask): GuessedTags | null {
   try {
     const { most, combinations, ...counted } = countTags(list, of);
-    // Names such as "Lyon, France" have more parts than there are names; labels come in many combinations.
+    // Names such as "Lyon, France" yield more parts than combinations; real labels have at least as many combinations.
     return most > 1 && counted.classes <= combinations ? counted : null;
   } catch (thrown) {
     if (thrown instanceof ThawError) return null;

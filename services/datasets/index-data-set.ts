@@ -1,5 +1,5 @@
-// Makes a manifest from a job's data section: lists the samples, divides them into sets, and computes a digest of every
-// file. It reports in one sentence what a data set lacks, and decodes no sample.
+// Builds the manifest for a job's dataset: lists the samples, splits them, and computes each file's digest. Reports
+// problems with the dataset, but decodes no sample.
 
 import type { Column } from '@thaw/common/data/columns.ts';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
@@ -32,32 +32,32 @@ export interface IndexedDataSet {
   /** Folder that the manifest's relative paths start from. */
   readonly root: string;
   readonly format: DataFormat;
-  /** What decided how the samples were divided. */
+  /** How the splits were determined. */
   readonly dividedBy: Divided['dividedBy'];
-  /** What the user must not overlook, one sentence each. */
+  /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];
-  /** The warnings about how the list was read and divided, which are also in `warnings`. */
+  /** The subset of `warnings` about parsing and splitting. */
   readonly ofList: readonly string[];
-  /** Ids of listed samples that are left out, because their files are missing or their rows lack a value. */
+  /** Ids of listed samples that are skipped because their file or a value is missing. */
   readonly missing: readonly string[];
-  /** What writes labels in the form of the source's; absent where nothing does. */
+  /** Name of the label writer for the source's format; absent if there is none. */
   readonly labelForm?: string | undefined;
-  /** Access to samples that are elsewhere; absent where they lie on this machine. */
+  /** Access to remote samples; absent for a local dataset. */
   readonly remote?: RemoteFiles;
   /** Set when the samples are parts of one text, each continuing the one before it. */
   readonly areParts?: true;
-  /** Set when each sample is two texts that are judged together. */
+  /** Set if each sample is a text pair. */
   readonly arePairs?: true | undefined;
 }
 
-/** Largest data set that is read completely before the start, which takes a minute or two from a good disk. */
+/** Maximum size of a dataset that is hashed before training, which takes a minute or two on a fast disk. */
 const readBytesMax = 20e9;
 
 const isNewer = /\.(jfif|jpe)$/i;
 /** Extensions that earlier rules did not read. */
 const newest = new Set(['.heic', '.heif', '.hif']);
 
-/** Indexes a job's data set. Throws SourceNotFound, DataInvalid or NotSupported. */
+/** Indexes a job's dataset. Throws SourceNotFound, DataInvalid or NotSupported. */
 export async function indexDataSet(spec: DataSpec, options: IndexOptions): Promise<IndexedDataSet> {
   const found = await findSamples(spec, options);
   requireFewMissing(found.listed, spec);
@@ -121,27 +121,24 @@ export async function indexFound(
 
 export interface FoundSamples {
   readonly listed: SampleList;
-  /** The folder or the list, for messages. */
+  /** Path or URL of the dataset, for messages. */
   readonly place: string;
   readonly format: DataFormat;
   /** Folder that the manifest's relative paths start from. */
   readonly root: string;
   readonly warnings: readonly string[];
-  /** Reads the digests or other facts of the files; called once the list is known to be good. */
+  /** Returns the files' digests or stamps. Called only after the listing is validated. */
   readonly filesOf: () => Promise<FactColumn | LookedAt>;
   readonly remote?: RemoteFiles;
   readonly areParts?: true;
   readonly arePairs?: true | undefined;
 }
 
-/**
- * Refuses remote data with the lists of annotation tools, because these are read together with the headers of their
- * pictures.
- */
+/** Rejects remote datasets in annotation formats, because reading those requires the header of every image. */
 function requireNear({ source, labels }: DataSpec): void {
   if (!isRemoteData(source) || fitColumns(labels)) return;
-  const found = `found ${source}, whose labels are read on this machine alone`;
-  throw new ThawError('NotSupported', `spec.data.source: ${found}; expected file:PATH: fetch the data to this machine`);
+  const found = `${source} is remote, but labels for this task can only be read locally`;
+  throw new ThawError('NotSupported', `spec.data.source: ${found}; download the data and use file:PATH`);
 }
 
 async function foundHere(spec: DataSpec, options: IndexOptions): Promise<FoundSamples> {
@@ -150,7 +147,7 @@ async function foundHere(spec: DataSpec, options: IndexOptions): Promise<FoundSa
   const isByFirstRules = options.dataRules === 1;
   const listed = isByFirstRules && format === 'imageFolder' ? withoutNewer(samples, main) : samples;
   const root = await folderOf(main);
-  // The first rules read all files, however large the data set was.
+  // Data rules 1 hash all files, regardless of the dataset's size.
   const bytesMax = isByFirstRules ? Number.POSITIVE_INFINITY : (options.readBytesMax ?? readBytesMax);
   const { offsets, lengths } = listed;
   const pieceAt = (place: number) => [offsets[place], lengths[place]] as [number, number];
@@ -187,8 +184,8 @@ function unreadWarnings({ bytes, isOfServer }: LookedAt): string[] {
   if (isOfServer) return [];
   const all = bytes.reduce((sum, one) => sum + one, 0);
   return [
-    `${bytes.length} files of ${bytesText(all)} are not read before the start: they are known by name, length and time of ` +
-      'change, and nobody looks for copies in two sets or classes',
+    `${bytes.length} files (${bytesText(all)}) are too large to hash before training: they are identified by name, ` +
+      'size and modification time, and are not checked for duplicates across splits or classes',
   ];
 }
 

@@ -1,4 +1,4 @@
-// Lists the samples of a job's data section, from one source or from three that are one set each.
+// Lists the samples of a job's dataset, from one source or from one source per split.
 
 import { realpath } from 'node:fs/promises';
 import { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
@@ -18,17 +18,17 @@ import { eachByItself } from './splits/likely-groups.ts';
 
 export interface DataSpec extends Pick<SampleWishes, 'labels' | 'of' | 'columns' | 'encoding' | 'endMark'> {
   readonly source: string;
-  /** Format of the source; where it is absent, it is found from the source. */
+  /** Format of the source; detected if absent. */
   readonly format?: DataFormat | undefined;
   readonly split: ResolvedSplit;
-  /** Largest share of listed samples that may lack their file or a value; where it is absent, none may. */
+  /** Maximum fraction of listed samples with a missing file or value. Default: 0. */
   readonly missingMax?: number | undefined;
 }
 
 const sourceField = 'spec.data.source';
 const setField = 'spec.data.split.folders';
 
-/** Lists the samples. `main`: where the source lies. Throws SourceNotFound, DataInvalid or NotSupported. */
+/** Lists the samples. `main` is the source's local path. Throws SourceNotFound, DataInvalid or NotSupported. */
 export async function listSamples(
   { split, format: wanted, missingMax, ...known }: DataSpec,
   main: string,
@@ -38,8 +38,8 @@ export async function listSamples(
   const place = await ListedPlace.at(decisive, sourceField);
   const usual = (await tarsAt(place, known.of)) ? 'webdataset' : place.isFile ? 'csv' : 'imageFolder';
   if (wanted !== undefined && wanted !== usual && fitColumns(known.labels)) {
-    // A job may also call it jsonl.
-    const format = wanted === 'csv' ? 'that of a list' : wanted;
+    // The job may have specified jsonl, which maps to csv.
+    const format = wanted === 'csv' ? 'csv/jsonl' : wanted;
     const found = `found ${format} for ${decisive}, which is a ${place.isFile ? 'file' : 'folder'}`;
     throw new ThawError('DataInvalid', `spec.data.format: ${found}; expected ${usual}, or no format`);
   }
@@ -66,7 +66,7 @@ async function listWhole(place: ListedPlace, wishes: SampleWishes, format: DataF
   );
 }
 
-/** Lists the samples of a place as an array to look at, together with all their labels. Throws as `findData` does. */
+/** Lists the samples at a path, both as an array and as a packed list. Throws the same errors as `findData`. */
 export async function listPlace(
   location: string,
   field: string,
@@ -93,7 +93,7 @@ async function listExplicit(
     const listed = await (await findData(await ListedPlace.at(location, field), wishes)).read();
     areParts &&= listed.areParts === true;
     if (listed.arePairs) paired.push(set);
-    // Sets with the same columns have the same to say of them.
+    // Splits with the same columns produce the same warnings.
     warnings.push(...listed.warnings.filter((one) => !warnings.includes(one)));
     const { skeleton } = listed.samples;
     samples.skeleton ??= skeleton;
@@ -113,7 +113,7 @@ async function listExplicit(
   requireApart(samples);
   if (paired.length % splitNames.length === 0)
     return { samples, warnings, ...(areParts && { areParts }), ...(paired.length > 0 && { arePairs: true }) };
-  const found = `found two texts for each sample of ${paired.join(' and ')}, and one in the other sets`;
+  const found = `found text pairs in ${paired.join(' and ')}, but single texts in the other splits`;
   throw new ThawError('DataInvalid', `spec.data.split.folders: ${found}; expected the same columns in all of them`);
 }
 
@@ -123,7 +123,7 @@ function requireApart(samples: SampleList): void {
   for (const { file, set } of samples) {
     const other = setOf.get(file) ?? set;
     if (other !== set) {
-      const expected = 'expected sets without a common sample';
+      const expected = 'expected each sample in only one split';
       throw new ThawError('DataInvalid', `${setField}.${set}: ${file} is also in the ${other} set; ${expected}`);
     }
     setOf.set(file, set);

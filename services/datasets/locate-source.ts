@@ -1,4 +1,4 @@
-// Finds where the data of `file:` and `example:` sources lies on this machine.
+// Resolves `file:` and `example:` sources to local paths.
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -12,30 +12,30 @@ import { namedFiles } from './formats/named-files.ts';
 export interface IndexOptions extends MayFetch {
   /** Folder where relative `file:` paths start. */
   readonly baseDirectory: string;
-  /** Folder of the cache, for examples and digests of samples. */
+  /** The cache folder, for example datasets and file digests. */
   readonly cacheDirectory: string;
-  /** False for a command that writes nothing; existing digests are used all the same. */
+  /** False for read-only commands, which still use cached digests. */
   readonly keepsDigests?: boolean | undefined;
   /** Credentials and endpoint for s3: sources. */
   readonly s3?: S3Environment | undefined;
-  /** Largest data set whose files are read before the start; 20 GB by default. */
+  /** Maximum size of a dataset that is hashed before training. Default: 20 GB. */
   readonly readBytesMax?: number | undefined;
   readonly dataRules?: EarlierRules | undefined;
 }
 
-/** Absolute path of a source, which may have braces for several files. Examples are made first. */
+/** Returns the absolute path of a source, which may be a brace pattern. Generates an example dataset if needed. */
 export async function locate(source: string, field: string, options: IndexOptions): Promise<string> {
   const [, scheme, rest = ''] = /^([a-z0-9]+):(.*)$/.exec(source) ?? [];
   if (scheme === 'example') return exampleData(rest, field, options);
   if (scheme !== 'file') {
     throw new ThawError(
       'NotSupported',
-      `${field}: found "${source}"; only file:PATH and example:NAME are supported yet`,
+      `${field}: found "${source}"; only file:PATH and example:NAME are supported here`,
     );
   }
   const location = path.resolve(options.baseDirectory, rest);
   if ((await stat(location).catch(() => null)) || namedFiles(location)) return location;
-  throw new ThawError('SourceNotFound', `${field}: ${source} does not exist (looked at ${location})`);
+  throw new ThawError('SourceNotFound', `${field}: ${source} does not exist (resolved to ${location})`);
 }
 
 /** The folder that a located source's paths start from. */

@@ -1,4 +1,5 @@
-// Makes a manifest from listed samples, their sets and the facts of their files. It is in byte order of the ids.
+// Builds a manifest from the listed samples, their splits and their file digests or stamps. Rows are in byte order of
+// the ids.
 
 import { createHash } from 'node:crypto';
 import path from 'node:path';
@@ -17,10 +18,10 @@ import type { ListedSample, SampleList } from './sample-list.ts';
 
 export interface ManifestParts {
   readonly listed: SampleList;
-  /** The set of each sample. */
+  /** The split of each sample. */
   readonly sets: readonly SplitName[];
   readonly classes: readonly string[];
-  /** Returns the number that stands for a label in the manifest. */
+  /** Returns a label's class index or regression target. */
   readonly labelOf: (label: string) => number;
   readonly files: FactColumn | LookedAt;
   readonly root: string;
@@ -32,7 +33,7 @@ const hashedCharacters = 64 * 1024;
 export function makeManifest(parts: ManifestParts): DataManifest {
   const { listed, sets, classes, labelOf, files } = parts;
   const hasRegions = listed.regionNames.length > 0;
-  // A number enters the digest as it is written, unless the other labels are needed to read it.
+  // A numeric label is hashed as written, unless its value depends on the column's notation.
   const toldLabel = (label: string): string =>
     classes.length > 0 || Number(label) === labelOf(label) ? label : String(labelOf(label));
   const order = listed.ids.order();
@@ -66,7 +67,7 @@ export function makeManifest(parts: ManifestParts): DataManifest {
   };
 }
 
-/** A fact of a sample's file that is the same wherever the data lies. */
+/** Returns an identity of a sample's file that is the same on every machine. */
 function toldOf(files: FactColumn | LookedAt, place: number): string | number | undefined {
   if (!('looks' in files)) return files.digests.at(place);
   return files.isOfServer ? files.looks.at(place) : files.bytes[place];
@@ -106,7 +107,7 @@ function regionColumn(places: Uint32Array, parts: ManifestParts): PieceColumn {
   return regions.packed();
 }
 
-/** The labels of a sample's regions, under the numbers that classes have in the manifest. */
+/** Returns a sample's annotations with the manifest's class indices. */
 function regionsAt({ listed, classes }: Pick<ManifestParts, 'listed' | 'classes'>, place: number): Uint8Array {
   const { regionNames } = listed;
   return renumbered(listed.at(place)?.regions, (label) => classes.indexOf(regionNames[label] as string));

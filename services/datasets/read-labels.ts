@@ -1,5 +1,5 @@
-// Converts the labels of a data set to numbers for its manifest: the number of a class, the number that the label is,
-// or 0 where there are no labels or where they have places.
+// Converts labels to manifest values: a class index, a regression target, or 0 for tasks that have annotations or no
+// labels.
 
 import type { Objective } from '@thaw/common/objectives/objective.ts';
 import { nameWarnings } from './formats/folders/class-names.ts';
@@ -10,9 +10,9 @@ const field = 'spec.data.source';
 
 interface Reading {
   readonly labels: Objective['labels'];
-  /** Classes in the order of their numbers; none where labels are no classes. */
+  /** Class names by index; empty unless the labels are classes. */
   readonly classes: readonly string[];
-  /** True when each number is read by itself, as earlier versions of Thaw did. */
+  /** True to parse each number independently, as data rules 2 and earlier do. */
   readonly areByThemselves: boolean;
 }
 

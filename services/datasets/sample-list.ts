@@ -1,5 +1,5 @@
-// The samples of a data source as its reader returns them: each with the name of its label, before they are divided
-// into sets. They are packed one by one as they come, so that a million take some 40 MB.
+// The samples of a data source with their label names, before splitting. Samples are packed as they are added, so a
+// million take about 40 MB.
 
 import path from 'node:path';
 import { type Column, CountList, eachOf, PieceList, TextList } from '@thaw/common/data/columns.ts';
@@ -9,11 +9,11 @@ import { oneSpelling } from '@thaw/common/text/same-name.ts';
 
 export interface Listed {
   readonly samples: SampleList;
-  /** What the user must not overlook, one sentence each. */
+  /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];
-  /** Set when the samples are parts of one text. */
+  /** Set if the samples are chunks of one text. */
   readonly areParts?: true;
-  /** Set when each sample is two texts that are judged together, as joinQuestion() puts them. */
+  /** Set if each sample is a text pair, encoded by joinQuestion(). */
   readonly arePairs?: true | undefined;
 }
 
@@ -23,45 +23,45 @@ export interface ListedSample {
   /** Absolute path of the file. */
   readonly file: string;
   readonly label: string;
-  /** The sample's group. Samples of one group are never divided among sets. */
+  /** The sample's group. All samples of a group go into the same split. */
   readonly group?: string;
-  /** Value of a column that is called `group`, where the job names no group column. */
+  /** Value of a column named `group`, if the job specifies no group column. */
   readonly likelyGroup?: string;
-  /** The sample's set, from explicit folders or a split column. */
+  /** The sample's split, from split folders or a split column. */
   readonly set?: SplitName;
-  /** The stretch of its file that the sample consists of, where that is not the whole file. */
+  /** The sample's time range, if it is not the whole file. */
   readonly stretch?: Stretch;
-  /** First byte of the sample, where it is a piece of its file. */
+  /** Byte offset of the sample, if it is a byte range of its file. */
   readonly offset?: number;
-  /** Length of such a piece. */
+  /** Length of the byte range. */
   readonly bytes?: number;
-  /** Labelled regions, packed by regions.ts. Their classes are indices into the list's `regionNames`. */
+  /** Packed annotations. Their classes are indices into the list's `regionNames`. */
   readonly regions?: Uint8Array;
 }
 
-/** What is known of all labels together. */
+/** The labels of a whole dataset. */
 export interface LabelColumn {
-  /** All different labels, each once. */
+  /** The distinct labels. */
   readonly labels: readonly string[];
-  /** The character between the list's columns; absent for folders, for other lists, and where several lists differ. */
+  /** The CSV delimiter; absent for other formats, and if several files use different delimiters. */
   readonly separator?: string | undefined;
-  /** The first place where a label occurs, for messages: the list with its line, or the file. */
+  /** Returns the location of a label's first occurrence, for messages: `table:line`, or the sample's file. */
   placeOf(label: string): string;
 }
 
-/** A row that is left out of its list, because it lacks a value that every sample of the list needs. */
+/** A table row that is skipped because a required value is missing. */
 export interface LackingRow {
-  /** The sample's id, or the list with its line where the row has none. */
+  /** The sample's id, or the file and line if the row has no id. */
   readonly id: string;
   /** Name of the column without a value. */
   readonly column: string;
-  /** Absent for lists without lines. */
+  /** Absent for formats without lines. */
   readonly line?: number | undefined;
-  /** Why the value is needed, as the end of a sentence, where not every sample needs it. */
+  /** A trailing clause that explains why the value is required, if it is not required of every sample. */
   readonly why?: string;
 }
 
-/** A list that samples come from, one in each line. */
+/** A table that samples were read from, with the line number of each sample. */
 export interface ReadList {
   readonly file: string;
   readonly lines: Column<number>;
@@ -73,41 +73,40 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
   readonly missing: string[] = [];
   readonly lacking: LackingRow[] = [];
   /**
-   * Texts whose labels are not where the list says, conversations without an answer, and moments that do not fit their
-   * videos: their ids, and what was found, as the end of a sentence.
+   * Texts with wrong label offsets, conversations without an assistant reply, and action segments that do not fit their
+   * videos. Each `reason` completes a sentence that starts with the id.
    */
   readonly misplaced: { readonly id: string; readonly reason: string }[] = [];
-  /** Number of listed moments, with those that do not fit; 0 where samples have none. */
+  /** Number of listed action segments, including those that do not fit; 0 for other tasks. */
   momentCount = 0;
-  /** The lists of the samples, in their order; none where samples lie in folders. */
+  /** The tables that the samples were read from, in order; empty for folder datasets. */
   readonly lists: ReadList[] = [];
-  /** What writes labels in the form that these have, by its name; absent where nothing does. */
+  /** Name of the label writer for this dataset's format; absent if there is none. */
   labelForm: string | undefined;
   /** Name of the column that the likely groups come from. */
   groupColumn: string | undefined;
-  /** Where the list's reader has found the likely groups: words for them that follow "groups" in a message. */
+  /** Describes likely groups that the reader inferred itself. The phrase follows "groups" in a message. */
   alike: string | undefined;
   readonly #root: string;
   readonly #ids = new TextList();
-  /** Paths of the files; empty where a sample's id is its path below the root. */
+  /** File paths; empty if a sample's id is its path relative to the root. */
   readonly #files = new TextList();
   readonly #labels = new NameList();
-  /** Groups of the samples; empty where a sample has none, as are sets. */
+  /** Group of each sample; empty if it has none. Splits are stored the same way. */
   readonly #groups = new NameList();
   readonly #likelyGroups = new NameList();
   readonly #sets = new NameList();
   /**
-   * Milliseconds of the stretches, start and end in turn. It is empty where samples are whole files, which all are, or
-   * none.
+   * Start and end of each time range in milliseconds, interleaved. Either all samples have a time range, or none has.
    */
   readonly #stretches = new CountList();
-  /** First bytes of samples that are pieces of files. Either all samples have one, or none has. */
+  /** Byte offsets of samples that are byte ranges of files. Either all samples have one, or none has. */
   readonly offsets: number[] = [];
-  /** Lengths of such pieces. */
+  /** Lengths of the byte ranges. */
   readonly lengths: number[] = [];
-  /** Names of the classes in regions, by the numbers that regions use. */
+  /** Class names of the annotations, by class index. */
   regionNames: readonly string[] = [];
-  /** The points of each object; absent where objects have none. */
+  /** The keypoint definition; absent if objects have no keypoints. */
   skeleton: Skeleton | undefined;
   readonly #regions = new PieceList();
 
@@ -121,7 +120,7 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
     return this.#ids.length;
   }
 
-  /** The labels of all samples, each once. */
+  /** The distinct labels. */
   get labels(): readonly string[] {
     return [...new Set(this.#labels.names)];
   }
@@ -184,7 +183,7 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
     return this.#ids;
   }
 
-  /** Milliseconds of the stretches, in the form of a manifest. */
+  /** The time ranges in milliseconds, in the manifest's layout. */
   get stretches(): Uint32Array | undefined {
     return this.#stretches.length === 0 ? undefined : this.#stretches.packed();
   }
@@ -195,12 +194,12 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
     return { length, at, [Symbol.iterator]: () => eachOf({ length, at }) };
   }
 
-  /** Gives labels other names. */
+  /** Renames labels. */
   rename(nameOf: (label: string) => string): void {
     this.#labels.names = this.#labels.names.map(nameOf);
   }
 
-  /** Joins classes, and groups, that are spelled in two ways. */
+  /** Merges class names and group names that have two spellings. */
   useOneSpelling(): void {
     this.#labels.names = oneSpelling(this.#labels.names);
     this.#groups.names = oneSpelling(this.#groups.names);
@@ -209,7 +208,7 @@ export class SampleList implements Column<ListedSample>, LabelColumn {
   }
 }
 
-/** The manifest's column of stretches, where the samples have them. */
+/** Returns the manifest's time range column, if the samples have time ranges. */
 export function stretchesOf(samples: readonly ListedSample[]): { readonly stretches?: readonly number[] } {
   const stretches = samples.flatMap(({ stretch }) => (stretch ? stretchTimes(stretch) : []));
   return stretches.length === 0 ? {} : { stretches };

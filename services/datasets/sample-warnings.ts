@@ -1,4 +1,4 @@
-// Looks at a few samples of each set before anything is trained on them, and warns of what is odd about them.
+// Inspects a few samples of each split before training, and warns about anomalies.
 
 import { KeptFindings } from '@thaw/common/data/kept-findings.ts';
 import { type DataManifest, splitNames, stretchOf } from '@thaw/common/data/manifest.ts';
@@ -6,7 +6,7 @@ import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
 import { readSampleFile, sampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
 import type { Modality } from '@thaw/common/modalities/modality.ts';
 
-/** Number of samples of each set to look at, which takes some tenths of a second for all sets. */
+/** Number of samples inspected per split. All splits together take a few tenths of a second. */
 const samplesMax = 8;
 
 export interface SampleFolder extends Pick<DataManifest, 'sets'> {
@@ -21,13 +21,13 @@ interface Seen {
   readonly keepsDigests?: boolean | undefined;
   /** The digest of the manifest. */
   readonly data: DataManifest['digest'];
-  /** What else decides how samples are read. */
+  /** Other settings that affect how samples are read. */
   readonly settings: object;
 }
 
 /**
- * Asks `look` unless it has found nothing odd about these data before: for clips it takes a second. Warnings are never
- * kept, since their cause may lie outside the data.
+ * Runs the inspection unless it has already passed for this dataset; for clips it takes a second. Warnings are never
+ * cached, because their cause may be outside the data.
  */
 export async function unlessSound(
   { cacheDirectory, keepsDigests: keeps, data, settings }: Seen,

@@ -1,6 +1,5 @@
-// Writes samples that are part of a list or of one large file into a file of the cache folder, one after the other, so
-// that each is a piece of that file. It works synchronously, because a long list would otherwise wait for each of its
-// rows.
+// Extracts inline samples from a table or a large file into one cache file, so that each sample is a byte range of that
+// file. Writes are synchronous, because one await per row would slow down large tables.
 
 import { createHash } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
@@ -27,7 +26,7 @@ export class WrittenSamples {
   readonly #lengths = new CountList();
   #digests = Buffer.alloc(0);
 
-  /** `source`: all that decides what is written. */
+  /** `source` is the cache key, and must include everything that affects the content. */
   constructor(cacheDirectory: string, source: string) {
     this.#file = path.join(cacheDirectory, writtenFolder, `${digestOf(source).slice(-32)}.texts`);
     this.#temporary = temporaryName(this.#file);
@@ -85,14 +84,12 @@ export class WrittenSamples {
       for (let at = 0; at < bytes.length; ) at += writeSync(this.#handle, bytes, at);
       [this.#waiting, this.#waitingBytes] = [[], 0];
     } catch (thrown) {
-      throw storageFailed(thrown, this.#file, 'writing the texts of a list');
+      throw storageFailed(thrown, this.#file, 'caching inline texts');
     }
   }
 }
 
-/**
- * Runs `list` and returns what it finds, with the samples that it has written. If `list` fails, none of them is kept.
- */
+/** Runs `list` and returns its result with the extracted samples. If `list` fails, the samples are discarded. */
 export async function listWriting<Found extends object>(
   cacheDirectory: string,
   source: string,

@@ -1,21 +1,21 @@
-// Reports the progress of cutting samples to whoever waits for it: a gigabyte of text takes a quarter of an hour.
+// Reports tokenization progress. A gigabyte of text takes about 15 minutes.
 
 import type { Clock } from '@thaw/common/system/clock.ts';
 
-/** Called with the progress in words, such as `3000 of 70000 texts`. */
+/** Called with a progress message, such as `3000 of 70000 texts`. */
 export type Cutting = (how: string) => void;
 
 const toldEveryMilliseconds = 5000;
 
 export interface CutProgress {
-  /** Number of samples in all sets. */
+  /** Number of samples in all splits. */
   readonly total: number;
   readonly noun: string;
   readonly cutting: Cutting | undefined;
   readonly clock: Pick<Clock, 'monotonic'>;
 }
 
-/** Returns a function to call after each sample. Cutting that ends soon reports nothing. */
+/** Returns a function to call after each sample. Nothing is reported in the first interval. */
 export function cutProgress({ total, noun, cutting, clock }: CutProgress): () => void {
   let [done, toldAt] = [0, clock.monotonic()];
   return () => {

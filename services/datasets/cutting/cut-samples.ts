@@ -1,6 +1,6 @@
-// Cuts a job's samples into the rows that its trainers read, once before the start, where the modality needs that.
-// Samples are divided into sets first, so that none is in two. All rows are in one file of the cache folder, and the
-// same samples cut by the same rules are found there again.
+// Chunks a job's samples once before training: texts become token sequences, and videos become shorter
+// chunks. The dataset is split first, so no sample contributes to two splits. All sequences are stored in one cache
+// file, which is reused for the same samples and settings.
 
 import path from 'node:path';
 import { allowedText, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
@@ -37,13 +37,13 @@ export interface UncutData {
 }
 
 export interface CutData extends UncutData {
-  /** How some texts of the test set begin, as tokens; absent where no model continues them. */
+  /** The first tokens of some test texts; absent unless the model continues text. */
   readonly prompts?: readonly (readonly number[])[];
-  /** Questions of the test set by which exports are checked; absent where models write no texts. */
+  /** Test set questions for checking exports; absent unless the model generates text. */
   readonly questions?: readonly HeldOutQuestion[];
 }
 
-/** Cuts the samples, or returns them unchanged where the modality cuts nothing. Throws DataInvalid. */
+/** Chunks the samples, or returns them unchanged if the modality needs no chunking. Throws DataInvalid. */
 export async function cutSamples(
   { data, samples }: UncutData,
   { modality, spec, source, cacheDirectory, dataRules, cutting }: CutOptions,
@@ -57,7 +57,7 @@ export async function cutSamples(
   const { manifest } = data;
   const { maxBadSamples: badMax } = spec.data;
   const told = [cutter.key, manifest.digest, manifest.looksDigest ?? null, badMax];
-  // Rows in a cache folder may be older than fractions and negative numbers among the labels, which became whole ones.
+  // Regression has its own cache key, because older cache entries store labels as unsigned integers.
   const digest = digestOfJson(labels === 'numbers' ? [...told, 'any numbers'] : told);
   const folder = path.join(cacheDirectory, cutFolder);
   const kept = await findKept(folder, digest);
@@ -73,7 +73,7 @@ export async function cutSamples(
   };
 }
 
-/** Opens what cuts a job's samples; null where nothing does. */
+/** Opens the chunker that tokenizes a job's samples; null if the modality has none. */
 export async function openCutterFor(
   { data, samples }: UncutData,
   { modality, spec, source, dataRules }: Pick<CutOptions, 'modality' | 'spec' | 'source' | 'dataRules'>,
@@ -97,7 +97,7 @@ export async function openCutterFor(
 
 const promptsMax = 3;
 
-/** What is made of some samples, which are spread evenly over the test set so that they are not of one kind. */
+/** Applies `make` to up to `most` samples, evenly spaced over the test set for variety. */
 async function ofTestSet<T>(
   { sets: { test } }: DataManifest,
   { read, most }: { readonly read: Read; readonly most: number },
@@ -125,7 +125,7 @@ function readerOf({ manifest, root, remote }: IndexedDataSet): Read {
   };
 }
 
-/** Number of samples that are enough to find a length that 95 % of all have. */
+/** Sample size that is enough to estimate the 95th percentile of the sequence length. */
 const someMax = 1000;
 
 async function* someOf({ sets }: DataManifest, read: Read): AsyncGenerator<Uint8Array> {
@@ -150,7 +150,7 @@ interface WholeCut extends Pick<CutOptions, 'cutting'> {
   readonly read: Read;
   readonly digest: string;
   readonly folder: string;
-  /** Largest share of a set that may be bad, from 0 to 1. */
+  /** Maximum fraction of bad samples per split, from 0 to 1. */
   readonly badMax: number;
 }
 
@@ -208,19 +208,19 @@ interface Enough {
 function requireEnough(bad: readonly string[], { set, all, badMax, noun }: Enough): void {
   if (bad.length <= badSamplesAllowed(badMax, all)) return;
   const found = `${bad.length} of ${all} ${set} ${noun}s cannot be read: ${listed(bad)}`;
-  const expected = `expected at most ${allowedText(badMax)}, which is data.maxBadSamples; \`thaw data check\` lists all`;
+  const expected = `data.maxBadSamples allows at most ${allowedText(badMax)}; run \`thaw data check\` to list them`;
   throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${expected}`);
 }
 
 function badWords(bad: readonly string[], noun: string): string[] {
   if (bad.length === 0) return [];
-  return [`${bad.length} ${noun}${bad.length === 1 ? ' is' : 's are'} left out: ${listed(bad)}`];
+  return [`${bad.length} ${noun}${bad.length === 1 ? ' is' : 's are'} skipped: ${listed(bad)}`];
 }
 
 function noRows(set: SplitName, why: string): ThawError {
-  return new ThawError('DataInvalid', `spec.data.source: found no row in the ${set} set: ${why}`);
+  return new ThawError('DataInvalid', `spec.data.source: the ${set} set yields no sequence: ${why}`);
 }
 
 function tooShort({ noun }: Modality): string {
-  return `its ${noun}s are too short to fill one; expected more of them, or a smaller model.input.tokens`;
+  return `its ${noun}s are too short to fill one; add more ${noun}s, or lower model.input.tokens`;
 }

@@ -1,5 +1,5 @@
-// Divides long videos into the parts that are learned from, each of as many windows as the network sees together. Only
-// the manifest changes: trainers read windows from the videos themselves, and windows that two parts share once.
+// Splits long videos into chunks of as many windows as the model sees at once. Only the manifest changes: trainers read
+// windows directly from the videos, and read a window only once if two chunks share it.
 
 import { PieceList, textColumn } from '@thaw/common/data/columns.ts';
 import { digestOfJson } from '@thaw/common/data/digest.ts';
@@ -17,10 +17,10 @@ import type { Windowing } from '@thaw/common/modalities/modality.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { LabelledBox } from '@thaw/common/objectives/label.ts';
 
-/** Version of the rules by which videos are divided. */
+/** Version of the chunking rules. It is part of the manifest digest. */
 const rules = 'parts 1';
 
-/** A part of a video: the video's row, and the part's windows. */
+/** A chunk of a video: the video's manifest row and a range of windows. */
 interface Part {
   readonly id: string;
   readonly video: number;
@@ -28,7 +28,7 @@ interface Part {
   readonly windows: number;
 }
 
-/** The manifest with a row for each part. Moments are in windows from the beginning of their part. */
+/** Returns a manifest with one row per chunk. Action segments are measured in windows from the start of their chunk. */
 export function cutVideos(manifest: DataManifest, windowing: Windowing): DataManifest {
   const { seconds, count } = windowing;
   const cut = (set: SplitName) => partsIn(manifest.sets[set], set, windowing);
@@ -36,13 +36,13 @@ export function cutVideos(manifest: DataManifest, windowing: Windowing): DataMan
   return { ...manifest, sets, digest: digestOfJson([rules, manifest.digest, seconds, count]) };
 }
 
-/** The parts of the videos of one set. */
+/** Returns the chunks of the videos of one split. */
 export function partsIn(videos: SampleColumns, set: SplitName, { seconds, count }: Windowing): SampleColumns {
   const parts: Part[] = [];
   for (const [video, id] of [...videos.ids].entries()) {
     const { end = 0 } = stretchOf(videos, video) ?? {};
     const all = Math.max(1, Math.round(end / seconds));
-    // Parts that are learned from overlap by half, so that each action is whole in one of them.
+    // Training chunks overlap by half, so that each action is complete in one of them.
     const step = set === 'train' ? Math.ceil(count / 2) : count;
     for (let first = 0; first === 0 || first + count - step < all; first += step) {
       const windows = Math.min(count, all - first);
@@ -73,7 +73,7 @@ export function partsIn(videos: SampleColumns, set: SplitName, { seconds, count 
   };
 }
 
-/** Counts the windows of a manifest whose rows are parts. */
+/** Counts the windows of a manifest whose rows are chunks. */
 export function windowCounts({ sets }: DataManifest, { seconds, count }: Windowing): WindowCounts {
   const countOf = (parts: SampleColumns): number => {
     const ofVideos = new Map<string, number>();
@@ -92,8 +92,8 @@ interface Cut extends Pick<Windowing, 'seconds' | 'count'> {
 }
 
 /**
- * What happens in a part. A moment that it has a piece of keeps its start and end where it is learned, and is neither
- * right nor wrong where it is judged.
+ * Returns the action segments of a chunk. A segment that crosses the chunk's boundary keeps its start and end in
+ * training, and is ignored in evaluation.
  */
 function momentsOf(
   { regions }: SampleColumns,
@@ -108,15 +108,15 @@ function momentsOf(
     const isIgnored = box.isIgnored || (set !== 'train' && !isWhole);
     return [{ ...box, isIgnored, edges: [start, 0, end, 1] }];
   });
-  // Nothing is learned from what lies behind the end of a short video.
+  // The loss ignores the padding after the end of a short video.
   if (windows < count) boxes.push({ label: 0, isIgnored: true, edges: [windows, 0, count, 1] });
   return packRegions({ kind: 'boxes', width: count, height: 1, boxes });
 }
 
-/** A time that sorts as text: `00:02:08`. */
+/** Formats a time so that it sorts lexicographically: `00:02:08`. */
 function clock(seconds: number): string {
   const whole = Math.floor(seconds);
   return [Math.floor(whole / 3600), Math.floor(whole / 60) % 60, whole % 60]
-    .map((part) => String(part).padStart(2, '0'))
+    .map((field) => String(field).padStart(2, '0'))
     .join(':');
 }

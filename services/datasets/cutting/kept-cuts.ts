@@ -1,4 +1,4 @@
-// Finds and keeps the results of cutting samples: a manifest beside the file of rows, and the warnings.
+// Caches tokenized datasets: the manifest and warnings are stored next to the file of sequences.
 
 import { readFile, stat, utimes } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,7 +11,7 @@ export interface KnownCut {
   readonly warnings: readonly string[];
 }
 
-/** Folder in the cache for rows and their manifests. */
+/** Cache subfolder for token sequences and their manifests. */
 export const cutFolder = 'cut';
 
 const newline = 10;
@@ -24,7 +24,7 @@ function nameOf(digest: string): string {
   return digest.replace(/^sha256:/, '').slice(0, 32);
 }
 
-/** An earlier result; null where there is none, or where it is incomplete. */
+/** Returns the cache entry; null if it is missing or incomplete. */
 export async function findKept(folder: string, digest: string): Promise<KnownCut | null> {
   const file = path.join(folder, `${nameOf(digest)}.manifest`);
   try {
@@ -51,5 +51,9 @@ function totalOf(lengths: Iterable<number>): number {
 
 export async function keepCut(folder: string, { manifest, warnings }: KnownCut): Promise<void> {
   const bytes = Buffer.concat([Buffer.from(`${JSON.stringify({ warnings })}\n`), writeManifest(manifest)]);
-  await writeFileWhole(path.join(folder, `${nameOf(manifest.digest)}.manifest`), bytes, 'keeping what was cut');
+  await writeFileWhole(
+    path.join(folder, `${nameOf(manifest.digest)}.manifest`),
+    bytes,
+    'caching the tokenized dataset',
+  );
 }

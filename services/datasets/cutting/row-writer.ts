@@ -1,5 +1,4 @@
-// Writes rows one after the other into a file, and remembers of each what a manifest needs: some 100 MB for a gigabyte
-// of text.
+// Appends token sequences to a file and collects their manifest rows, which take about 100 MB per gigabyte of text.
 
 import { createHash } from 'node:crypto';
 import { type FileHandle, open, rm } from 'node:fs/promises';
@@ -13,7 +12,7 @@ import { rowsFile } from './kept-cuts.ts';
 export interface RowWriter {
   add(set: SplitName, row: NewRow): Promise<void>;
   count(set: SplitName): number;
-  /** Gives the finished file its final name, and returns the columns of each set. */
+  /** Renames the finished file to its final name, and returns the columns of each split. */
   finish(): Promise<Readonly<Record<SplitName, SampleColumns>>>;
   /** Removes the file if it was not finished. */
   close(): Promise<void>;
@@ -26,9 +25,9 @@ interface NewRow {
   readonly regions?: Uint8Array;
 }
 
-/** Number of bytes that are written at once. */
+/** Size of the write buffer. */
 const writtenBytes = 2 ** 20;
-const doing = 'writing samples as rows';
+const doing = 'writing token sequences';
 
 export async function openRows(folder: string, digest: string): Promise<RowWriter> {
   const name = rowsFile(digest);
@@ -75,12 +74,12 @@ class SetRows {
   readonly #file: string;
   readonly #ids = new TextList();
   readonly #paths = new TextList();
-  /** Numbers of classes, or for a regression any numbers. */
+  /** Class indices, or regression targets. */
   readonly #labels: number[] = [];
   readonly #lengths = new CountList();
-  /** Packed labels of the rows, where labels have places. */
+  /** Packed annotations of each sequence, for tasks with per-position labels. */
   readonly #regions = new PieceList();
-  /** Digests of the rows' contents, each as four numbers of 32 bits. */
+  /** Content digest of each sequence, as four 32-bit integers. */
   readonly #contents = new CountList();
   #first = 0;
 

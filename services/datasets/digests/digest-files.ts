@@ -1,6 +1,6 @@
-// Computes digests of a data set's files. A file that was digested before and looks unchanged is not read again, as in
-// git's index, so that only the first command reads every byte of a large data set. Trainers check each file that they
-// open against its digest.
+// Computes the digests of a dataset's files. As in git's index, a file with an unchanged stamp is not read again, so
+// only the first command reads every byte of a large dataset. Trainers verify each file that they open against its
+// digest.
 
 import { utimes } from 'node:fs/promises';
 import path from 'node:path';
@@ -10,12 +10,12 @@ import { digestBytes, lookLength, lookOf } from './file-looks.ts';
 import { readKept, writeKept } from './kept-digests.ts';
 import { openReaders, type Part, type PieceAt } from './read-beside.ts';
 
-/** Folder in the cache with a file for each data set. */
+/** Cache subfolder with one digest file per dataset. */
 export const digestFolder = 'digests';
 
 /**
- * Time after a change from which a later one would be noticed: file systems may record both with the same time if they
- * are closer.
+ * Minimum age of a file before its digest is cached. A file system may give two changes within this interval the same
+ * timestamp.
  */
 export const settledMilliseconds = 2000;
 
@@ -26,18 +26,18 @@ export interface FileFacts {
 }
 
 export interface DigestOptions {
-  /** Folder or list of the data set, by which its digests are found again. */
+  /** Path of the dataset's folder or table, used as the cache key. */
   readonly source: string;
   readonly cacheDirectory: string;
-  /** Whether digests are written to the cache, as they are by default. */
+  /** Whether to write digests to the cache. Default: true. */
   readonly keepsDigests?: boolean | undefined;
-  /** First byte and length of each sample, where samples are pieces of the files. */
+  /** Offset and length of each sample, if samples are byte ranges of the files. */
   readonly pieceAt?: PieceAt | undefined;
   /** Current time in milliseconds since 1970. */
   readonly now: number;
 }
 
-/** Sizes and digests of files, together for each file or as separate columns. */
+/** File sizes and digests, accessible per file or as separate columns. */
 export class FactColumn implements Column<FileFacts> {
   readonly bytes: Float64Array;
   readonly digests: DigestColumn;
@@ -61,24 +61,24 @@ export class FactColumn implements Column<FileFacts> {
   }
 }
 
-/** What is known of files that nobody has read, because they are too large or not on this machine. */
+/** Metadata of files that were not read because they are too large or remote. */
 export interface LookedAt {
-  /** Sizes of the files; NaN where they are unknown. */
+  /** File sizes; NaN if unknown. */
   readonly bytes: Float64Array;
-  /** 32 digits for each file: its length and time of change, or what a server says of it. */
+  /** A 32-digit stamp per file, derived from its size and modification time or from the server's metadata. */
   readonly looks: DigestColumn;
-  /** True when everybody who looks at the source sees the same. Times of change differ between machines. */
+  /** True if the stamps come from a server and so are the same on every machine. Local modification times are not. */
   readonly isOfServer: boolean;
 }
 
 type Files = Pick<Column<string>, 'length' | 'at'>;
 
-/** Digests of the files, in their order. Throws SourceNotFound. */
+/** Returns the digests of the files, in order. Throws SourceNotFound. */
 export async function digestFiles(files: Files, options: DigestOptions): Promise<FactColumn> {
   return (await digestUpTo(Number.POSITIVE_INFINITY, files, options)) as FactColumn;
 }
 
-/** Digests of the files, or only their looks where they have more than `bytesMax` bytes together. */
+/** Returns the digests of the files, or only their stamps if the total size exceeds `bytesMax`. */
 export async function digestUpTo(
   bytesMax: number,
   files: Files,
@@ -111,7 +111,7 @@ export async function digestUpTo(
   return new FactColumn(byteLengthsOf(found), found.digests);
 }
 
-/** What was found of all files, one after the other. */
+/** The stamps and digests of all files, concatenated. */
 interface Found {
   readonly looks: Float64Array;
   readonly digests: Uint8Array;
@@ -122,15 +122,15 @@ function byteLengthsOf({ looks }: Found): Float64Array {
 }
 
 /**
- * The looks of files by size and time of change only, so that a copy that keeps its time looks the same, wherever it
- * lies.
+ * Reduces stamps to size and modification time, so that a copy with preserved timestamps has the same stamp at any
+ * path.
  */
 function looksOf({ looks }: Found): DigestColumn {
   const wanted = looks.filter((_, i) => i % lookLength === lookOf.bytes || i % lookLength === lookOf.modified);
   return new DigestColumn(new Uint8Array(wanted.buffer), 2 * 2 * Float64Array.BYTES_PER_ELEMENT);
 }
 
-/** Takes over known digests, and returns the places of files that have to be read. */
+/** Copies the cached digests, and returns the indices of the files that must be read. */
 function takeKnown({ looks, digests }: Found, kept: { find(look: Float64Array): Uint8Array | null }): Uint32Array {
   const unread: number[] = [];
   for (let place = 0; place * lookLength < looks.length; place++) {
@@ -143,7 +143,7 @@ function takeKnown({ looks, digests }: Found, kept: { find(look: Float64Array): 
 
 interface Reading {
   readonly unread: Uint32Array;
-  /** Places of files that changed while they were read. */
+  /** Indices of files that changed while they were being read. */
   readonly unsettled: Set<number>;
 }
 
@@ -159,13 +159,11 @@ function takeRead(found: Found, { start, looks, digests }: Part, { unread, unset
 
 interface Before extends Reading {
   readonly now: number;
-  /** Number of digests that were kept before. */
+  /** Number of digests already in the cache. */
   readonly kept: number;
 }
 
-/**
- * Keeps the digests for later. If the cache folder cannot be written, the next command takes longer, but no job fails.
- */
+/** Caches the digests. Write errors are ignored: they only make the next command slower. */
 async function keep(
   keptIn: string,
   { looks, digests }: Found,

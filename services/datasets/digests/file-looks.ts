@@ -1,5 +1,5 @@
-// Reads files and their attributes synchronously, one after the other: for a million small files, the event loop's work
-// for each would take longer than the files. It runs in threads, or while there is nothing else to do.
+// Reads files and their stamps synchronously: for a million small files, event loop overhead would exceed the I/O time.
+// This code runs in worker threads, or while the main thread is otherwise idle.
 
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
@@ -7,8 +7,8 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
 
 /**
- * Number of values in a look, which change with a file's content, wherever its disk is mounted. The path is among them,
- * because some file systems give a new file the inode number of an old one.
+ * Number of values in a file stamp: metadata that changes with the file's content and does not depend on the device
+ * number. The path is included because some file systems reuse inode numbers.
  */
 export const lookLength = 5;
 export const lookOf = { path: 0, inode: 1, bytes: 2, modified: 3, changed: 4 } as const;
@@ -17,16 +17,16 @@ export const digestBytes = 32;
 
 export interface ReadRequest {
   readonly files: readonly string[];
-  /** First byte and length of each sample in turn, where samples are pieces of the files. */
+  /** Offset and length of each sample, interleaved, if samples are byte ranges of the files. */
   readonly pieces?: Float64Array | undefined;
   /** Whether to read the files and compute digests; otherwise only their attributes are read. */
   readonly digests: boolean;
 }
 
 export interface ReadFiles {
-  /** Attributes of shape [files, lookLength]; those of read files are from after the reading. */
+  /** Stamps of shape [files, lookLength]. A file that is read is stamped after reading. */
   readonly looks: Float64Array;
-  /** Digests of shape [files, digestBytes]; empty where only attributes were read. */
+  /** Digests of shape [files, digestBytes]; empty if only stamps were requested. */
   readonly digests: Uint8Array;
 }
 
@@ -51,15 +51,15 @@ export function readFiles({ files, pieces, digests: isRead }: ReadRequest): Read
   return { looks, digests };
 }
 
-/** A part of a file, as places of bytes. */
+/** A byte range of a file. */
 interface Piece {
   readonly start: number;
   readonly bytes: number;
 }
 
 /**
- * The look of a file, or of a piece of it. `read`: number of bytes that were read from it, which may differ from its
- * current size.
+ * Returns the stamp of a file or byte range. `read` is the number of bytes read, which may differ from the current
+ * size.
  */
 function lookAt(file: string, piece: Piece | undefined, read: number | null): number[] {
   const { ino, size, mtimeMs, ctimeMs } = statSync(file);
@@ -73,7 +73,7 @@ interface Digesting {
   readonly buffer: Buffer;
 }
 
-/** Writes the digest of a file, or of a piece of it, into `target`, and returns the number of bytes that were read. */
+/** Writes the digest of a file or byte range into `target`, and returns the number of bytes read. */
 function digestInto(target: Uint8Array, { file, piece, buffer }: Digesting): number {
   const { start, bytes: bytesMax } = piece ?? { start: 0, bytes: Number.POSITIVE_INFINITY };
   const hash = createHash('sha256');

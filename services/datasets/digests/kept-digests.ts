@@ -1,5 +1,5 @@
-// Digests that were computed earlier, by the looks of their files. The cache folder has a file for each data set, in a
-// binary form, because a million lines of text would take longer to read than the files to look at.
+// Caches file digests by file stamp, in one file per dataset. The format is binary because parsing a million lines
+// would take longer than calling stat on the files.
 
 import { readFile } from 'node:fs/promises';
 import { writeFileWhole } from '@thaw/common/system/write-file.ts';
@@ -11,19 +11,18 @@ const lookBytes = lookLength * Float64Array.BYTES_PER_ELEMENT;
 export interface KeptDigests {
   readonly length: number;
   /**
-   * The digest of a file with this look; null where there is none. It is fastest in the order in which digests were
-   * kept.
+   * Returns the digest for a file stamp, or null. Lookups are fastest in the order in which the digests were stored.
    */
   find(look: Float64Array): Uint8Array | null;
 }
 
-/** Reads the digests; none where the file is missing or of another version. */
+/** Reads the cached digests. The cache is empty if the file is missing or has another version. */
 export async function readKept(file: string): Promise<KeptDigests> {
   const bytes = await readFile(file).catch(() => header);
   const rest = bytes.subarray(header.length);
   const length = rest.length / (lookBytes + digestBytes);
   if (!bytes.subarray(0, header.length).equals(header) || !Number.isInteger(length)) return keptDigests(noLooks, rest);
-  // The bytes are copied, because numbers must begin at multiples of their length.
+  // Copy the bytes, because a Float64Array must be 8-byte aligned.
   const looks = new Float64Array(new Uint8Array(rest.subarray(0, length * lookBytes)).buffer);
   return keptDigests(looks, rest.subarray(length * lookBytes));
 }
@@ -53,5 +52,5 @@ function keptDigests(looks: Float64Array, digests: Uint8Array): KeptDigests {
 
 export async function writeKept(file: string, looks: Float64Array, digests: Uint8Array): Promise<void> {
   const ofLooks = new Uint8Array(looks.buffer as ArrayBuffer, looks.byteOffset, looks.byteLength);
-  await writeFileWhole(file, Buffer.concat([header, ofLooks, digests]), 'keeping digests');
+  await writeFileWhole(file, Buffer.concat([header, ofLooks, digests]), 'caching digests');
 }

@@ -1,4 +1,4 @@
-// Reads files in a few threads where there are many, and in this thread where starting another one would take longer.
+// Reads files in worker threads, or in the current thread if there are too few files to justify starting one.
 
 import { once } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -11,7 +11,7 @@ import { type ReadFiles, type ReadRequest, readFiles } from './file-looks.ts';
 import type { ReadReply } from './read-thread.ts';
 
 export interface FileReaders {
-  /** Reads the files at these places in parts; `take` gets each part as it arrives. Throws SourceNotFound. */
+  /** Reads the files in batches and passes each batch to `take` as it arrives. Throws SourceNotFound. */
   each(places: Places, take: (part: Part) => void): Promise<void>;
   close(): Promise<void>;
 }
@@ -19,7 +19,7 @@ export interface FileReaders {
 export interface Places {
   readonly length: number;
   readonly fileAt: (place: number) => string;
-  /** First byte and length of the sample at a place; absent where samples are whole files. */
+  /** Offset and length of the sample at an index; absent if samples are whole files. */
   readonly pieceAt?: PieceAt | undefined;
   readonly digests: boolean;
 }
@@ -27,18 +27,18 @@ export interface Places {
 export type PieceAt = (place: number) => readonly [start: number, bytes: number];
 
 export interface Part extends ReadFiles {
-  /** Place of the part's first file. */
+  /** Index of the batch's first file. */
   readonly start: number;
 }
 
 type Read = (request: ReadRequest) => Promise<ReadFiles>;
 
 const threadsMax = 4;
-/** Fewest files for which a thread is worth its start. */
+/** Minimum number of files per worker thread. */
 const threadFilesMin = 1000;
 const partFiles = 256;
 
-/** Opens the readers. `files`: the largest number that will be read. */
+/** Opens the readers. `files` is the maximum number of files that will be read. */
 export function openReaders(files: number): FileReaders {
   const count = Math.min(threadsMax, Math.floor(files / threadFilesMin));
   const threads = Array.from({ length: count }, () => startThread(programFile('digests')));
@@ -63,7 +63,7 @@ export function openReaders(files: number): FileReaders {
   };
 }
 
-/** Reads files in this thread, letting other work take its turn in between, such as handling a signal. */
+/** Reads files in the current thread, after yielding to the event loop so that signals are handled. */
 async function readHere(request: ReadRequest): Promise<ReadFiles> {
   await turn();
   return readFiles(request);

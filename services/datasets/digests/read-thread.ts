@@ -1,4 +1,4 @@
-// A thread that reads files. Most of the time is the disk's, so several threads ask it at once.
+// A worker thread that reads files. The work is I/O-bound, so several threads run at once.
 
 import { parentPort } from 'node:worker_threads';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';

@@ -1,6 +1,6 @@
-// `example:camera-films`: films in which the camera moves now and then, with a list of when it does what. They are
-// joined from the clips of `example:camera-moves`: each move stands between clips of the same scene in which the camera
-// stands still. Films begin within a clip, so that moves do not begin where windows do.
+// `example:camera-films`: long videos with occasional camera motion, and a CSV file of the action segments. The videos
+// are concatenated from the clips of `example:camera-moves`, with still clips of the same scene between moves. Each
+// video starts partway through a clip, so that moves are not aligned with windows.
 
 import { execFile } from 'node:child_process';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -19,9 +19,9 @@ const movesPerFilm = 14;
 const framesPerSecond = 15;
 /** Frames of a clip of `example:camera-moves`. */
 const clipFrames = 16;
-/** Most clips that stand still between two moves. */
+/** Maximum number of still clips between two moves. */
 const stillMax = 4;
-/** Number of films that are made at once. */
+/** Number of videos encoded concurrently. */
 const makingMax = 4;
 
 interface Clip {
@@ -33,13 +33,13 @@ interface Clip {
 interface Film {
   readonly name: string;
   readonly scene: string;
-  /** The clips that are joined, in their order. */
+  /** The clips to concatenate, in order. */
   readonly shots: readonly Clip[];
-  /** Frames of the first clip that are left out. */
+  /** Number of frames skipped at the start of the first clip. */
   readonly skipped: number;
 }
 
-/** Makes the example and returns its CSV. Throws as exampleCameraMoves() does. */
+/** Generates the example and returns the path of its CSV file. Throws the same errors as exampleCameraMoves(). */
 export async function exampleCameraFilms(cacheDirectory: string, fetching?: Fetching): Promise<string> {
   const made = await madeExample('camera-films-v1', cacheDirectory, async (work) => {
     const clips = await clipsIn(await exampleCameraMoves(cacheDirectory, fetching));
@@ -73,7 +73,7 @@ export async function clipsIn(list: string): Promise<Clip[]> {
   });
 }
 
-/** The clips of a film, in their order. */
+/** Samples the sequence of clips for one video. */
 export function shotsOf(clips: readonly Clip[], draw: (from: number, to: number) => number): Clip[] {
   const still = clips.filter(({ label }) => label === 'still');
   const moves = clips.filter(({ label }) => label !== 'still');
@@ -88,7 +88,7 @@ async function join(ffmpeg: string, { shots, skipped }: Film, file: string): Pro
   const list = `${file}.txt`;
   await writeFile(list, shots.map((clip) => `file '${clip.file.replaceAll("'", "'\\''")}'\n`).join(''));
   const quiet = ['-v', 'error', '-nostdin', '-threads', '1', '-flags', 'bitexact'];
-  // Half a frame before its time, no rounding can skip the first frame.
+  // Seek half a frame early, so that rounding cannot skip the first frame.
   const from = ['-ss', seconds(Math.max(0, skipped - 0.5)), '-r', String(framesPerSecond)];
   const input = ['-f', 'concat', '-safe', '0', '-i', list, ...from];
   const encoder = ['-c:v', 'libx264', '-preset', 'fast', '-crf', '18', '-g', '30', '-pix_fmt', 'yuv420p'];
@@ -96,7 +96,7 @@ async function join(ffmpeg: string, { shots, skipped }: Film, file: string): Pro
   await rm(list);
 }
 
-/** A row for each move: when it begins and ends. */
+/** Returns one CSV row per move, with its start and end time. */
 export function rowsOf({ name, scene, shots, skipped }: Film): string[] {
   return shots.flatMap(({ label }, place) => {
     const start = place * clipFrames - skipped;

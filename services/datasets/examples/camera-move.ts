@@ -1,5 +1,6 @@
-// Simulates a camera move in a clip, as a window that moves over a larger picture. All kinds of moves have the same
-// places, sizes and tilts, and are centred on the middle of their clip, so that no single frame shows which one it is.
+// Simulates camera motion with a crop window that moves over a larger frame. All kinds of moves have the same
+// distribution of positions, sizes and tilts, and are centered on the middle of the clip, so no single frame reveals
+// the class.
 
 import { createHash } from 'node:crypto';
 
@@ -11,7 +12,7 @@ export interface Footage {
 }
 
 interface Change {
-  /** Horizontal change of the window's place, in widths of the window. */
+  /** Horizontal shift of the window, in window widths. */
   readonly x?: number;
   readonly y?: number;
   /** Factor by which the window's size changes. */
@@ -19,7 +20,7 @@ interface Change {
   readonly degrees?: number;
 }
 
-/** Changes from the start to the end of a clip, by the speed of the move. */
+/** The change from the start to the end of a clip, as a function of speed. */
 const moves = {
   still: () => ({}),
   'pan-left': (speed) => ({ x: -speed }),
@@ -35,12 +36,12 @@ const moves = {
 export type MoveName = keyof typeof moves;
 export const moveNames = Object.keys(moves) as MoveName[];
 
-/** Range of half the window's side, as a share of the footage's shorter side. */
+/** Range of half the window's side, as a fraction of the footage's shorter side. */
 const halfWindow = [0.17, 0.22] as const;
-/** Largest distance that a move reaches from the middle of its window, as a share of the shorter side. */
+/** Maximum distance that a move reaches from the center of its window, as a fraction of the shorter side. */
 const reach = 0.44;
 
-/** Returns a function that draws random numbers, the same ones for the same words on every machine. */
+/** Returns a deterministic uniform random number generator, seeded by the arguments. */
 export function drawFor(...words: readonly (string | number)[]): (from: number, to: number) => number {
   let drawn = 0;
   return (from, to) => {
@@ -52,7 +53,7 @@ export function drawFor(...words: readonly (string | number)[]): (from: number, 
   };
 }
 
-/** A filter of ffmpeg that shows only the window, in a clip with this number of frames. */
+/** Returns the ffmpeg filter that crops a clip of `frames` frames to the moving window. */
 export function cameraMove(
   { name, width, height }: Footage,
   move: MoveName,

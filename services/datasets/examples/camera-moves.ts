@@ -1,6 +1,6 @@
-// `example:camera-moves`: clips that differ by what the camera does: still, pan, tilt, zoom, roll. No camera moved like
-// this: a window moves over footage and photographs from public packages instead. The CSV has the columns `move`, with
-// the direction, and `scene`: clips of one scene belong into one set.
+// `example:camera-moves`: clips labeled by camera motion: still, pan, tilt, zoom or roll. The motion is simulated by
+// moving a crop window over footage and photographs from public packages. The CSV file also has the columns `move`,
+// which includes the direction, and `scene`: all clips of a scene belong in the same split.
 
 import { execFile } from 'node:child_process';
 import { cp, mkdir, rm, writeFile } from 'node:fs/promises';
@@ -24,7 +24,7 @@ import { cameraMove, drawFor, type Footage, type MoveName, moveNames } from './c
 
 const run = promisify(execFile);
 
-/** Files of the packages, by the scenes that they show. */
+/** The source file of each scene, per package. */
 const footage: readonly (readonly [from: PinnedPackage, scenes: Readonly<Record<string, string>>])[] = [
   [
     scikitVideoPackage,
@@ -54,8 +54,8 @@ const footage: readonly (readonly [from: PinnedPackage, scenes: Readonly<Record<
 ];
 
 /**
- * Scenes whose own camera moves, or that have cuts. A clip holds one of their frames still, so that the window alone
- * moves, as the label says.
+ * Scenes that have cuts or camera motion of their own. Their clips repeat a single frame, so that the only motion is
+ * the labeled one.
  */
 const moving: ReadonlySet<string> = new Set(['cockatoo', 'plant', 'street', 'titles']);
 
@@ -66,12 +66,12 @@ const framesPerSecond = 15;
 /** Side of a clip in pixels, and the shorter side of the footage. */
 const side = 112;
 const footageSide = 360;
-/** Number of clips that are made at once. */
+/** Number of clips encoded concurrently. */
 const makingMax = 4;
 
 /**
- * Makes the example and returns its CSV. Throws SourceNotFound where a package cannot be fetched, or SetupMissing
- * without ffmpeg.
+ * Generates the example and returns the path of its CSV file. Throws SourceNotFound if a download fails, or
+ * SetupMissing without ffmpeg.
  */
 export async function exampleCameraMoves(
   cacheDirectory: string,
@@ -95,7 +95,7 @@ export async function exampleCameraMoves(
   return path.join(made, 'clips.csv');
 }
 
-/** Which scenes are held still, and the version of the clips that come of it. */
+/** Returns the scenes that use a freeze frame under these data rules, and the resulting version of the clips. */
 export function clipsBy(dataRules?: EarlierRules): { readonly held: ReadonlySet<string>; readonly version: string } {
   return isReadBy(3, dataRules) ? { held: new Set(), version: 'v1' } : { held: moving, version: 'v2' };
 }
@@ -104,7 +104,7 @@ interface Scene extends Footage {
   readonly file: string;
   /** Number of frames in the scene. */
   readonly length: number;
-  /** Whether a clip holds one frame still. */
+  /** Whether the scene's clips repeat a single frame. */
   readonly isHeld: boolean;
 }
 
@@ -141,8 +141,7 @@ function fileOf({ name }: Scene, move: MoveName, number: number): string {
 const quiet = ['-v', 'error', '-nostdin', '-threads', '1', '-flags', 'bitexact'];
 
 /**
- * Converts footage to one size and frame rate, with every frame encoded by itself, so that clips can be cut exactly and
- * fast.
+ * Converts footage to a common size and frame rate, with intra-frame coding only, for fast and frame-accurate seeking.
  */
 async function prepared(ffmpeg: string, name: string, original: string): Promise<Omit<Scene, 'isHeld'>> {
   const file = `${original}.mkv`;

@@ -1,5 +1,6 @@
-// `example:country-questions`: questions about texts that are made of facts: two countries with their capitals,
-// languages and money, by the npm package countries-list. Some texts leave out a fact that is asked for.
+// `example:country-questions`: extractive question answering on templated contexts. Each context describes the
+// capitals, languages and currencies of two countries, from the npm package countries-list. Some contexts omit the fact
+// that is asked for.
 
 import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -15,29 +16,28 @@ export interface Country {
   readonly capital: string;
   readonly language: string;
   readonly money: string;
-  /** The continent that the country lies in. */
   readonly continent: string;
 }
 
 type Fact = Exclude<keyof Country, 'name' | 'continent'>;
 
-/** The ways in which texts say a fact, which `*` stands for. */
+/** Sentence templates for each fact; `*` is replaced by the value. */
 const said: Readonly<Record<Fact, readonly string[]>> = {
   capital: ['Its capital is *.', 'It is governed from *.', 'Most embassies are in *, the capital.'],
   language: ['Children learn * at school.', 'Laws are written in *.', 'The first official language is *.'],
   money: ['People pay with the *.', 'Prices are in *.', 'The currency is called *.'],
 };
-/** The ways in which questions ask for a fact of a country, which `+` stands for. */
+/** Question templates for each fact; `+` is replaced by the country. */
 const asked: Readonly<Record<Fact, readonly string[]>> = {
   capital: ['What is the capital of +?', 'Which city is + governed from?'],
   language: ['Which language do children learn in +?', 'What is the official language of +?'],
   money: ['What do people pay with in +?', 'What is the currency of +?'],
 };
 const facts = ['capital', 'language', 'money'] as const;
-/** One in this many sentences about facts is left out, so that some questions have no answer. */
+/** One in this many fact sentences is omitted, so that some questions are unanswerable. */
 const missingOf = 8;
 
-/** A list with questions, contexts and answers. Throws SourceNotFound where the package cannot be fetched. */
+/** Generates the example and returns the path of its JSONL file. Throws SourceNotFound if the download fails. */
 export async function exampleCountries(cacheDirectory: string, fetching?: Fetching): Promise<string> {
   const folder = await madeExample('country-questions-v1', cacheDirectory, (work) =>
     withPackage(countriesPackage, { what: 'example:country-questions', fetching }, async (unpacked) => {
@@ -57,7 +57,7 @@ export async function exampleCountries(cacheDirectory: string, fetching?: Fetchi
 
 type Named = Readonly<Record<string, { readonly name: string }>>;
 
-/** Names by the codes of languages, currencies and continents. */
+/** Names of languages, currencies and continents, keyed by code. */
 interface Names {
   readonly languages: Named;
   readonly currencies: Named;
@@ -86,7 +86,7 @@ export interface CountryQuestion {
   readonly answers: { readonly text: readonly string[]; readonly answer_start: readonly number[] };
 }
 
-/** What a question of this list asks for. */
+/** Returns the country and the fact that a generated question asks about. */
 export function factAsked(question: string): { readonly country: string; readonly fact: Fact } {
   for (const fact of facts) {
     for (const way of asked[fact]) {
@@ -95,10 +95,10 @@ export function factAsked(question: string): { readonly country: string; readonl
         return { country: question.slice(before.length, question.length - after.length), fact };
     }
   }
-  throw new ThawError('Internal', `"${question}" is no question of the list`);
+  throw new ThawError('Internal', `"${question}" matches no question template`);
 }
 
-/** Pairs countries and asks four questions about each pair, which are the same on every machine. */
+/** Pairs the countries and generates four questions per pair, deterministically. */
 export function questionsAbout(countries: readonly Country[]): CountryQuestion[] {
   const mixed = countries.toSorted((a, b) => drawn(a.name, 2 ** 32) - drawn(b.name, 2 ** 32));
   return Array.from({ length: mixed.length >> 1 }, (_, i) => mixed.slice(2 * i, 2 * i + 2)).flatMap(aboutBoth);
@@ -117,7 +117,7 @@ function aboutBoth(countries: readonly Country[]): CountryQuestion[] {
     }
   }
   return countries.flatMap((country, i) => {
-    // Two of each country's three facts are asked for, perhaps other ones of the second country than of the first.
+    // Ask about two of each country's three facts. The choice can differ between the two countries.
     const wanted = facts.filter((_, place) => place !== drawn(`${countries[0]?.name} ${i}`, facts.length));
     return wanted.map((fact) => {
       const start = places.get(country.name + fact);
@@ -132,7 +132,7 @@ function chosen(ways: readonly string[], { name }: Country, what: string): strin
   return ways[drawn(`${name} ${what}`, ways.length)] as string;
 }
 
-/** An integer from 0 to `count` - 1 that follows from the text alone, and so is the same on every machine. */
+/** Hashes a string to an integer from 0 to `count` - 1. */
 function drawn(text: string, count: number): number {
   return createHash('sha256').update(text).digest().readUInt32BE(0) % count;
 }

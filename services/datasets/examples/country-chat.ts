@@ -1,5 +1,5 @@
-// `example:country-chat`: the questions of `example:country-questions` as conversations. All answers have one form, for
-// a chat model to learn: `Peru | capital: Lima`, or `Peru | capital: not said` where the text does not tell.
+// `example:country-chat`: the questions of `example:country-questions` as conversations. All answers follow one format
+// for a chat model to learn: `Peru | capital: Lima`, or `Peru | capital: not said` if the context lacks the fact.
 
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -7,7 +7,7 @@ import type { Fetching } from '@thaw/fetching/fetching.ts';
 import { madeExample } from '@thaw/fetching/packages/made-example.ts';
 import { type CountryQuestion, exampleCountries, factAsked } from './countries.ts';
 
-/** A list of conversations. Throws SourceNotFound where the package cannot be fetched. */
+/** Generates the example and returns the path of its JSONL file. Throws SourceNotFound if the download fails. */
 export async function exampleCountryChat(cacheDirectory: string, fetching?: Fetching): Promise<string> {
   const folder = await madeExample('country-chat-v1', cacheDirectory, async (work) => {
     const questions = (await readFile(await exampleCountries(cacheDirectory, fetching), 'utf8')).trim().split('\n');
@@ -17,7 +17,7 @@ export async function exampleCountryChat(cacheDirectory: string, fetching?: Fetc
   return path.join(folder, 'chat.jsonl');
 }
 
-/** The question as a conversation: its text stands before it, as people paste one. */
+/** Converts a question to a conversation. The user message contains the context, followed by the question. */
 export function conversationAbout({ question, context, answers }: CountryQuestion): object {
   const { country, fact } = factAsked(question);
   return {

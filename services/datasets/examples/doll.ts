@@ -1,4 +1,4 @@
-// Draws a jointed doll from the front, in some pose and some clothes, with the 17 points that COCO has of a body. Pure:
+// Draws a front view of a jointed doll with a random pose and clothes, and its 17 COCO body keypoints. Deterministic:
 // the same random stream gives the same bytes on every machine.
 
 import { between } from '@thaw/common/modalities/images/augmentation/draw-view.ts';
@@ -7,7 +7,7 @@ import type { RandomStream } from '@thaw/common/random/stream.ts';
 import { cocoPerson } from '../formats/annotations/keypoints/coco-person.ts';
 import type { Picture } from './scene.ts';
 
-/** Height and width of the picture, in whose pixels all lengths below are given. */
+/** Height and width of the image. All lengths below are in pixels of this image. */
 const side = 256;
 
 type Place = readonly [x: number, y: number];
@@ -34,12 +34,12 @@ export function drawDoll(stream: RandomStream): Picture {
   return { width: side, height: side, pixels, points: cocoPerson.names.map((name): Point => [...at(name), 1]) };
 }
 
-/** The place at some length from another. An angle of 0 degrees points down, and one of 90 to the picture's right. */
+/** Returns the position at a distance and angle from another. 0 degrees points down, and 90 degrees to the right. */
 function step([x, y]: Place, length: number, degrees: number): Place {
   return [x + length * Math.sin((degrees * Math.PI) / 180), y + length * Math.cos((degrees * Math.PI) / 180)];
 }
 
-/** The joints by name. The doll faces the viewer, so that its left side is on the picture's right. */
+/** Returns the joint positions by name. The doll faces the viewer, so its left side is on the right of the image. */
 function jointsOf(stream: RandomStream): ReadonlyMap<string, Place> {
   const some = (low: number, high: number): number => between(stream, [low, high]);
   const pelvis: Place = [side / 2, 142];
@@ -61,7 +61,7 @@ function jointsOf(stream: RandomStream): ReadonlyMap<string, Place> {
   return joints;
 }
 
-/** The parts of the body from back to front. Each has one dark line around all of its strokes. */
+/** Returns the body parts from back to front. The strokes of a part share one dark outline. */
 function partsOf(at: (name: string) => Place, stream: RandomStream): Stroke[][] {
   const cloth = (): Colour => [40 + stream.below(216), 40 + stream.below(216), 40 + stream.below(216)];
   const tone = between(stream, [0.45, 1]);
@@ -75,7 +75,7 @@ function partsOf(at: (name: string) => Place, stream: RandomStream): Stroke[][] 
     radius,
     colour,
   });
-  const dot = (place: string, radius: number, colour: Colour): Stroke => line(place, place, radius, colour);
+  const dot = (joint: string, radius: number, colour: Colour): Stroke => line(joint, joint, radius, colour);
   const both = (part: (of: (joint: string) => string) => Stroke[]): Stroke[][] =>
     ['left', 'right'].map((name) => part((joint) => `${name}_${joint}`));
   return [
@@ -101,7 +101,7 @@ function partsOf(at: (name: string) => Place, stream: RandomStream): Stroke[][] 
   ];
 }
 
-/** Paints a stroke with a soft edge over what is there. */
+/** Alpha-blends an antialiased stroke over the image. */
 function paint(pixels: Uint8Array, { from, to, radius, colour }: Stroke): void {
   const range = (axis: 0 | 1): readonly [number, number] => [
     Math.max(0, Math.floor(Math.min(from[axis], to[axis]) - radius - 1)),

@@ -1,5 +1,5 @@
-// `example:dolls`: 330 pictures of jointed dolls with the 17 points that COCO has of a body. Nobody took or labelled
-// them: drawn dolls are laid over photographs, so that each point is exact. No doll is in two sets.
+// `example:dolls`: 330 synthetic images of jointed dolls with the 17 COCO body keypoints. Drawn dolls are pasted onto
+// photographs, so the keypoints are computed and exact. No doll occurs in two splits.
 
 import { keyedStream } from '@thaw/common/random/stream.ts';
 import type { Fetching } from '@thaw/fetching/fetching.ts';
@@ -12,13 +12,13 @@ import { openPhotographs, sceneFolders, sceneSeed, writeSet } from './scene-sets
 
 const what = 'example:dolls';
 const pictureCounts = { train: 240, valid: 30, test: 60 } as const;
-/** How many dolls there are to choose from, for each picture of a set. */
+/** Size of a split's pool of dolls, per image. */
 const dollsOfPicture = 3;
 const side = [0.45, 0.9] as const;
 
 /**
- * Makes the example and returns its folder, with one for each set. Throws SourceNotFound where a package cannot be
- * fetched.
+ * Generates the example and returns its folder, which has one subfolder per split. Throws SourceNotFound if a download
+ * fails.
  */
 export function exampleDolls(cacheDirectory: string, fetching?: Fetching): Promise<string> {
   return madeExample('dolls-v1', cacheDirectory, async (work) => {

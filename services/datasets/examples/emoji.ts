@@ -1,6 +1,5 @@
-// `example:emoji`: 640 pictures of emoji in eight of Unicode's categories, from the npm package
-// emoji-datasource-google. They are small drawings, but in colour and of things that ImageNet has too: animals, food,
-// places, tools.
+// `example:emoji`: 640 emoji images in eight Unicode categories, from the npm package emoji-datasource-google. They are
+// small color drawings of things that also occur in ImageNet: animals, food, places and tools.
 
 import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -10,10 +9,7 @@ import { withPackage } from '@thaw/fetching/packages/fetch-package.ts';
 import { madeExample } from '@thaw/fetching/packages/made-example.ts';
 import { emojiPackage } from '@thaw/fetching/packages/package-pins.ts';
 
-/**
- * Folder names by Unicode's category. People are left out, because hundreds of them differ only by the tone of the
- * skin.
- */
+/** Folder names by Unicode category. People are excluded, because hundreds of them differ only in skin tone. */
 const folders: ReadonlyMap<string, string> = new Map([
   ['Activities', 'activities'],
   ['Animals & Nature', 'animals'],
@@ -28,14 +24,15 @@ const picturesPerCategory = 80;
 
 export interface Emoji {
   readonly category: string;
-  /** File name of the picture. */
+  /** File name of the image. */
   readonly image: string;
   readonly sort_order: number;
   readonly has_img_google: boolean;
 }
 
 /**
- * Makes the example and returns its folder of categories. Throws SourceNotFound where the package cannot be fetched.
+ * Generates the example and returns its folder, which has one subfolder per class. Throws SourceNotFound if the
+ * download fails.
  */
 export function exampleEmoji(cacheDirectory: string, fetching?: Fetching): Promise<string> {
   return madeExample(`emoji-${picturesPerCategory}-v1`, cacheDirectory, (work) =>
@@ -45,9 +42,9 @@ export function exampleEmoji(cacheDirectory: string, fetching?: Fetching): Promi
   );
 }
 
-/** Writes the pictures, which are transparent around the drawing, on white. */
+/** Writes the images, with the transparent background replaced by white. */
 async function writePictures(source: string, target: string): Promise<void> {
-  const { default: sharp } = await import('sharp'); // native, so only when it is needed: `thaw doctor` starts without it
+  const { default: sharp } = await import('sharp'); // native module, loaded lazily so `thaw doctor` starts without it
   const list = JSON.parse(await readFile(path.join(source, 'emoji.json'), 'utf8')) as Emoji[];
   for (const [category, folder] of folders) {
     await mkdir(path.join(target, folder));
@@ -58,10 +55,10 @@ async function writePictures(source: string, target: string): Promise<void> {
   }
 }
 
-/** Chooses pictures of a category, spread evenly over its order, so that kinds are mixed. */
+/** Selects emoji of a category, evenly spaced in sort order for variety. */
 export function chosenOf(list: readonly Emoji[], category: string): Emoji[] {
   const all = list.filter((emoji) => emoji.category === category && emoji.has_img_google);
-  invariant(all.length >= picturesPerCategory, `${category} has ${all.length} pictures`);
+  invariant(all.length >= picturesPerCategory, `${category} has ${all.length} images`);
   all.sort((a, b) => a.sort_order - b.sort_order);
   return Array.from({ length: picturesPerCategory }, (_, i) => {
     return all[Math.floor((i * all.length) / picturesPerCategory)] as Emoji;

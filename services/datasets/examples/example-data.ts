@@ -1,4 +1,4 @@
-// The data sets that `example:` names. Each is made in the cache folder when it is first used.
+// The built-in `example:` datasets. Each is generated in the cache folder on first use.
 
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -20,7 +20,7 @@ import { exampleSkinPatches } from './skin-patches.ts';
 
 type MakeExample = (cacheDirectory: string, fetching?: Fetching, dataRules?: EarlierRules) => Promise<string>;
 
-/** Functions that make each example, and return a folder of classes or a list. */
+/** The generator of each example, which returns the path of a folder or CSV/JSONL file. */
 const examples: ReadonlyMap<string, MakeExample> = new Map<string, MakeExample>([
   [shippedData, exampleDigits],
   ['emoji', exampleEmoji],
@@ -42,7 +42,7 @@ interface ExamplePlace extends MayFetch {
   readonly dataRules?: EarlierRules | undefined;
 }
 
-/** Returns the place of an example. `field` names the job's field in errors. Throws SourceNotFound. */
+/** Returns the path of an example dataset. `field` is the job field to name in errors. Throws SourceNotFound. */
 export function exampleData(
   name: string,
   field: string,
@@ -51,5 +51,5 @@ export function exampleData(
   const make = examples.get(name);
   if (make) return make(cacheDirectory, fetching, dataRules);
   const known = [...examples.keys()].join(', ');
-  throw new ThawError('SourceNotFound', `${field}: there is no example data set "${name}"; there is ${known}`);
+  throw new ThawError('SourceNotFound', `${field}: unknown example dataset "${name}"; expected one of ${known}`);
 }

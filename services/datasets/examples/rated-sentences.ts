@@ -1,6 +1,6 @@
-// `example:rated-sentences`: sentences of product reviews, each with a number from -4, for very negative, to 4. It is the
-// mean of 20 people's ratings. They are a part of what Hutto and Gilbert tested VADER with, in the PyPI package
-// vaderSentiment.
+// `example:rated-sentences`: sentences from product reviews, each with a sentiment score from -4 (very negative) to 4.
+// A score is the mean of 20 people's ratings. The sentences are part of the data on which Hutto and Gilbert evaluated
+// VADER, from the PyPI package vaderSentiment.
 
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -12,7 +12,7 @@ import { ratedSentencesPackage } from '@thaw/fetching/packages/package-pins.ts';
 const lettersMax = 120;
 const archive = 'hutto_ICWSM_2014';
 
-/** Makes the example and returns its list of texts. Throws SourceNotFound where the package cannot be fetched. */
+/** Generates the example and returns the path of its JSONL file. Throws SourceNotFound if the download fails. */
 export async function exampleRatedSentences(cacheDirectory: string, fetching?: Fetching): Promise<string> {
   const folder = await madeExample('rated-sentences-v1', cacheDirectory, (work) =>
     withPackage(ratedSentencesPackage, { what: 'example:rated-sentences', fetching }, async (unpacked) => {
@@ -27,8 +27,8 @@ export async function exampleRatedSentences(cacheDirectory: string, fetching?: F
 }
 
 /**
- * The sentences of every other review in a list, without long and repeated ones. A line is `REVIEW_SENTENCE`, the mean
- * rating and the text, with tabs.
+ * Returns the sentences of every second review, except long sentences and duplicates. Each input line has three
+ * tab-separated fields: `REVIEW_SENTENCE`, the mean rating and the text.
  */
 export function readRatings(listed: string): object[] {
   const texts = new Set<string>();

@@ -1,4 +1,4 @@
-// Writes made scenes as a COCO list, with a box and a mask of run lengths for each object, and its points if it has some.
+// Builds the COCO annotations of synthetic scenes: a bounding box, an RLE mask and optional keypoints for each object.
 
 import type { Skeleton } from '@thaw/common/data/skeleton.ts';
 import { movedPose } from '@thaw/common/modalities/moved-labels.ts';
@@ -19,7 +19,7 @@ interface CocoList {
       readonly counts: readonly number[];
     };
     readonly iscrowd: 0;
-    /** For each point x, y, and 0 outside of the picture, 1 behind another object or 2 where it is seen. */
+    /** x, y and visibility of each keypoint: 0 if outside the image, 1 if occluded, 2 if visible. */
     readonly keypoints?: readonly number[];
     readonly num_keypoints?: number;
   }[];
@@ -87,7 +87,7 @@ function boxOf(owners: Int8Array, object: number, width: number): number[] {
   return [left, top, right - left, Math.floor(owners.lastIndexOf(object) / width) + 1 - top];
 }
 
-/** Run lengths of an object down the columns: how many pixels are not its own, then how many are, and so on. */
+/** Run-length encodes an object's mask in column-major order, starting with a run of background pixels. */
 function runsOf(owners: Int8Array, object: number, { width, height }: SampleSize): number[] {
   const counts = [0];
   let isObject = false;

@@ -1,5 +1,5 @@
-// What examples of made scenes share: photographs of scikit-image and scikit-learn, of which none is in two sets, and
-// COCO JSON beside the pictures of each set, as Roboflow exports it.
+// Shared code of the synthetic scene examples. Backgrounds are photographs from scikit-image and scikit-learn, each
+// used in one split only. Each split's folder contains images and a COCO JSON file, like a Roboflow export.
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -19,7 +19,7 @@ export type SceneFolder = (typeof sceneFolders)[number];
 const image = (name: string) => [scikitImagePackage, `skimage/data/${name}`] as const;
 const learn = (name: string) => [scikitLearnPackage, `sklearn/datasets/images/${name}`] as const;
 
-/** The photographs of each set, which has some in colour and some in grey. */
+/** The background photographs of each split. Every split has both color and grayscale photographs. */
 const photographs: Readonly<Record<SceneFolder, readonly (readonly [from: PinnedPackage, file: string])[]>> = {
   train: [
     image('astronaut.png'),
@@ -35,7 +35,7 @@ const photographs: Readonly<Record<SceneFolder, readonly (readonly [from: Pinned
   test: [image('brick.png'), image('coffee.png'), image('moon.png'), learn('flower.jpg')],
 };
 
-/** Fetches the photographs, and gives those of a set. Throws SourceNotFound where a package cannot be fetched. */
+/** Downloads the photographs and returns a lookup by split. Throws SourceNotFound if a download fails. */
 export async function openPhotographs(use: {
   readonly what: string;
   readonly fetching: Fetching | undefined;
@@ -53,7 +53,7 @@ export async function openPhotographs(use: {
 }
 
 export async function pictureIn(file: string): Promise<Picture> {
-  const { default: sharp } = await import('sharp'); // native, so only when it is needed: `thaw doctor` starts without it
+  const { default: sharp } = await import('sharp'); // native module, loaded lazily so `thaw doctor` starts without it
   const decoded = sharp(file).toColourspace('srgb').ensureAlpha().raw();
   const { data, info } = await decoded.toBuffer({ resolveWithObject: true });
   return { width: info.width, height: info.height, pixels: data };
@@ -64,7 +64,7 @@ interface SceneSet extends Omit<SceneParts, 'size'> {
   readonly pictures: number;
 }
 
-/** Draws the pictures of a set into its folder below `work`, and writes their list. */
+/** Renders the images of a split into its subfolder of `work`, and writes their annotations. */
 export async function writeSet(work: string, { folder, pictures, ...parts }: SceneSet, list: SceneList): Promise<void> {
   const { default: sharp } = await import('sharp');
   const target = path.join(work, folder);

@@ -1,5 +1,5 @@
-// Composes a picture of others, so that the place of each object is known to the pixel: cut-out objects are laid over a
-// part of a photograph. Pure: the same random stream and pictures give the same bytes on every machine.
+// Composes a synthetic image with pixel-exact annotations by pasting cut-out objects onto a crop of a photograph.
+// Deterministic: the same random stream and images give the same bytes on every machine.
 
 import { between } from '@thaw/common/modalities/images/augmentation/draw-view.ts';
 import { type Affine, inverse, type SampleSize } from '@thaw/common/modalities/placement.ts';
@@ -7,44 +7,44 @@ import type { Point } from '@thaw/common/objectives/label.ts';
 import type { RandomStream } from '@thaw/common/random/stream.ts';
 
 export interface Picture extends SampleSize {
-  /** Red, green, blue and opacity, of shape [height, width, 4]. */
+  /** RGBA pixels of shape [height, width, 4]. */
   readonly pixels: Uint8Array;
-  /** The points of the object that the picture shows, where it has some. */
+  /** The keypoints of the depicted object, if it has any. */
   readonly points?: readonly Point[];
 }
 
 export interface SceneParts {
-  /** Square pictures of objects by class, transparent around the object. */
+  /** Square object images with a transparent background, by class. */
   readonly objects: ReadonlyMap<string, readonly Picture[]>;
   readonly photographs: readonly Picture[];
   readonly size: SampleSize;
-  /** Range of an object's side, as a share of the scene's height. */
+  /** Range of an object's side length, as a fraction of the scene's height. */
   readonly side?: readonly [number, number];
 }
 
 export interface Scene {
   readonly picture: Picture;
-  /** Classes of the objects in the scene, the lowest object first. */
+  /** Classes of the objects in the scene, from back to front. */
   readonly labels: readonly string[];
   /** The object that is visible at each pixel: its index in `labels`, or -1 for the photograph. */
   readonly owners: Int8Array;
-  /** The picture of each object, and how it was moved into the scene. */
+  /** The source image of each object, and its transform into the scene. */
   readonly sources: readonly { readonly picture: Picture; readonly map: Affine }[];
 }
 
 const triesPerScene = [2, 6] as const;
 const usualSide = [0.2, 0.6] as const;
-/** Largest angle by which an object is turned either way, in degrees. */
+/** Maximum rotation of an object in either direction, in degrees. */
 const turnMax = 20;
-/** Largest share of an object that may lie outside of the scene on each side. */
+/** Maximum fraction of an object that may extend beyond each edge of the scene. */
 const outsideMax = 1 / 6;
-/** Smallest visible share of an object's pixels; an object that would leave less of any is not added. */
+/** Minimum visible fraction of every object. A new object that would violate this limit is not added. */
 const visibleMin = 0.5;
-/** Range of the part of a photograph that is shown, as a share of the largest part with the scene's shape. */
+/** Range of the background crop's size, as a fraction of the largest crop with the scene's aspect ratio. */
 const photographPart = [0.65, 1] as const;
-/** Range of the factor by which each colour of a photograph is multiplied, as under another light. */
+/** Range of the per-channel gain that simulates different lighting. */
 const light = [0.75, 1.25] as const;
-/** Opacity from which a pixel belongs to the object. */
+/** Minimum alpha for a pixel to belong to the object. */
 const solidMin = 128;
 
 export function drawScene({ objects, photographs, size, side = usualSide }: SceneParts, stream: RandomStream): Scene {
@@ -85,7 +85,7 @@ function oneOf<T>(values: readonly T[], stream: RandomStream): T {
   return values[stream.below(values.length)] as T;
 }
 
-/** A part of the photograph or its mirror image, in another light. */
+/** Returns a random crop of the photograph, with a random horizontal flip and color jitter. */
 function groundOf(photograph: Picture, size: SampleSize, stream: RandomStream): Picture {
   const largest = Math.min(photograph.width / size.width, photograph.height / size.height);
   const scale = largest * between(stream, photographPart);
@@ -104,11 +104,11 @@ interface Laid {
   readonly picture: Picture;
   readonly left: number;
   readonly top: number;
-  /** Takes places of the object's own picture to those of the scene. */
+  /** Maps source image coordinates to scene coordinates. */
   readonly map: Affine;
 }
 
-/** An object that is scaled, turned and perhaps mirrored, with its place in the scene. */
+/** Randomly scales, rotates, flips and positions an object. */
 function objectOf(
   object: Picture,
   { size, side }: Required<Pick<SceneParts, 'size' | 'side'>>,
@@ -134,7 +134,7 @@ function objectOf(
 }
 
 /**
- * Resamples a picture bilinearly; it is transparent outside. `from` maps places of the result to those of the picture.
+ * Resamples an image bilinearly, with transparent padding. The transform maps output coordinates to input coordinates.
  */
 function resampled(picture: Picture, { xx, xy, yx, yy, left, top }: Affine, size: SampleSize): Picture {
   const pixels = new Uint8Array(size.width * size.height * 4);
@@ -154,10 +154,7 @@ function resampled(picture: Picture, { xx, xy, yx, yy, left, top }: Affine, size
   return { ...size, pixels };
 }
 
-/**
- * Adds the four pixels around (x, y), weighted by their nearness, and colours also by opacity, because a transparent
- * pixel has no colour.
- */
+/** Sums the four pixels around (x, y) with bilinear weights. Colors are premultiplied by alpha. */
 function addUp({ width, height, pixels }: Picture, x: number, y: number, sums: Float64Array): void {
   sums.fill(0);
   const left = Math.floor(x);
@@ -178,7 +175,7 @@ function solidPixels({ pixels }: Picture): number {
   return count;
 }
 
-/** Calls `use` with each pixel of the object and the pixel of the scene below it. */
+/** Calls `use` with the index of each object pixel and of the scene pixel that it covers. */
 function forCommon(object: Laid, size: SampleSize, use: (from: number, to: number) => void): void {
   const { left, top, picture } = object;
   for (let y = Math.max(0, -top); y < Math.min(picture.height, size.height - top); y++) {
@@ -188,7 +185,7 @@ function forCommon(object: Laid, size: SampleSize, use: (from: number, to: numbe
   }
 }
 
-/** Draws the object onto `ground`, which is changed. */
+/** Alpha-blends the object onto the background, in place. */
 function lay(object: Laid, ground: Picture): void {
   const { pixels } = object.picture;
   forCommon(object, ground, (from, to) => {

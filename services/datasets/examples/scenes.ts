@@ -1,5 +1,5 @@
-// `example:scenes`: 210 pictures with boxes and masks of birds, fruits, mammals and vehicles. Nobody took or labelled
-// them: emoji are laid over photographs, so that the place of each object is known to the pixel. No emoji is in two sets.
+// `example:scenes`: 210 synthetic images with bounding boxes and masks of birds, fruits, mammals and vehicles. Emoji
+// are pasted onto photographs, so the annotations are computed and pixel-exact. No emoji occurs in two splits.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -16,7 +16,7 @@ import { openPhotographs, pictureIn, type SceneFolder, sceneSeed, writeSet } fro
 interface EmojiSet {
   readonly folder: SceneFolder;
   readonly pictures: number;
-  /** The share of each class's emoji that this set and the sets before it take together. */
+  /** Cumulative fraction of each class's emoji that this split and the preceding splits use. */
   readonly emojiUntil: number;
 }
 
@@ -26,7 +26,7 @@ const sets: readonly EmojiSet[] = [
   { folder: 'test', pictures: 60, emojiUntil: 1 },
 ];
 
-/** Classes by Unicode's subcategories. */
+/** Class names by Unicode subcategory. */
 const classes: ReadonlyMap<string, string> = new Map([
   ['animal-bird', 'bird'],
   ['food-fruit', 'fruit'],
@@ -34,7 +34,7 @@ const classes: ReadonlyMap<string, string> = new Map([
   ['transport-ground', 'vehicle'],
 ]);
 
-/** Short names of emoji that are left out: they show a part, a trace or a sign of something, not the thing itself. */
+/** Short names of excluded emoji, which show only a part, a trace or a symbol of their class. */
 const notWhole = new Set([
   ...['feather', 'feet', 'pig_nose', 'wing', 'wheel', 'roller_skate', 'station', 'busstop', 'octagonal_sign'],
   ...['traffic_light', 'vertical_traffic_light', 'rotating_light', 'construction', 'fuelpump', 'oil_drum'],
@@ -42,8 +42,8 @@ const notWhole = new Set([
 ]);
 
 /**
- * Makes the example and returns its folder, with one for each set. Throws SourceNotFound where a package cannot be
- * fetched.
+ * Generates the example and returns its folder, which has one subfolder per split. Throws SourceNotFound if a download
+ * fails.
  */
 export function exampleScenes(cacheDirectory: string, fetching?: Fetching): Promise<string> {
   return madeExample('scenes-v1', cacheDirectory, async (work) => {
@@ -72,7 +72,7 @@ export interface SceneEmoji extends Pick<Emoji, 'image' | 'sort_order' | 'has_im
   readonly unified: string;
 }
 
-/** Emoji of a set by class. One that is composed from another, as a black cat from a cat, is in the same set. */
+/** Returns a split's emoji by class. A composed emoji (black cat) is in the same split as its base emoji (cat). */
 export function emojiOf(list: readonly SceneEmoji[], folder: SceneFolder): ReadonlyMap<string, SceneEmoji[]> {
   const place = sets.findIndex((set) => set.folder === folder);
   return new Map(

@@ -1,22 +1,22 @@
-// Finds the pictures or videos that a list names. Tools write names of their own storage, with folders that are elsewhere
-// or with letters put before the name.
+// Finds the images or videos that an annotation file refers to. Tools write paths from their own storage, with other
+// folders or with a prefix on the file name.
 
 import path from 'node:path';
 import { FilesOnDisk } from './tables/files-on-disk.ts';
 
 export interface SearchedPlaces {
-  /** Folders in which the files may lie, the most likely first. */
+  /** Folders to search, most likely first. */
   readonly folders: readonly string[];
-  /** Absolute paths of all such files, for those that are in none of the folders. */
+  /** Absolute paths of all candidate files, as a fallback for matching by base name. */
   readonly others: readonly string[];
-  /** Extensions that a listed name may lack; none where absent. */
+  /** Extensions to try if a listed name has none. */
   readonly extensions?: ReadonlySet<string>;
 }
 
 export class FileFinder {
   readonly #disk: FilesOnDisk;
   readonly #places: SearchedPlaces;
-  /** Paths of these files by their names; null where two have the same. */
+  /** The fallback paths by base name; null if the name is ambiguous. */
   #others: Map<string, string | null> | undefined;
 
   constructor({ folders, others, extensions }: SearchedPlaces) {
@@ -24,7 +24,7 @@ export class FileFinder {
     this.#places = { folders: [...new Set(folders)], others };
   }
 
-  /** The file's absolute path; null where there is none. */
+  /** Returns the file's absolute path, or null. */
   find(name: string): string | null {
     const names = namesOf(name);
     for (const written of names) {
@@ -49,8 +49,7 @@ export class FileFinder {
 }
 
 /**
- * Names under which a file may be found: as it is written, its last part, and that without the letters that Label
- * Studio puts before uploads.
+ * Returns the names to try: the path as written, its base name, and the base name without Label Studio's upload prefix.
  */
 function namesOf(name: string): string[] {
   const written = name.replaceAll('\\', '/');
@@ -59,7 +58,7 @@ function namesOf(name: string): string[] {
   return [...new Set([...plain, ...plain.map(decoded)])].filter((one) => one !== '');
 }
 
-/** The name without the escapes that it has as part of an address. */
+/** Decodes URL percent-escapes. */
 function decoded(name: string): string {
   try {
     return decodeURIComponent(name);

@@ -1,6 +1,6 @@
-// All formats of data on a disk, by what can be learned of them. Training, `thaw init`, `thaw evaluate`, `thaw predict`
-// and `thaw upload` ask this table, so that a format is known to all of them once it stands here. Of buckets and web
-// servers, remote/ reads lists in columns and folders of classes by itself.
+// The registry of local dataset formats, by label type. Training, `thaw init`, `thaw evaluate`, `thaw predict` and
+// `thaw upload` all use it, so adding a format here is enough. For buckets and web servers, remote/ reads tables and
+// class folders itself.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -28,7 +28,7 @@ import { sampleList } from './tables/csv-list.ts';
 import { tarShards } from './tars/tar-shards.ts';
 import { plainTexts } from './texts/plain-texts.ts';
 
-/** Where a place has data of several formats, the first is taken: it says most about what is wanted. */
+/** If several formats match a path, the first one wins: each list starts with the most informative format. */
 export const formats = {
   classes: [tarShards, classFolder, sampleList],
   tags: [sampleList],
@@ -45,19 +45,19 @@ export const formats = {
 } as const satisfies Readonly<Record<Objective['labels'], readonly SampleFormat[]>>;
 
 /**
- * Formats that the first object of a list tells, each with what can be learned of it. The first that knows the object
- * is right: a question with an answer and no text is a conversation, although lists of questions know it too.
+ * The formats that can be detected from the first object of a JSON file, with their label types. The first match wins:
+ * a question and answer without a context is a conversation, although the question-answering format matches too.
  */
 export const toldFormats = (Object.entries(formats) as [Objective['labels'], readonly SampleFormat[]][]).flatMap(
   ([labels, known]) => known.flatMap(({ title, begins }) => (begins ? [{ labels, title, begins }] : [])),
 );
 
-/** Whether such labels may stand in a column of a list, which is all that a server or a bucket may have of them. */
+/** Whether this label type can be stored in a table column, as remote sources require. */
 export function fitColumns(labels: Objective['labels'] = 'classes'): boolean {
   return formats[labels].some((format) => format === sampleList);
 }
 
-/** What writes labels of this kind for people to correct. */
+/** Returns the writers that export predictions of this label type for manual correction. */
 export function writersOf(labels: Objective['labels']): readonly LabelWriter[] {
   return writersIn(formats[labels], labels);
 }
@@ -66,12 +66,12 @@ function writersIn(known: readonly SampleFormat[], labels: Objective['labels'] =
   return known.flatMap(({ writers = [] }) => writers).filter((writer) => writer.of === labels);
 }
 
-/** Whether such labels may stand in tars, beside their samples. */
+/** Whether this label type can be stored in tar shards next to the samples. */
 export function fitTars(labels: Objective['labels'] = 'classes'): boolean {
   return formats[labels].some((format) => format === tarShards);
 }
 
-/** Finds the data of a place. Throws SourceNotFound or DataInvalid. */
+/** Detects the dataset at a path. Throws SourceNotFound or DataInvalid. */
 export async function findData(place: ListedPlace, wishes: SampleWishes): Promise<FoundData> {
   const known: readonly SampleFormat[] = formats[wishes.labels ?? 'classes'];
   for (const format of known) {
@@ -89,8 +89,7 @@ export async function findData(place: ListedPlace, wishes: SampleWishes): Promis
     ? [path.dirname(place.location), path.basename(place.location)]
     : [place.location, fileKinds((await place.listing()).files) || 'nothing'];
   const titles = new Intl.ListFormat('en', { type: 'disjunction' }).format(known.map(({ title }) => title));
-  const kind =
-    wishes.labels === 'points' ? 'points, which are read from these exports alone' : 'labels that have places';
-  const expected = known.length > 1 ? `${kind}: ${titles}` : titles;
+  const kind = wishes.labels === 'points' ? 'keypoint annotations' : 'annotations';
+  const expected = known.length > 1 ? `${kind} in one of these formats: ${titles}` : titles;
   throw new ThawError('DataInvalid', `${place.field}: ${folder}: found ${found}; expected ${expected}`);
 }

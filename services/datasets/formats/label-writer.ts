@@ -1,5 +1,5 @@
-// Writes what a model suggests in the form that an annotation tool takes, so that people correct labels there instead of
-// beginning anew. A writer stands beside the reader of its format, and Thaw reads what it has written as the same labels.
+// The interface for exporting predictions to annotation tools, so that users correct labels instead of starting from
+// scratch. Each writer is next to its format's reader, and written labels round-trip through that reader.
 
 import path from 'node:path';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -10,17 +10,17 @@ import type { SuggestedLabel, Suggestion } from '@thaw/common/objectives/suggest
 type Kind = SuggestedLabel['kind'];
 
 export interface LabelWriter {
-  /** What people type for it: `coco`. */
+  /** The value of `--as`, such as `coco`. */
   readonly name: string;
-  /** What the labels are that it writes. */
+  /** The label type that the writer supports. */
   readonly of: Kind;
-  /** The ending of the only file that it writes, such as `.csv`; absent where it writes a folder. */
+  /** Extension of the single output file, such as `.csv`; absent if the output is a folder. */
   readonly extension?: string;
-  /** Set where samples have to be texts. */
+  /** Set if the writer supports only text samples. */
   readonly isForTexts?: true;
   /**
-   * The path below the new folder at which a copy of the sample's file is to lie. Absent where a list names files where
-   * they are, or has the samples in it.
+   * Returns the path in the output folder to copy the sample's file to. Absent if the output refers to the original
+   * files or contains the samples inline.
    */
   readonly copyTo?: (sample: SuggestedSample) => string;
   /** Writes the samples in their order. */
@@ -28,33 +28,33 @@ export interface LabelWriter {
 }
 
 export interface KnownOfModel {
-  /** The name of the job that has trained it. */
+  /** Name of the job that trained the model. */
   readonly model: string;
-  /** All classes that the model tells apart. */
+  /** The model's classes. */
   readonly classes: readonly string[];
-  /** Names of columns that the lists had on which it was trained; absent where they had the usual ones. */
+  /** Column names of the training data; absent if it used the default names. */
   readonly columns?: ColumnNames | undefined;
 }
 
 export interface SuggestedSample extends Suggestion {
   /**
-   * The file's path with `/` between folders: below the folder that all samples have in common where files are copied,
-   * and otherwise from the new folder on. Files of one folder differ in more than their extensions.
+   * The file's `/`-separated path: relative to the samples' common folder if files are copied, and otherwise relative
+   * to the output folder. Names are unique within a folder even without their extensions.
    */
   readonly name: string;
-  /** Size of an upright picture. */
+  /** Image size after EXIF rotation. */
   readonly size?: SampleSize | undefined;
-  /** The sample itself, where it is a text, or two texts that are judged together. */
+  /** The content of a text or text pair sample. */
   readonly texts?: readonly [text: string, pair?: string] | undefined;
 }
 
 export interface WrittenFile {
-  /** Path below the new folder, with `/` between folders. The only file of a writer is called as people like. */
+  /** The `/`-separated path in the output folder. For a single-file writer, the user can choose another name. */
   readonly path: string;
   readonly content: string | Uint8Array | Promise<Uint8Array>;
 }
 
-/** The label of a sample, which is of the kind that a writer is for. */
+/** Returns a sample's label, asserting that it has the writer's label type. */
 export function labelOf<K extends Kind>({ label }: Suggestion, kind: K): Extract<SuggestedLabel, { readonly kind: K }> {
   invariant(label.kind === kind, `a writer of ${kind} was given a ${label.kind}`);
   return label as Extract<SuggestedLabel, { readonly kind: K }>;

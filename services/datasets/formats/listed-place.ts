@@ -1,5 +1,5 @@
-// A place where data may lie: a file, or a folder. A folder is walked once, however many formats look at its files.
-// Hidden files and those that systems put beside samples are passed over; links are followed.
+// A dataset path: a file or a folder. A folder is walked only once, however many formats inspect it. The walk skips
+// hidden and system files, and follows symbolic links.
 
 import { type Dirent, existsSync } from 'node:fs';
 import { lstat, readdir, realpath, stat } from 'node:fs/promises';
@@ -10,11 +10,11 @@ import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
 import { compareNames } from '@thaw/common/model/weights/tensor-layout.ts';
 import { namedFiles } from './named-files.ts';
 
-/** What lies below a folder. Paths start there and have '/' on every machine. */
+/** The recursive contents of a folder. Paths are relative and use '/' on every platform. */
 export interface FolderListing {
-  /** All files, in byte order of the names on their way. There may be millions, which are packed. */
+  /** All files, sorted bytewise by path component. They are packed because there may be millions. */
   readonly files: Column<string>;
-  /** All folders in the same order, also empty ones. */
+  /** All folders in the same order, including empty ones. */
   readonly folders: readonly string[];
 }
 
@@ -23,10 +23,10 @@ type PlaceOptions = Pick<ListedPlace, 'field' | 'isFile'> & Partial<Pick<ListedP
 export class ListedPlace {
   /** Absolute path. */
   readonly location: string;
-  /** The job's field that names the place, or another word for it in messages. */
+  /** The job field that specifies the path, or another label for messages. */
   readonly field: string;
   readonly isFile: boolean;
-  /** Whether links that lead nowhere are listed as files, for those who tell of each file by itself. */
+  /** Whether to list broken links as files, for callers that report errors per file. */
   readonly keepsLost: boolean;
   #listing: Promise<FolderListing> | undefined;
   #above: ListedPlace | undefined;
@@ -38,10 +38,7 @@ export class ListedPlace {
     this.keepsLost = keepsLost;
   }
 
-  /**
-   * Looks what lies at a place. A path with braces names several files, which are then all that its folder has. Throws
-   * SourceNotFound.
-   */
+  /** Opens a path. A brace pattern becomes a folder that lists only the matching files. Throws SourceNotFound. */
   static async at(location: string, field: string): Promise<ListedPlace> {
     const found = await stat(location).catch(async (cause: NodeJS.ErrnoException) => {
       const named = namedFiles(location);
@@ -53,20 +50,20 @@ export class ListedPlace {
     const files = found.files.toSorted(compareNames);
     const missing = files.filter((file) => !existsSync(path.join(found.folder, file)));
     if (missing.length > 0) {
-      const absent = `${missing.length} of ${files.length} files are not there, such as ${missing[0]}`;
+      const absent = `${missing.length} of ${files.length} files are missing, such as ${missing[0]}`;
       throw new ThawError('SourceNotFound', `${field}: ${location}: ${absent}`);
     }
     place.#listing = Promise.resolve({ files, folders: [] });
     return place;
   }
 
-  /** The folder in which the place lies. */
+  /** The parent folder. */
   get above(): ListedPlace {
     this.#above ??= new ListedPlace(path.dirname(this.location), { field: this.field, isFile: false });
     return this.#above;
   }
 
-  /** What lies below a folder. Throws SourceNotFound or DataInvalid. */
+  /** Lists the folder recursively. Throws SourceNotFound or DataInvalid. */
   listing(): Promise<FolderListing> {
     this.#listing ??= this.#walk();
     return this.#listing;
@@ -74,13 +71,13 @@ export class ListedPlace {
 
   async #walk(): Promise<FolderListing> {
     const [files, folders]: [TextList, string[]] = [new TextList(), []];
-    /** `above`: real paths of the folders on the way, by which links that lead back are noticed. */
+    /** `above` contains the real paths of the ancestors, to detect symbolic link cycles. */
     const walk = async (folder: string, above: readonly string[]): Promise<void> => {
       const place = path.join(this.location, folder);
       const entries = await entriesOf(place, this);
       const real = await realpath(place);
       if (above.includes(real))
-        throw new ThawError('DataInvalid', `${this.field}: the link ${place} leads back to ${real}`);
+        throw new ThawError('DataInvalid', `${this.field}: the link ${place} forms a cycle back to ${real}`);
       for (const { name, isFolder } of entries) {
         const found = folder === '' ? name : `${folder}/${name}`;
         (isFolder ? folders : files).push(found);
@@ -92,7 +89,7 @@ export class ListedPlace {
   }
 }
 
-/** What lies below one of the folders of a listing. */
+/** Returns the listing of a subfolder. */
 export function listingBelow({ files, folders }: FolderListing, folder: string): FolderListing {
   const start = `${folder}/`;
   const below = <List extends { push(path: string): unknown }>(paths: Iterable<string>, found: List): List => {
@@ -102,7 +99,7 @@ export function listingBelow({ files, folders }: FolderListing, folder: string):
   return { files: below(files, new TextList()), folders: below<string[]>(folders, []) };
 }
 
-/** Whether a file is such a sample, by its extension. */
+/** Whether a file has one of the modality's extensions. */
 export function isFileOf({ extensions }: Pick<SampleFiles, 'extensions'>, file: string): boolean {
   return extensions.has(path.extname(file).toLowerCase());
 }
@@ -112,7 +109,7 @@ const systemFolders = new Set([
   ...['@eaDir', '#recycle', '#snapshot', '__MACOSX', '$RECYCLE.BIN', 'System Volume Information', 'lost+found'],
 ]);
 
-/** Whether a file or folder was made by a system, and is meant neither as a class nor as a sample. */
+/** Whether a file or folder is hidden or created by the system, and so is neither a class nor a sample. */
 export function isOfSystem(name: string): boolean {
   return name.startsWith('.') || systemFolders.has(name);
 }
@@ -122,7 +119,7 @@ interface Entry {
   readonly isFolder: boolean;
 }
 
-/** Entries of a folder in byte order of their names, without those that systems create. */
+/** Returns a folder's entries in byte order, without system entries. */
 async function entriesOf(
   folder: string,
   { field, keepsLost }: Pick<ListedPlace, 'field' | 'keepsLost'>,
@@ -147,14 +144,11 @@ interface Around {
   readonly field: string;
 }
 
-/**
- * Refuses a name that is not UTF-8. A name from an old code page has lost letters when it is read, and the file cannot
- * be opened by it.
- */
+/** Rejects a file name that is not UTF-8. Decoding such a name loses characters, so the file could not be opened. */
 async function requireReadableName({ name }: Dirent, { folder, field }: Around): Promise<void> {
   if (await lstat(path.join(folder, name)).catch(() => null)) return;
-  const expected = 'expected another name, or its archive unpacked with the code page that it was packed in';
-  throw new ThawError('DataInvalid', `${field}: ${folder}: found "${name}", whose name is not UTF-8; ${expected}`);
+  const expected = 'rename the file, or extract its archive with the original code page';
+  throw new ThawError('DataInvalid', `${field}: ${folder}: the file name "${name}" is not UTF-8; ${expected}`);
 }
 
 async function leadsToFolder(
@@ -164,7 +158,7 @@ async function leadsToFolder(
   const link = path.join(folder, name);
   const target = await stat(link).catch((cause: NodeJS.ErrnoException) => {
     if (keepsLost) return null;
-    throw new ThawError('SourceNotFound', `${field}: the link ${link} leads nowhere (${cause.code})`, { cause });
+    throw new ThawError('SourceNotFound', `${field}: the link ${link} is broken (${cause.code})`, { cause });
   });
   return target?.isDirectory() ?? false;
 }

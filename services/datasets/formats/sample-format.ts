@@ -1,5 +1,5 @@
-// What a format of data is to the rest of Thaw: one object that finds its own files at a place, and reads them.
-// formats.ts lists all of them.
+// The interface of a dataset format, which detects its files at a path and reads them. formats.ts registers all
+// formats.
 
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import type { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
@@ -12,61 +12,62 @@ import type { LabelWriter } from './label-writer.ts';
 import type { ListedPlace } from './listed-place.ts';
 
 export interface SampleFormat {
-  /** What people call it, as words that follow "expected": "YOLO", "a folder for each class". */
+  /** The display name, which follows "expected" in messages: "YOLO", "one folder per class". */
   readonly title: string;
   /**
-   * Looks for data of this format by the files at a place, and opens only a few of them; null where there is none.
-   * Throws SourceNotFound or DataInvalid where there is some that lacks something.
+   * Detects this format at a path, opening only a few files; null if it does not match. Throws SourceNotFound or
+   * DataInvalid if the dataset matches but is incomplete.
    */
   find(place: ListedPlace, wishes: SampleWishes): Promise<FoundData | null>;
   /**
-   * Whether the first object of a list is of this format. Formats have it that are told from others by nothing else,
-   * where nobody has said what is learned.
+   * Whether the first object of a JSON file has this format. Used to infer the task for formats that only their content
+   * identifies.
    */
   begins?(object: Readonly<Record<string, unknown>>): boolean;
-  /** What writes labels in this format, for annotation tools; absent where no tool takes them. */
+  /** Writers that export labels in this format; absent if no annotation tool imports it. */
   readonly writers?: readonly LabelWriter[];
 }
 
 export interface FoundData {
   /** Lists the samples with their labels. Throws SourceNotFound or DataInvalid. */
   read(): Promise<Listed>;
-  /** Absolute paths of all files that another machine needs to read the same. Throws what `read` throws. */
+  /**
+   * Returns the absolute paths of all files needed to read the dataset on another machine. Throws the same errors as
+   * `read`.
+   */
   files(): Promise<Iterable<string>>;
-  /** What objects have beside their boxes, as far as the first pictures tell; absent for other data. */
+  /** Returns the annotation types that the first images have in addition to boxes; absent for other data. */
   besideBoxes?(): Promise<readonly ('points' | 'outlines')[]>;
 }
 
-/** What is wanted of the samples, whatever their format. */
+/** Options for reading samples in any format. */
 export interface SampleWishes {
-  /** What is to be learned of them; classes by default. */
+  /** The label type. Default: classes. */
   readonly labels?: Objective['labels'] | undefined;
-  /** Extensions and other rules for the files of samples. */
+  /** The modality's file extensions and other rules for sample files. */
   readonly of: SampleFiles & Pick<Partial<Modality>, 'sizeOf'>;
-  /** Names of a list's columns, as the job gives them. */
+  /** The column names that the job specifies. */
   readonly columns?: ColumnNames | undefined;
-  /** Whether a list may lack these columns, because the names are those of another list. */
+  /** Whether these columns may be missing, because the names were specified for another table. */
   readonly mayLackNamed?: boolean | undefined;
-  /**
-   * Whether samples are two texts that are judged together, for a model that is there; a list tells it for a new one.
-   */
+  /** Whether an existing model takes text pairs. For a new model, this is inferred from the table. */
   readonly hasPairs?: boolean | undefined;
-  /** Encoding of lists that are not Unicode. */
+  /** Encoding of tables that are not Unicode. */
   readonly encoding?: string | undefined;
-  /** The mark that ends a text for the job's network, beside the usual one. */
+  /** The model's end-of-text token, recognized in addition to the default one. */
   readonly endMark?: string | undefined;
   /** Name of the column or field that holds group ids. */
   readonly group?: string | undefined;
-  /** When true, listed samples whose files are missing are left out and reported. */
+  /** If true, listed samples whose files are missing are skipped and reported. */
   readonly mayMiss?: boolean | undefined;
-  /** The rules by which a run was begun that is resumed; absent for today's. */
+  /** The data rules that a resumed run started with; absent for the current rules. */
   readonly dataRules?: EarlierRules | undefined;
-  /** Takes samples that stand in a list or in one large file; without it, that is their file. */
+  /** Stores samples extracted from a table or a large file. Without it, such samples refer to the containing file. */
   readonly written?: Pick<WrittenSamples, 'add'> | undefined;
-  /** Keeps how many seconds files last; without it, each file is asked again. */
+  /** Cache of video durations. Without it, each file is probed again. */
   readonly lengths?: Pick<KeptLengths, 'of'> | undefined;
-  /** Folder in which what was found in large files is kept; without it, nothing is. */
+  /** Folder for cached indexes of large files. Without it, nothing is cached. */
   readonly cacheDirectory?: string | undefined;
-  /** True for questions whose answers are not known. */
+  /** True for inference, where questions have no answers. */
   readonly isAsked?: boolean;
 }

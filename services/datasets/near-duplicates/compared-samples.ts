@@ -1,5 +1,5 @@
-// Chooses the samples of a data set that are compared to find near-duplicates: enough to find what a careless division
-// leaves, in a time that does not grow with the data set.
+// Selects the samples for the near-duplicate search: enough to reveal a leaky split, in a time that does not grow with
+// the dataset.
 
 import type { NumberColumn } from '@thaw/common/data/columns.ts';
 import { type DataManifest, type SplitName, type Stretch, splitNames, stretchOf } from '@thaw/common/data/manifest.ts';
@@ -9,24 +9,24 @@ import { type SampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.t
 export interface Chosen {
   readonly set: SplitName;
   readonly id: string;
-  /** Path from the data's root, or a whole address if the sample lies on no disk of this machine. */
+  /** Path relative to the dataset root, or the URL of a remote sample. */
   readonly path: string;
   readonly stretch?: Stretch | undefined;
-  /** Place of the sample in its file, where it is a piece of one. */
+  /** The sample's byte range, if it is not a whole file. */
   readonly piece?: Pick<SampleFile, 'offset' | 'bytes'>;
 }
 
 /**
- * Most samples compared of each set. They take about a minute of one core, whatever the data set: 2.6 ms for a picture,
- * and 12 ms for each megabyte of its JPEG.
+ * Maximum number of compared samples per split. They take about a minute on one CPU core: 2.6 ms per image, plus 12 ms
+ * per megabyte of JPEG.
  */
 const comparedMax: Readonly<Record<SplitName, number>> = { train: 4_000, validation: 1_000, test: 1_000 };
 /** Mean size of samples above which proportionally fewer of them are compared. */
 const meanBytesMax = 700_000;
 
 /**
- * Chooses samples evenly from each set, up to the limits. The sets take turns by their sizes, so that a search that
- * stops early has seen the same share of each.
+ * Selects evenly spaced samples from each split, up to the limits. The splits are interleaved in proportion to their
+ * sizes, so a search that stops early has covered the same fraction of each.
  */
 export function comparedSamples({ sets }: DataManifest, limits = comparedMax): Chosen[] {
   const ofSets = splitNames.flatMap((set) => {

@@ -1,5 +1,5 @@
-// Keeps the result of a search for near-duplicates for the next run with the same data, or for a coordinator that is
-// restarted while trainers need all processors.
+// Caches the result of a near-duplicate search, for the next run on the same data or for a coordinator that restarts
+// while the trainers need all CPUs.
 
 import { readFile, utimes } from 'node:fs/promises';
 import path from 'node:path';
@@ -7,13 +7,13 @@ import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import type { SplitCheck } from '@thaw/common/results/report.ts';
 import { writeJsonWhole } from '@thaw/common/system/write-file.ts';
 
-/** Folder in the cache with one file for each data set, as it is divided. */
+/** Cache subfolder with one file per manifest digest. */
 export const splitCheckFolder = 'lookalikes';
 
-/** Version of the kept results. It changes with the choice of samples, the fingerprint and the limit. */
+/** Version of the cache entries. Increment it when the sample selection, the fingerprint or the threshold changes. */
 const version = 1;
 
-/** The kept result for this data set; null where there is none of this version. */
+/** Returns the cached result for this manifest; null if there is none of this version. */
 export async function readSplitCheck(cacheDirectory: string, manifest: DataManifest): Promise<SplitCheck | null> {
   const file = fileOf(cacheDirectory, manifest);
   try {
@@ -26,10 +26,10 @@ export async function readSplitCheck(cacheDirectory: string, manifest: DataManif
   }
 }
 
-/** Keeps a result. If the cache folder cannot be written, the next search takes its time again, but no job fails. */
+/** Caches a result. Write errors are ignored: they only cause the search to be repeated. */
 export async function keepSplitCheck(cacheDirectory: string, manifest: DataManifest, check: SplitCheck): Promise<void> {
   const kept: KeptCheck = { version, check };
-  await writeJsonWhole(fileOf(cacheDirectory, manifest), kept, 'keeping look-alikes').catch(() => undefined);
+  await writeJsonWhole(fileOf(cacheDirectory, manifest), kept, 'caching near-duplicates').catch(() => undefined);
 }
 
 interface KeptCheck {

@@ -1,6 +1,6 @@
-// Searches for near-duplicates in a process of its own, at the lowest priority unless its argument is "urgent": it
-// takes a minute of one core, and trainers want all of them. It answers its parent once, when it has compared
-// everything or is asked to conclude, and ends with it.
+// The child process of the near-duplicate search. It runs at the lowest priority unless its argument is "urgent",
+// because it takes a minute of one CPU core and the trainers need all cores. It replies once, when it finishes or is
+// asked to conclude, and exits with its parent.
 
 import { writeFileSync } from 'node:fs';
 import os from 'node:os';
@@ -37,8 +37,8 @@ process.on('message', async (message: ToLookalikes) => {
 });
 
 /**
- * Lowers the priority of this process's session too. Where Linux shares processors among sessions (autogroup), a
- * priority counts only within its session, and this process has one of its own. Elsewhere there is no such file.
+ * Also lowers the priority of this process's session. With Linux autogroup scheduling, a nice value applies only within
+ * a session, and this process has its own. The file does not exist on other systems.
  */
 function stepBackAsSession(): void {
   try {

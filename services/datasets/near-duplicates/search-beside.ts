@@ -1,4 +1,4 @@
-// Has near-duplicates searched for during training, in a process of its own, unless they are known from an earlier run.
+// Runs the near-duplicate search in a background process during training, unless an earlier run cached its result.
 
 import { type ForkOptions, fork } from 'node:child_process';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
@@ -15,23 +15,22 @@ export interface SearchOptions {
   readonly task: TaskName;
   readonly manifest: DataManifest;
   readonly dataRoot: string;
-  /** Access to samples that lie on no disk of this machine. */
+  /** Access to remote samples. */
   readonly remote?: Pick<RemoteFiles, 'addressOf'>;
   readonly cacheDirectory: string;
-  /** Called with the reason, in words, when the search ends without an answer. */
+  /** Called with the reason if the search ends without a result. */
   readonly failed: (reason: string) => void;
 }
 
-/** Most samples of a set whose search goes on to its end when a job is over, and the longest time that it may take. */
+/** A finished job waits for the search only up to this many samples, and at most this long. */
 const [wholeMax, wholeMilliseconds] = [1_000, 120_000];
 
 export interface Search {
   /**
-   * All that there is to find in a small set, and what has been found so far in a larger one, for which a job that is
-   * over does not wait; null where the search failed.
+   * Returns the complete result for a small dataset, or the partial result for a larger one; null if the search failed.
    */
   conclude(): Promise<SplitCheck | null>;
-  /** Ends the search, whatever it has found; resolves when its process is gone. */
+  /** Aborts the search, and resolves when its process has exited. */
   close(): Promise<void>;
 }
 
@@ -46,13 +45,13 @@ export function searchBeside(options: SearchOptions): Search {
 }
 
 interface StartedSearch extends Search {
-  /** What the search has found when it ends; null where it failed or was closed. */
+  /** The result of the search; null if it failed or was closed. */
   readonly answer: Promise<SplitCheck | null>;
 }
 
 /**
- * Starts a search. On a busy machine one at the lowest priority may hardly begin, and no process may raise its own
- * priority. So a job that waits for the end starts another one, `isUrgent`, and takes the answer that comes first.
+ * Starts a search. At the lowest priority it can starve on a busy machine, and a process cannot raise its own priority.
+ * A job that waits for the result therefore starts a second search with `isUrgent`, and uses whichever finishes first.
  */
 function startSearch(options: SearchOptions, isUrgent = false): StartedSearch {
   const { task, manifest, dataRoot, remote, cacheDirectory, failed } = options;
@@ -60,7 +59,7 @@ function startSearch(options: SearchOptions, isUrgent = false): StartedSearch {
   const how = { detached: true, stdio: ['ignore', 'ignore', 'ignore', 'ipc'] } satisfies ForkOptions;
   const child = fork(programFile('lookalikes'), isUrgent ? ['urgent'] : [], how);
   let urgent: StartedSearch | undefined;
-  // A message that cannot be sent has lost its receiver, whose exit gives the reason.
+  // A send fails only if the child has exited, and the exit handler reports the reason.
   const send = (message: ToLookalikes): void => void child.send(message, () => undefined);
   let isClosed = false;
   const gone = new Promise<void>((resolve) => {
@@ -73,7 +72,7 @@ function startSearch(options: SearchOptions, isUrgent = false): StartedSearch {
       resolve(null);
     };
     child.once('error', ({ message }) => fail(message));
-    child.once('exit', (code, signal) => fail(signal ? `ended by ${signal}` : `exit code ${code}`));
+    child.once('exit', (code, signal) => fail(signal ? `terminated by ${signal}` : `exit code ${code}`));
     child.once('message', ({ check, isWhole }: Checked) => {
       isClosed = true;
       resolve(isWhole ? keepSplitCheck(cacheDirectory, manifest, check).then(() => check) : check);

@@ -1,6 +1,6 @@
-// Finds samples of the validation and test sets that are near-duplicates of one in an earlier set. Nobody divides a
-// data set by hand, and copies at another size or quality make test results too good. The search runs during training,
-// opens a bounded number of samples, decides nothing and fails nothing: trainers report samples that cannot be opened.
+// Finds validation and test samples that are near-duplicates of a sample in an earlier split. Automatic splitting can
+// separate resized or recompressed copies, which inflates test metrics. The search runs during training on a bounded
+// number of samples. It is advisory and never fails the job: trainers report unreadable samples.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -61,7 +61,7 @@ export async function checkSplits(
   return { check, isWhole: read === samples.length };
 }
 
-/** Longest time to fetch one sample from a server; a silent one would hold up a job that is done. */
+/** Timeout for downloading one sample, so that an unresponsive server cannot block a finished job. */
 const fetchMilliseconds = 30_000;
 
 async function readSample({ path: place, piece }: Chosen, dataRoot: string): Promise<Buffer> {
@@ -80,7 +80,7 @@ async function readSample({ path: place, piece }: Chosen, dataRoot: string): Pro
     redirect: 'error',
     signal: AbortSignal.timeout(fetchMilliseconds),
   });
-  if (response.status !== (piece ? 206 : 200)) throw new Error(`found ${response.status}; expected the sample`);
+  if (response.status !== (piece ? 206 : 200)) throw new Error(`unexpected HTTP status ${response.status}`);
   return Buffer.from(await response.arrayBuffer());
 }
 

@@ -1,5 +1,5 @@
-// Lists a folder of classes in a bucket, FOLDER/CLASS/…/FILE, for class-folder.ts, which has the rules. Several classes
-// are listed at once, and their samples are kept in the order of the classes.
+// Lists class folders in a bucket (FOLDER/CLASS/…/FILE) and passes the listing to class-folder.ts. Classes are listed
+// concurrently, and their samples stay in class order.
 
 import path from 'node:path';
 import { type Column, TextList } from '@thaw/common/data/columns.ts';
@@ -14,24 +14,24 @@ import { setWithin } from '../formats/folders/set-folders.ts';
 import { type FolderListing, isOfSystem } from '../formats/listed-place.ts';
 import type { Listed } from '../sample-list.ts';
 
-/** Most classes whose files are listed at the same time. */
+/** Maximum number of folders listed concurrently. */
 const classesMax = 8;
 
 export interface RemoteSamples extends Listed {
-  /** Size of each sample's file; NaN if the server did not say it. */
+  /** Size of each sample's file; NaN if the server did not report it. */
   readonly bytes: Column<number>;
-  /** Digest of each sample's ETag, 32 hexadecimal digits, which tells whether the file has changed. */
+  /** Stamp of each sample: a 32-digit hexadecimal digest of its ETag, used to detect changes. */
   readonly looks: Column<string>;
 }
 
 interface Wishes {
-  /** The job's field, which error messages name. */
+  /** The job field to name in errors. */
   readonly field: string;
   readonly of: SampleFiles;
   readonly dataRules: EarlierRules | undefined;
 }
 
-/** Lists the samples of a folder of classes, or of one that has such a folder for each set. Throws SourceNotFound or DataInvalid. */
+/** Lists the samples in class folders, which may be nested in split folders. Throws SourceNotFound or DataInvalid. */
 export async function readBucketFolder(root: BucketRoot, { field, of, dataRules }: Wishes): Promise<RemoteSamples> {
   const all = await listingOf(root, field);
   const listed = readClasses(all, { root: root.shown, field, of, dataRules });
@@ -47,10 +47,10 @@ export async function readBucketFolder(root: BucketRoot, { field, of, dataRules 
   return { ...listed, bytes, looks };
 }
 
-/** A listing with the size and the look of each of its files. */
+/** A listing with the size and stamp of each file. */
 type BucketListing = FolderListing & Pick<RemoteSamples, 'bytes' | 'looks'>;
 
-/** What lies below the root, without what systems create. A deeper folder is known only by the objects in it. */
+/** Lists the root recursively, without system files. Nested folders are inferred from object keys. */
 async function listingOf(root: BucketRoot, field: string): Promise<BucketListing> {
   const top = await allIn(root, '', { field, isFlat: true });
   const names = top.folders.map((folder) => folder.slice(0, -1)).filter((name) => !isOfSystem(name));
@@ -75,7 +75,7 @@ async function listingOf(root: BucketRoot, field: string): Promise<BucketListing
   return { files, folders: [...folders], bytes, looks };
 }
 
-/** Objects in the folders of some files, which are given by their paths below the root, each by its path. */
+/** Lists the folders that contain `paths`, and returns their objects by path. Paths are relative to the root. */
 export async function objectsBeside(
   root: BucketRoot,
   paths: Column<string>,
@@ -89,7 +89,7 @@ export async function objectsBeside(
   return found;
 }
 
-/** The objects that lie in a folder itself, or in one of its folders for sets: there are few, where these are tars. */
+/** Lists the objects directly in a folder or in its split folders. A dataset of tars has few of them. */
 export async function objectsOfSets(root: BucketRoot, field: string): Promise<ListedObject[]> {
   const top = await allIn(root, '', { field, isFlat: true });
   const sets = top.folders.filter((folder) => setWithin(folder) !== undefined);
@@ -113,7 +113,7 @@ async function allIn(root: BucketRoot, folder: string, how: Listing) {
   return { objects, folders };
 }
 
-/** Gives the result of `work` for each key, in the order of the keys, and has begun the next few meanwhile. */
+/** Yields the result of `work` for each key in order, with up to `ahead` calls in flight. */
 async function* aheadOf<Result>(
   keys: readonly string[],
   ahead: number,

@@ -1,4 +1,4 @@
-// What is known of data in a bucket or on a web server once it is listed, and access to its samples.
+// The listing of a dataset in a bucket or on a web server, and access to its samples.
 
 import { DigestColumn } from '@thaw/common/data/columns.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
@@ -16,27 +16,27 @@ import type { LookedAt } from '../digests/digest-files.ts';
 import type { SampleList } from '../sample-list.ts';
 
 export interface RemoteListing {
-  /** Address of the folder or the list, for messages. */
+  /** URL of the dataset, for messages. */
   readonly place: string;
   readonly format: DataFormat;
   readonly samples: SampleList;
   readonly warnings: readonly string[];
   readonly looked: LookedAt;
-  /** Address that the manifest's paths start from. */
+  /** Base URL of the manifest's paths. */
   readonly root: string;
   readonly remote: RemoteFiles;
 }
 
 export interface RemoteOptions extends MayFetch {
   readonly s3?: S3Environment | undefined;
-  /** Folder in which is kept what was found in tars. */
+  /** The cache folder, for tar indexes. */
   readonly cacheDirectory?: string | undefined;
   readonly dataRules?: EarlierRules | undefined;
 }
 
 const addressSeconds = 3600;
 
-/** Access to the files below an address. `hasEtags`: whether the manifest tells files by their ETags. */
+/** Returns access to the files under a URL. `hasEtags` is true if the manifest identifies files by ETag. */
 export function filesOf(root: RemoteRoot, hasEtags: boolean): RemoteFiles {
   return {
     hasEtags,
@@ -46,7 +46,7 @@ export function filesOf(root: RemoteRoot, hasEtags: boolean): RemoteFiles {
       if (part?.bytes === 0) return Buffer.alloc(0);
       const { bytes, etag } = await readRemote(file, 'a sample', { bytesMax: sampleBytesMax, part });
       if (!hasEtags || look === undefined || etagLook(etag ?? '') === look) return bytes;
-      const found = `${file.shown}: found the ETag ${etag}; expected the one that it had when the job began`;
+      const found = `${file.shown}: the ETag ${etag} differs from the one at the start of the job`;
       throw new ThawError('DataInvalid', `${found}: the data changed during the run`);
     },
     async addressOf(path) {
@@ -56,7 +56,7 @@ export function filesOf(root: RemoteRoot, hasEtags: boolean): RemoteFiles {
   };
 }
 
-/** Packs looks of 32 digits. */
+/** Packs 32-digit stamps into a column. */
 export function digestsOf(looks: Iterable<string>): DigestColumn {
   return new DigestColumn(Buffer.from([...looks].join(''), 'hex'), contentDigits);
 }

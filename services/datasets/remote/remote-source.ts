@@ -1,5 +1,5 @@
-// Opens a `spec.data.source` in a bucket or on a web server: lists its samples and reads single ones. Their bytes are
-// not written to a disk of this machine, and nothing reads them before trainers do.
+// Opens a `spec.data.source` in a bucket or on a web server: lists the samples and reads them individually. Sample
+// content is neither written to local disk nor downloaded before training.
 
 import { createHash } from 'node:crypto';
 import { DigestColumn, textColumn } from '@thaw/common/data/columns.ts';
@@ -20,7 +20,7 @@ import { listRemoteTars } from './remote-tars.ts';
 import { withoutMissing } from './without-missing.ts';
 
 const field = 'spec.data.source';
-/** Names by which an object of a bucket is a list, and no folder. */
+/** Extensions that identify an object key as a table instead of a folder. */
 const listNames = /\.(csv|tsv|txt|jsonl?|ndjson)$/i;
 const listBytesMax = 2 ** 30;
 
@@ -36,8 +36,8 @@ export async function listRemote(spec: DataSpec, options: RemoteOptions): Promis
   const isNamedList = !isInBucket || listNames.test(source);
   const isList = !isTar(source) && (format === 'csv' || (format === undefined && isNamedList));
   if (!isInBucket && !isList && !isTar(source)) {
-    const expected = 'expected https://HOST/LIST.csv, or tars as https://HOST/{00..99}.tar';
-    throw new ThawError('JobInvalid', `${field}: a web server lists no folders; ${expected}`);
+    const expected = 'expected https://HOST/FILE.csv, or tars as https://HOST/{00..99}.tar';
+    throw new ThawError('JobInvalid', `${field}: folders on a web server cannot be listed; ${expected}`);
   }
   if (isList) return isInBucket ? listOfBucket(spec, options) : listOfWeb(webRoot(source, field), spec, options);
   if (spec.split.kind === 'hash' && ![undefined, eachByItself].includes(spec.split.group)) {
@@ -50,7 +50,7 @@ export async function listRemote(spec: DataSpec, options: RemoteOptions): Promis
     throw new ThawError('DataInvalid', `${field}: found no .tar in ${source}; expected tar shards, or no format`);
   }
   const root = bucketRoot(source, field, s3);
-  fetching?.(`the list of ${root.shown}`);
+  fetching?.(`the listing of ${root.shown}`);
   const { samples, warnings, bytes, looks } = await readBucketFolder(root, { field, of: spec.of, dataRules });
   const looked = { bytes: Float64Array.from(bytes), looks: digestsOf(looks), isOfServer: true };
   const { shown } = root;
@@ -84,8 +84,8 @@ async function listOfWeb(
   const looks = new DigestColumn(Buffer.alloc((samples.length * contentDigits) / 2, digest, 'hex'), contentDigits);
   const looked = { bytes: new Float64Array(samples.length).fill(Number.NaN), looks, isOfServer: true };
   const warning =
-    `the files of ${root.list.shown} are known by this list alone: what was computed from them is used again until the ` +
-    'list changes; with --fresh it is not';
+    `changes to the files listed in ${root.list.shown} are not detected: cached results are reused until that ` +
+    'table changes; use --fresh to recompute them';
   const found = { place: root.list.shown, format: 'csv', samples, warnings: [...warnings, warning], looked } as const;
   return { ...found, root: root.shown, remote: filesOf(root, false) };
 }

@@ -1,5 +1,5 @@
-// Finds the samples in tars of a bucket or a web server by parts of the tars: their headers say where each sample is,
-// and trainers read nothing but samples.
+// Indexes tars in a bucket or on a web server with range requests. The headers give each sample's byte range, so
+// trainers download only samples.
 
 import { etagLook } from '@thaw/common/data/etag-look.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -20,16 +20,16 @@ import { objectsBeside, objectsOfSets } from './bucket-folder.ts';
 import { digestsOf, filesOf, type RemoteListing, type RemoteOptions } from './remote-listing.ts';
 
 const field = 'spec.data.source';
-/** How many tars are read at once: most of the time passes while a server is waited for. */
+/** Number of tars read concurrently. Latency dominates the time. */
 const atOnce = 32;
-/** A server takes longer to begin an answer than to send some hundred kilobytes. */
+/** Read-ahead sizes. A request's latency exceeds the time to transfer a few hundred kilobytes. */
 const steps = { long: 2 ** 18, short: 2 ** 14 };
 const classListBytesMax = 2 ** 24;
 
 interface FoundTars {
   readonly root: RemoteRoot;
   readonly tars: readonly ListedObject[];
-  /** Path of a file beside the tars that may name the classes. */
+  /** Path of a file next to the tars that may list the classes. */
   readonly classList?: string | undefined;
 }
 
@@ -72,7 +72,7 @@ async function tarsInBucket({ source, of }: DataSpec, { s3 = {} }: RemoteOptions
     const objects = await objectsBeside(root, files, field);
     const missing = files.filter((file) => !objects.has(file));
     if (missing.length > 0) {
-      const absent = `${missing.length} of ${files.length} tars are not there, such as ${missing[0]}`;
+      const absent = `${missing.length} of ${files.length} tars are missing, such as ${missing[0]}`;
       throw new ThawError('SourceNotFound', `${field}: ${source}: ${absent}`);
     }
     const classList = [...objects.keys()].find(isClassList);
@@ -88,7 +88,7 @@ async function tarsInBucket({ source, of }: DataSpec, { s3 = {} }: RemoteOptions
   return tars.length === 0 ? null : { root, tars: sorted(tars), classList };
 }
 
-/** A web server lists no folders, so that each tar is asked for how long it is. */
+/** A web server has no folder listing, so each tar's size is requested separately. */
 async function tarsOfWeb({ source }: DataSpec): Promise<FoundTars | null> {
   if (!isTar(source)) return null;
   const [, above = '', name = ''] = /^(.+)\/([^/]+)$/.exec(source) ?? [];
@@ -122,7 +122,7 @@ function tarAt(root: RemoteRoot, { path, bytes: fileBytes, etag }: ListedObject)
           if (bytes <= 0) return Buffer.alloc(0);
           const read = await readRemote(file, field, { bytesMax: bytes, part: { offset, bytes } });
           if ((read.etag ?? '') === etag) return read.bytes;
-          throw new ThawError('DataInvalid', `${file.shown} has changed while its headers were read`);
+          throw new ThawError('DataInvalid', `${file.shown} changed while its headers were being read`);
         },
       }),
   };

@@ -1,16 +1,15 @@
-// Takes the samples out of a remote list whose files are not where it says, so that they count as missing ones do on a
-// disk.
+// Removes samples whose remote files do not exist, so that they are reported like missing local files.
 
 import { CountList } from '@thaw/common/data/columns.ts';
 import { SampleList } from '../sample-list.ts';
 
 interface Place {
-  /** Address that most of the files are below. */
+  /** Base URL of most files. */
   readonly root: string;
   isThere(file: string): boolean;
 }
 
-/** The list without its missing files, which it names; the same list where all are there. */
+/** Returns a list with the absent files moved to `missing`, or the same list if all files exist. */
 export function withoutMissing(listed: SampleList, { root, isThere }: Place): SampleList {
   const places = Uint32Array.from({ length: listed.length }, (_, place) => place);
   const missing = new Set(places.filter((place) => !isThere(listed.files.at(place) as string)));

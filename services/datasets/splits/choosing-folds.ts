@@ -1,5 +1,5 @@
-// Takes the samples on which something may be chosen, such as a network, and deals them to folds. The test set of the job
-// is never among them, so that its figures still hold for what was chosen.
+// Assigns samples to cross-validation folds for model selection. The job's test set is excluded, so test metrics remain
+// unbiased for the selected model.
 
 import { hashOrder } from '@thaw/common/data/hash-order.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -11,11 +11,11 @@ import { regrouped } from './likely-groups.ts';
 import type { ToDivide } from './units.ts';
 
 export interface ChoosingFolds {
-  /** The fold of each sample that was taken, from 1, by the sample's id. */
+  /** The 1-based fold of each selected sample, by sample id. */
   readonly foldOf: ReadonlyMap<string, number>;
-  /** How many samples lie outside of the test set. */
+  /** Number of samples outside the test set. */
   readonly available: number;
-  /** How many groups the taken samples make; null where each is by itself. */
+  /** Number of groups among the selected samples; null if they are ungrouped. */
   readonly groups: number | null;
 }
 
@@ -24,10 +24,13 @@ export interface FoldWishes {
   readonly samplesMax: number;
 }
 
-/** Fewest samples of a class from which one can be learned and another be tested. */
+/** Minimum number of samples per class: one to train on and one to test. */
 const ofClassMin = 2;
 
-/** Takes samples and deals them, with groups whole. Throws DataInvalid where they are too few for the folds. */
+/**
+ * Selects samples and assigns them to folds, keeping groups intact. Throws DataInvalid if there are too few for the
+ * folds.
+ */
 export function choosingFolds(
   listed: SampleList,
   spec: Pick<DataSpec, 'split' | 'of' | 'labels'>,
@@ -42,8 +45,8 @@ export function choosingFolds(
   const taken = open.length > samplesMax ? evenSample(open, samplesMax) : open;
   const dealt = foldOfEach(taken, folds);
   if (typeof dealt === 'string') {
-    const remedy = 'a smaller --folds, or a finer data.split.group';
-    throw new ThawError('DataInvalid', `--folds: outside of the test set, ${dealt}: ${remedy}`);
+    const remedy = 'use a smaller --folds, or a finer data.split.group';
+    throw new ThawError('DataInvalid', `--folds: outside the test set, ${dealt}: ${remedy}`);
   }
   const groups = new Set(taken.map(({ id, group }) => (group === undefined ? `sample ${id}` : `group ${group}`))).size;
   return {
@@ -54,15 +57,15 @@ export function choosingFolds(
 }
 
 /**
- * Takes so many samples by their hashes, of each class its share and at least two. A larger sample holds every smaller
- * one, so that the features of these are found again.
+ * Returns a stratified subsample, chosen by hash, with at least two samples per class. A larger subsample contains
+ * every smaller one, so cached features are reused.
  */
 function evenSample(samples: readonly ToDivide[], count: number): ToDivide[] {
   const totals = new Map<string, number>();
   for (const { label } of samples) totals.set(label, (totals.get(label) ?? 0) + 1);
   const least = ofClassMin * totals.size;
   if (count < least) {
-    const expected = `expected at least ${least}, so that each class can be learned and tested`;
+    const expected = `expected at least ${least}, so that each class can be trained on and tested`;
     throw new ThawError('DataInvalid', `--samples: found ${count} for ${totals.size} classes; ${expected}`);
   }
   const seen = new Map<string, number>();

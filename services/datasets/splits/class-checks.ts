@@ -1,4 +1,4 @@
-// Checks what a data set needs before training: two classes, samples in every set, and every class in training.
+// Checks that a dataset has at least two classes, samples in every split, and every class in the training set.
 
 import path from 'node:path';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
@@ -10,7 +10,7 @@ import type { SampleList } from '../sample-list.ts';
 
 const classesListedMax = 5;
 
-/** Requires at least two classes. `place`: the folder or the list. Throws DataInvalid. */
+/** Requires at least two classes. The last argument is the dataset's path. Throws DataInvalid. */
 export function requireClasses(classes: readonly string[], samples: SampleList, place: string): void {
   if (classes.length >= 2) return;
   const [only = ''] = classes;
@@ -22,22 +22,22 @@ export function requireClasses(classes: readonly string[], samples: SampleList, 
     if (id.startsWith(`${only}/`)) inner.add(parts[1]);
   }
   const hint = inner.size > 1 && areDeep ? `, as in "file:${path.join(place, only)}"` : '';
-  const found = `${place} has one class only ("${only}")`;
+  const found = `${place} has only one class ("${only}")`;
   throw new ThawError('DataInvalid', `spec.data.source: ${found}; expected two or more${hint}`);
 }
 
-/** Refuses errors of spreadsheets as classes in lists; names of folders are taken as they are. Throws DataInvalid. */
+/** Rejects spreadsheet errors as class names in tables. Folder names are not checked. Throws DataInvalid. */
 export function requireNoErrors(samples: SampleList): void {
   if (samples.lists.length === 0) return;
   const wrong = samples.labels.find((label) => whyNoValue(label) !== null);
   if (wrong === undefined) return;
   const found = `found the label "${wrong}", ${whyNoValue(wrong)}`;
-  const expected = 'expected a class in every row: mend the cell, or delete the row';
+  const expected = 'expected a class in every row: fix the cell, or delete the row';
   throw new ThawError('DataInvalid', `spec.data.source: ${samples.placeOf(wrong)}: ${found}; ${expected}`);
 }
 
 export interface Division {
-  /** The set of each sample. */
+  /** The split of each sample. */
   readonly sets: readonly SplitName[];
   readonly split: ResolvedSplit;
   readonly dividedBy: 'fractions' | 'column' | 'folders';
@@ -47,31 +47,31 @@ export function emptySet(sets: readonly SplitName[]): SplitName | undefined {
   return splitNames.find((set) => !sets.includes(set));
 }
 
-/** Requires samples in every set. Throws DataInvalid. */
+/** Requires samples in every split. Throws DataInvalid. */
 export function requireSamples(samples: SampleList, { sets, split, dividedBy }: Division): void {
   const empty = emptySet(sets);
   if (empty === undefined) return;
   if (dividedBy === 'column') {
-    const found = `the column "split" names no ${empty} sample`;
-    const expected = `expected some of each, or the column by another name, and ${samples.length} samples divided by their hash`;
+    const found = `the column "split" has no ${empty} sample`;
+    const expected = `expected samples in every split, or rename the column to split all ${samples.length} samples by hash`;
     throw new ThawError('DataInvalid', `spec.data.source: ${found}; ${expected}`);
   }
   const wanted = split.kind === 'hash' ? `${split[empty]} of ${amount(samples)}` : split[empty];
   const found = `the ${empty} set is empty (${wanted})`;
   const isStable = split.kind === 'hash' && split.isStable;
   const remedy = isStable
-    ? ': in a job that repeats their hashes decide, so give it more, or name the sets in a list'
+    ? '; a repeating job splits by hash alone, so add samples or use a table with a split column'
     : '';
-  throw new ThawError('DataInvalid', `spec.data.split.${empty}: ${found}; every set needs samples${remedy}`);
+  throw new ThawError('DataInvalid', `spec.data.split.${empty}: ${found}; every split needs samples${remedy}`);
 }
 
-/** The number of samples, with that of their groups, which counts because groups are never divided. */
+/** Describes the number of samples and of groups, which matters because groups are never split. */
 function amount(samples: SampleList): string {
   const groups = new Set(Array.from(samples, ({ group }) => group));
   return groups.has(undefined) ? `${samples.length} samples` : `${samples.length} samples in ${groups.size} groups`;
 }
 
-/** Classes that each set lacks. */
+/** Returns the classes that are missing from each split. */
 export function lackedClasses(samples: SampleList, sets: readonly SplitName[]): Record<SplitName, string[]> {
   const found = { train: new Set<string>(), validation: new Set<string>(), test: new Set<string>() };
   let place = 0;
@@ -85,8 +85,8 @@ export function lackedClasses(samples: SampleList, sets: readonly SplitName[]): 
 }
 
 /**
- * Requires training samples of every class, because a model could only guess the others. Returns warnings about classes
- * that another set lacks. Throws DataInvalid.
+ * Requires training samples of every class, and returns warnings about classes that are missing from another split.
+ * Throws DataInvalid.
  */
 export function requireTrainSamples(samples: SampleList, sets: readonly SplitName[]): string[] {
   const { train, validation, test } = lackedClasses(samples, sets);
@@ -94,8 +94,8 @@ export function requireTrainSamples(samples: SampleList, sets: readonly SplitNam
     const expected = 'expected every class in the training set';
     throw new ThawError('DataInvalid', `spec.data.split: found no training sample of ${firstOf(train)}; ${expected}`);
   }
-  const ofValidation = `no validation sample shows ${firstOf(validation)}: the best epoch is chosen without looking at that`;
-  const ofTest = `no test sample shows ${firstOf(test)}: the test says nothing about that`;
+  const ofValidation = `no validation sample has ${firstOf(validation)}: the choice of the best epoch ignores such classes`;
+  const ofTest = `no test sample has ${firstOf(test)}: test metrics do not cover such classes`;
   return [...(validation.length > 0 ? [ofValidation] : []), ...(test.length > 0 ? [ofTest] : [])];
 }
 

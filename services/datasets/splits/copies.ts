@@ -1,6 +1,5 @@
-// Finds files that are in more than one set or class, byte for byte: the model would be tested on what it was trained
-// on, or taught two things about one sample. The digests exist anyway, so that all samples are compared, however many
-// there are.
+// Finds exact duplicates across splits (data leakage) or across classes (conflicting labels). The digests already
+// exist, so all samples are compared, however many there are.
 
 import type { DigestColumn } from '@thaw/common/data/columns.ts';
 import { digestOrder } from '@thaw/common/data/hash-order.ts';
@@ -11,13 +10,13 @@ export interface FiledSample {
   readonly label: string;
   readonly set: SplitName;
   readonly sha256: string;
-  /** The stretch of its file that the sample consists of, where that is not the whole file. */
+  /** The sample's time range, if it is not the whole file. */
   readonly stretch?: Stretch | undefined;
 }
 
 const copiesNamedMax = 3;
 
-/** Places of the samples whose bytes another one has too, in their order: in a large data set, these are few. */
+/** Returns the sorted indices of the samples whose digest is not unique. Even a large dataset has few. */
 export function repeatedPlaces({ bytes, length }: DigestColumn): Uint32Array {
   const width = bytes.length / Math.max(1, length);
   const order = digestOrder(bytes, width);
@@ -31,14 +30,14 @@ export function repeatedPlaces({ bytes, length }: DigestColumn): Uint32Array {
     .sort();
 }
 
-/** Warnings for the user. `noun`: what has the bytes, where a sample has no file of its own. */
+/** Returns the warnings. `noun` replaces "file" for samples that have no file of their own. */
 export function copiesWarnings(samples: readonly FiledSample[], noun = 'file'): string[] {
   return [copiesWarning(samples, noun), labelsWarning(samples, noun)].filter((warning) => warning !== null);
 }
 
 /**
- * Warning about samples with two labels, one of which must be wrong; null without any. Stretches of a file may differ
- * in their labels.
+ * Returns a warning about duplicates with conflicting labels, or null. Time ranges of one file may have different
+ * labels.
  */
 function labelsWarning(all: readonly FiledSample[], noun: string): string | null {
   const samples = all.filter(({ stretch }) => stretch === undefined);
@@ -52,15 +51,15 @@ function labelsWarning(all: readonly FiledSample[], noun: string): string | null
   if (torn.size === 0) return null;
   const named = [...torn.values()]
     .slice(0, copiesNamedMax)
-    .map(([one, other]) => `${one.id} (${one.label}) is ${other.id} (${other.label})`);
+    .map(([one, other]) => `${one.id} (${one.label}) = ${other.id} (${other.label})`);
   const more = torn.size > named.length ? `, and ${torn.size - named.length} more` : '';
   const what = torn.size === 1 ? `1 ${noun} is` : `${torn.size} ${noun}s are`;
-  return `${what} in more than one class, byte for byte, so that one label or the other is wrong: ${named.join(', ')}${more}`;
+  return `${what} duplicated in more than one class, so one of the labels is wrong: ${named.join(', ')}${more}`;
 }
 
 /**
- * Warning about copies in several sets, which may be intended (a baseline, or overfitting on purpose); null where there
- * are none.
+ * Returns a warning about duplicates across splits, or null. They may be intended, as in a baseline or an overfitting
+ * test.
  */
 export function copiesWarning(samples: readonly FiledSample[], noun = 'file'): string | null {
   const firsts = new Map<string, FiledSample>();
@@ -74,8 +73,8 @@ export function copiesWarning(samples: readonly FiledSample[], noun = 'file'): s
   if (copies.length === 0) return null;
   const named = copies
     .slice(0, copiesNamedMax)
-    .map(([one, other]) => `${one.set} ${one.id} is ${other.set} ${other.id}`);
+    .map(([one, other]) => `${one.set} ${one.id} = ${other.set} ${other.id}`);
   const more = copies.length > named.length ? `, and ${copies.length - named.length} more` : '';
   const what = copies.length === 1 ? `1 ${noun} is` : `${copies.length} ${noun}s are`;
-  return `${what} in another set too, byte for byte, which makes the figures of that set too good: ${named.join(', ')}${more}`;
+  return `${what} duplicated across splits, which inflates evaluation metrics: ${named.join(', ')}${more}`;
 }

@@ -1,10 +1,10 @@
-// Moves whole groups between sets until every class is in each of them, as far as its groups allow it: the best epoch
-// is chosen by classes that validation has, and a class that is not tested has no figures.
+// Moves whole groups between splits until each split contains every class, as far as the groups allow. Best-epoch
+// selection sees only the classes in the validation set, and a class without test samples has no metrics.
 
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 
 export interface Groups {
-  /** Numbers of the groups in an order that does not follow the list. */
+  /** Group indices, in an order that is independent of the listing order. */
   readonly order: Uint32Array;
   /** Number of samples in each group. */
   readonly sizes: readonly number[];
@@ -14,12 +14,14 @@ export interface Groups {
 
 type Sizes = Readonly<Record<SplitName, number>>;
 
-/** Changes the sets of groups in `sets`. `wanted`: number of samples for each set; one with none stays empty. */
+/**
+ * Reassigns groups to splits in place. `wanted` is each split's target size; a split with a target of 0 stays empty.
+ */
 export function coverClasses(sets: SplitName[], groups: Groups, wanted: Sizes): void {
   const division = new Division(sets, groups, wanted);
   const rarest = [...division.places].sort(([a, m], [b, n]) => m.length - n.length || (a < b ? -1 : 1));
   let moved = 0;
-  // A later move may make room for one that was no gain before.
+  // Repeat, because one move can make another one useful.
   for (let before = -1; moved > before; ) {
     before = moved;
     for (const [label, places] of rarest) {
@@ -35,8 +37,8 @@ export function coverClasses(sets: SplitName[], groups: Groups, wanted: Sizes): 
 }
 
 /**
- * Moves groups into the training set until it has every class, and gives another one for each that it has no need of.
- * `sets` are changed.
+ * Moves groups into the training set until it has every class, swapping out a redundant group for each. Modifies the
+ * assignment in place.
  */
 export function learnClasses(sets: SplitName[], { order, classesOf }: Pick<Groups, 'order' | 'classesOf'>): void {
   const counts = new Map<string, number>();
@@ -67,7 +69,7 @@ class Division {
   readonly #wanted: Sizes;
   readonly #used: readonly SplitName[];
   readonly #samples = { train: 0, validation: 0, test: 0 };
-  /** Number of groups in each set that have a class. */
+  /** For each class, the number of groups in each split that contain it. */
   readonly #counts = new Map<string, Record<SplitName, number>>();
 
   constructor(sets: SplitName[], groups: Groups, wanted: Sizes) {
@@ -89,13 +91,13 @@ class Division {
     }
   }
 
-  /** Sets that lack a class although it has a group for each. */
+  /** Returns the splits that lack a class, if the class has enough groups for all splits. */
   lackedBy(label: string): SplitName[] {
     const isEnough = (this.places.get(label)?.length ?? 0) >= this.#used.length;
     return isEnough ? this.#used.filter((set) => this.#countOf(label)[set] === 0) : [];
   }
 
-  /** The group that brings most classes to a set and takes the fewest from its own; undefined where none is a gain. */
+  /** Returns the group whose move to this split improves class coverage the most; undefined if none improves it. */
   bestFor(set: SplitName, places: readonly number[]): number | undefined {
     let [best, most, least]: [number | undefined, number, number] = [undefined, 0, 0];
     for (const group of places) {
@@ -119,7 +121,7 @@ class Division {
     }
   }
 
-  /** Gives groups that no class needs back to the training set, where a set has become too large. */
+  /** Moves redundant groups from oversized splits back to the training set. */
   trim(): void {
     for (const group of this.#groups.order) {
       const set = this.#sets[group] as SplitName;
@@ -133,7 +135,7 @@ class Division {
     return this.#counts.get(label) as Record<SplitName, number>;
   }
 
-  /** How many more sets have one of their classes after a group is moved. No class is taken from the training set. */
+  /** Returns the net change in covered (class, split) pairs if a group moves. The training set never loses a class. */
   #gainOf(group: number, set: SplitName): number {
     const from = this.#sets[group] as SplitName;
     if (from === set) return 0;
@@ -147,7 +149,7 @@ class Division {
     return gain;
   }
 
-  /** The number of samples by which the sets miss their sizes after a group is moved. */
+  /** Returns the total deviation from the target sizes, in samples, if a group moves. */
   #errorAfter(group: number, set: SplitName): number {
     const size = this.#groups.sizes[group] as number;
     const sizes = { ...this.#samples };

@@ -1,5 +1,5 @@
-// Decides which set each sample is in: as a list or folders say, or by the job's fractions. Groups that the job does
-// not name stay whole if that leaves samples for every set, and the user is told in either case.
+// Assigns each sample to a split, from a split column, split folders or the job's fractions. Inferred groups stay
+// intact if that leaves samples for every split; a warning reports either outcome.
 
 import { type Column, eachOf } from '@thaw/common/data/columns.ts';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
@@ -17,18 +17,18 @@ import { splitSamples } from './split-samples.ts';
 import type { ToDivide } from './units.ts';
 
 export interface Divided {
-  /** The set of each sample. */
+  /** The split of each sample. */
   readonly sets: readonly SplitName[];
   readonly dividedBy: 'fractions' | 'column' | 'folders';
-  /** Name of the column whose groups stay whole, where the job names none. */
+  /** The inferred group column, if the job specifies none. */
   readonly groupColumn?: string | undefined;
-  /** What the user must not overlook, one sentence each. */
+  /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];
 }
 
 type Dividing = Pick<DataSpec, 'split' | 'of' | 'labels'> & { readonly dataRules?: EarlierRules | undefined };
 
-/** Divides the samples. Throws DataInvalid where they cannot be divided into folds. */
+/** Splits the samples. Throws DataInvalid if the requested folds are impossible. */
 export function divideSamples(listed: SampleList, { split, of, labels = 'classes', dataRules }: Dividing): Divided {
   const groups = unnamedGroups(listed, { split, of, dataRules });
   if (split.kind === 'explicit' || areInSets(listed)) {
@@ -46,13 +46,13 @@ export function divideSamples(listed: SampleList, { split, of, labels = 'classes
   const { fold } = split;
   const dividing = (samples: Column<ListedSample>): Column<ToDivide> =>
     toDivide(samples, { labels, names: listed.regionNames, isForFolds: fold !== undefined });
-  // Rare ones of several labels may be missing in training.
+  // In multi-label data, rare labels may be missing from the training set.
   const mayLack = labels === 'tags';
   const divide = (samples: Column<ToDivide>): SplitName[] =>
     fold ? splitByFold(samples, { ...split, fold, mayLack }, dataRules) : splitSamples(samples, split, dataRules);
   if (groups) {
     const whole = dividing(regrouped(listed, groups));
-    // Whether groups stay whole has to be the same for all folds, and so does not depend on the sets of one.
+    // All folds must agree on whether groups stay intact, so the decision cannot depend on one fold's splits.
     const sets = fold && !hasFolds(whole, { fold, mayLack }) ? null : divide(whole);
     const hasAll = (given: readonly SplitName[]): boolean =>
       emptySet(given) === undefined && (!hasClasses || lackedClasses(listed, given).train.length === 0);
@@ -64,7 +64,7 @@ export function divideSamples(listed: SampleList, { split, of, labels = 'classes
   return { sets, dividedBy: 'fractions', warnings: tornWarning(listed, sets, groups) };
 }
 
-/** The groups that samples seem to have; null where there are none, or the job names its own. */
+/** Returns the inferred groups; null if there are none, or if the job specifies a group column. */
 export function unnamedGroups(listed: SampleList, { split, of, dataRules }: Dividing): LikelyGroups | null {
   const mayGroup = !isReadBy(2, dataRules) && !(split.kind === 'hash' && split.group !== undefined);
   return mayGroup ? likelyGroups(listed, of) : null;
@@ -72,16 +72,16 @@ export function unnamedGroups(listed: SampleList, { split, of, dataRules }: Divi
 
 function setsBesideFolds({ lists }: SampleList): ThawError {
   const isList = lists.length > 0;
-  const found = isList ? 'a column that names the set of each sample' : 'folders that are sets, such as train and test';
-  const remedy = isList ? 'leave the column out' : 'name one of them as data.source';
-  const expected = `expected samples without sets, because cross-validation divides them itself: ${remedy}`;
+  const found = isList ? 'a split column' : 'split folders, such as train and test';
+  const remedy = isList ? 'remove the column' : 'use one of them as data.source';
+  const expected = `cross-validation creates its own splits: ${remedy}`;
   return new ThawError('DataInvalid', `spec.data.split.fold: found ${found}; ${expected}`);
 }
 
-/** The set from which a missing one is taken, and its share. */
+/** For each missing split, the split that it is taken from and the fraction taken. */
 const takenFrom = {
-  test: { from: 'validation', share: 0.5, said: 'half of the validation samples test the model' },
-  validation: { from: 'train', share: 0.1, said: 'a tenth of the training samples validates' },
+  test: { from: 'validation', share: 0.5, notice: 'using half of the validation samples for testing' },
+  validation: { from: 'train', share: 0.1, notice: 'using 10% of the training samples for validation' },
 } as const;
 
 interface Completing extends Pick<Dividing, 'split' | 'dataRules'> {
@@ -89,7 +89,7 @@ interface Completing extends Pick<Dividing, 'split' | 'dataRules'> {
   readonly labels: Objective['labels'];
 }
 
-/** Makes the missing set of a data set that comes with two of three, as many do. */
+/** Creates the missing split of a dataset that has only two of the three, as many do. */
 function withMissingSet(
   listed: SampleList,
   given: readonly SplitName[],
@@ -98,7 +98,7 @@ function withMissingSet(
   const missing = splitNames.filter((set) => !given.includes(set));
   const [set] = missing;
   if (missing.length !== 1 || !set || set === 'train') return { sets: given, warnings: [] };
-  const { from, share, said } = takenFrom[set];
+  const { from, share, notice } = takenFrom[set];
   const grouped = groups ? regrouped(listed, groups) : listed;
   const places = [...given.keys()].filter((place) => given[place] === from);
   const divided = toDivide(grouped, { labels: dividedAs(labels, from, dataRules), names: listed.regionNames });
@@ -111,12 +111,12 @@ function withMissingSet(
   );
   const sets = [...given];
   for (const [i, place] of places.entries()) sets[place] = taken[i] as SplitName;
-  return { sets, warnings: [`there is no ${set} set: ${said}`] };
+  return { sets, warnings: [`there is no ${set} set: ${notice}`] };
 }
 
 /**
- * The kind of labels by which a missing set is taken from another. Validation samples that show several classes are
- * divided as if they had none: spreading classes would move some of them into training.
+ * Returns the label type to stratify by when creating a missing split. Multi-class validation samples are not
+ * stratified, because covering the classes would move some of them into the training set.
  */
 function dividedAs(labels: Objective['labels'], from: SplitName, dataRules?: EarlierRules): Objective['labels'] {
   if (isReadBy(3, dataRules)) return labels === 'moments' ? labels : 'classes';
@@ -124,10 +124,7 @@ function dividedAs(labels: Objective['labels'], from: SplitName, dataRules?: Ear
   return labels === 'numbers' ? labels : 'classes';
 }
 
-/**
- * Moves all questions about a text into the first set that has one of them: a model that has learned from one question
- * knows more about the others than about any other text.
- */
+/** Prevents leakage by moving all questions about a context into the first split that contains one of them. */
 function withWholeTexts(listed: SampleList, { sets: given, warnings }: Pick<Divided, 'sets' | 'warnings'>) {
   const first = new Map<string | undefined, number>();
   const groups = Array.from(listed, ({ group }) => group);
@@ -138,20 +135,20 @@ function withWholeTexts(listed: SampleList, { sets: given, warnings }: Pick<Divi
   const sets = groups.map((group) => splitNames[first.get(group) as number] as SplitName);
   const moved = sets.filter((set, place) => set !== given[place]).length;
   if (moved === 0) return { sets, warnings };
-  const found = `${plural(moved, 'question')} ${moved === 1 ? 'is' : 'are'} about texts that an earlier set has too`;
-  return { sets, warnings: [...warnings, `${found}, and ${moved === 1 ? 'moves' : 'move'} there`] };
+  const found = `moved ${plural(moved, 'question')} to an earlier split`;
+  return { sets, warnings: [...warnings, `${found} that contains the same context`] };
 }
 
 function wholeWarning(samples: SampleList, groups: LikelyGroups): string {
   const names = new Set(Array.from(samples, (sample) => groups.of(sample)));
   names.delete(undefined);
   return (
-    `${plural(names.size, 'group')} ${groups.what} ${names.size === 1 ? 'stays' : 'stay'} whole when the samples are divided; ` +
-    'data.split.group names another column, and path for none'
+    `keeping ${plural(names.size, 'group')} ${groups.what} intact when splitting; ` +
+    'set data.split.group to another column, or to path for no grouping'
   );
 }
 
-/** Warning about groups that are in several sets; none where all are whole. */
+/** Warns about groups that span several splits. */
 function tornWarning(samples: SampleList, sets: readonly SplitName[], groups: LikelyGroups | null): string[] {
   if (!groups) return [];
   const setOf = new Map<string, SplitName>();
@@ -166,11 +163,11 @@ function tornWarning(samples: SampleList, sets: readonly SplitName[], groups: Li
   }
   if (torn.size === 0) return [];
   const [first] = torn;
-  const found = `${torn.size} of ${plural(setOf.size, 'group')} ${groups.what} lie in more than one set ("${first}")`;
-  return [`${found}, which makes the figures of validation and test too good`];
+  const found = `${torn.size} of ${plural(setOf.size, 'group')} ${groups.what} span several splits ("${first}")`;
+  return [`${found}, which inflates validation and test metrics`];
 }
 
-/** Whether the samples have sets. A CSV names the set of every sample, or of none. */
+/** Whether the samples have predefined splits. A table defines the split of every sample or of none. */
 function areInSets(samples: SampleList): boolean {
   for (const { set } of samples) if (set === undefined) return false;
   return true;
@@ -185,9 +182,9 @@ interface Labelled {
 }
 
 /**
- * What decides the sets of samples. Numbers are no classes that could be divided evenly, nor are labels that have places;
- * a long video, or a sample with several labels, shows several classes, which all sets should have. Over folds objects are
- * spread too, as each fold has to train every class.
+ * Returns the view of the samples that stratification uses. Regression targets and spatial annotations are not
+ * stratified. A long video or a multi-label sample has several classes, which every split should cover. For
+ * cross-validation, object classes are stratified too, because every fold must train on every class.
  */
 function toDivide(samples: Column<ListedSample>, { labels, names, isForFolds = false }: Labelled): Column<ToDivide> {
   if (labels === 'classes') return samples;

@@ -1,6 +1,6 @@
-// Divides samples for cross-validation: into folds of the same size, with classes spread evenly over them and groups
-// whole. One fold tests, and the others train and validate. Whoever asks for another fold of the same samples gets the
-// same division, so that all folds together test each sample once.
+// Stratified group k-fold cross-validation: folds have equal sizes, balanced classes and intact groups. One fold is the
+// test set, and the others provide the training and validation sets. The assignment is deterministic, so the folds
+// together test each sample exactly once.
 
 import type { Column } from '@thaw/common/data/columns.ts';
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
@@ -13,13 +13,13 @@ import { type ToDivide, type Units, unitsOf } from './units.ts';
 
 export interface Folds {
   readonly fold: Fold;
-  /** Whether a class may be in one fold alone, so that it is not learned where that one tests. */
+  /** Whether a class may occur in only one fold, and so be untrained when that fold is the test set. */
   readonly mayLack?: boolean;
 }
 
 /**
- * Divides the samples; `train` and `validation` share those that do not test. Throws DataInvalid where there are too few
- * groups or samples for so many folds.
+ * Splits the samples; `train` and `validation` are the proportions outside the test fold. Throws DataInvalid if there
+ * are too few groups or samples for the number of folds.
  */
 export function splitByFold(
   samples: Column<ToDivide>,
@@ -39,7 +39,10 @@ export function splitByFold(
   return sets;
 }
 
-/** The fold of each sample, from 1; or why there cannot be so many, in words. A class may lie in one fold alone. */
+/**
+ * Returns the 1-based fold of each sample, or the reason why `count` folds are impossible. A class may occur in only
+ * one fold.
+ */
 export function foldOfEach(samples: Column<ToDivide>, count: number): number[] | string {
   const units = unitsOf(samples);
   const dealtTo = dealt(units, count);
@@ -47,15 +50,15 @@ export function foldOfEach(samples: Column<ToDivide>, count: number): number[] |
   return problem ?? Array.from(units.ofSamples, (unit) => dealtTo[unit] as number);
 }
 
-/** Whether the samples can be divided into so many folds. */
+/** Whether the samples can be split into this many folds. */
 export function hasFolds(samples: Column<ToDivide>, folds: Folds): boolean {
   const units = unitsOf(samples);
   return problemOf(units, dealt(units, folds.fold.of), folds) === null;
 }
 
 /**
- * Deals units to folds, the largest ones first, and gives the fold of each unit, from 1. A unit goes where its classes
- * have the fewest samples, and of such folds to the smallest.
+ * Assigns units to 1-based folds, largest first. Each unit goes to the fold with the fewest samples of its classes,
+ * with ties broken by fold size.
  */
 function dealt({ order, sizes, countsOf }: Units, count: number): Uint32Array {
   const folds = new Uint32Array(sizes.length);
@@ -63,11 +66,11 @@ function dealt({ order, sizes, countsOf }: Units, count: number): Uint32Array {
   for (const unit of order) for (const [label, n] of countsOf(unit)) totals.set(label, (totals.get(label) ?? 0) + n);
   const filled = Array.from({ length: count }, () => ({ size: 0, classes: new Map<string, number>() }));
   for (const unit of order.toSorted((a, b) => (sizes[b] as number) - (sizes[a] as number))) {
-    // Sums of fractions are the same in the same order alone, and a list may have any.
+    // Sort the classes, because floating-point sums depend on the order and the listing order is arbitrary.
     const counts = [...countsOf(unit)].sort(([a], [b]) => (a < b ? -1 : 1));
     let [best, crowd] = [0, Number.POSITIVE_INFINITY];
     for (const [place, { size, classes }] of filled.entries()) {
-      // The squared shares of its classes grow by this, which makes them the most alike in the end.
+      // The increase in the fold's squared class fractions. Minimizing it balances the classes.
       const here = counts.reduce((sum, [label, n]) => {
         return sum + (n * (classes.get(label) ?? 0)) / (totals.get(label) as number) ** 2;
       }, 0);
@@ -82,7 +85,7 @@ function dealt({ order, sizes, countsOf }: Units, count: number): Uint32Array {
   return folds;
 }
 
-/** Why so many folds cannot be tested in turns, in words; null where they can. It is the same for every fold. */
+/** Returns why cross-validation is impossible, or null. The result is the same for every fold. */
 function problemOf(
   { sizes, order, classesOf, ofSamples }: Units,
   dealtTo: Uint32Array,
@@ -105,6 +108,6 @@ function problemOf(
   }
   const alone = [...first.keys()].filter((label) => !spread.has(label)).sort()[0];
   if (alone === undefined) return null;
-  const remedy = `expected two ${noun}s or more of each class, so that one trains while another tests`;
-  return `found the class "${alone}" in one fold alone; ${remedy}`;
+  const remedy = `expected at least two ${noun}s per class, one to train on and one to test`;
+  return `the class "${alone}" occurs in only one fold; ${remedy}`;
 }

@@ -1,6 +1,5 @@
-// Finds samples that belong together although no job says so: by a column that is called group, by the video that clips
-// were cut out of, or as the reader of their list has found. Samples of one group are alike, and a network that was
-// trained on some of them does too well when it is tested on others.
+// Infers groups if the job specifies none: from a group column, from the source video of clips, or from the format's
+// reader. Samples of a group are correlated, so training on some and testing on others inflates metrics.
 
 import { type Column, eachOf } from '@thaw/common/data/columns.ts';
 import type { SampleFiles } from '@thaw/common/modalities/modality.ts';
@@ -12,7 +11,7 @@ export const eachByItself = 'path';
 export interface LikelyGroups {
   /** Words that follow "groups" in a message. */
   readonly what: string;
-  /** Name of the column that they come from, where there is one. */
+  /** The column that defines the groups, if any. */
   readonly column?: string;
   of(sample: ListedSample): string | undefined;
 }
@@ -22,7 +21,7 @@ export function likelyGroups(samples: SampleList, { sourceOf }: Pick<SampleFiles
   if (samples.alike !== undefined) return { what: samples.alike, of: ({ likelyGroup }) => likelyGroup };
   if (samples.groupColumn !== undefined) {
     const column = samples.groupColumn;
-    const groups = { what: `of the column "${column}"`, column, of: joinedByFile(samples) };
+    const groups = { what: `from the column "${column}"`, column, of: joinedByFile(samples) };
     if (hasTwoOfOne(samples, groups)) return groups;
   }
   if (!sourceOf) return null;
@@ -30,11 +29,11 @@ export function likelyGroups(samples: SampleList, { sourceOf }: Pick<SampleFiles
   const of = (sample: ListedSample): string | undefined => sourceOf(nameOf(sample)) ?? sample.group;
   for (const sample of samples)
     if (example === '' && sourceOf(nameOf(sample)) !== null) example = nameOf(sample).replace(/^.*\//, '');
-  const groups = { what: `of clips cut out of one video, by names such as "${example}",`, of };
+  const groups = { what: `of clips from the same video (based on names such as "${example}")`, of };
   return example !== '' && hasTwoOfOne(samples, groups, nameOf) ? groups : null;
 }
 
-/** Groups for a list with several stretches of each file: groups that share a file are joined. */
+/** Merges groups that share a file, for tables with several time ranges per file. */
 function joinedByFile(samples: SampleList): LikelyGroups['of'] {
   if (!samples.stretches) return ({ likelyGroup }) => likelyGroup;
   const leaders = new Map<string, string>();
@@ -58,12 +57,12 @@ function joinedByFile(samples: SampleList): LikelyGroups['of'] {
   };
 }
 
-/** The name of a sample's own file, which may lie in a tar. */
+/** Returns the name of a sample's file or tar member. */
 function nameOf({ id, file, offset }: ListedSample): string {
   return offset === undefined ? file : id;
 }
 
-/** Whether two samples of a group lie in different files. `fileOf`: what counts as a sample's file. */
+/** Whether any group spans two files. `fileOf` returns a sample's file. */
 function hasTwoOfOne(
   samples: SampleList,
   groups: LikelyGroups,
@@ -74,7 +73,7 @@ function hasTwoOfOne(
     const group = groups.of(sample);
     if (group === undefined) continue;
     const first = files.get(group) ?? fileOf(sample);
-    // Stretches of one file are a group in any case.
+    // Time ranges of one file are always grouped anyway.
     if (first !== fileOf(sample)) return true;
     files.set(group, first);
   }

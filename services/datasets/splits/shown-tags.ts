@@ -1,4 +1,4 @@
-// The labels of a data set whose samples may have several, and what the user should know of rare ones.
+// Collects the labels of a multi-label dataset, and warns about labels that are missing from a split.
 
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import { classesIn } from '@thaw/common/data/regions.ts';
@@ -10,24 +10,24 @@ import type { SampleList } from '../sample-list.ts';
 const namedMax = 5;
 
 interface ShownTags {
-  /** The labels, in the order of the network's outputs. */
+  /** The labels, in model output order. */
   readonly classes: readonly string[];
-  /** Labels that a set lacks, one sentence each. */
+  /** One warning for each split that lacks labels. */
   readonly warnings: readonly string[];
 }
 
-/** `place`: the list, for messages. Throws DataInvalid where no sample has a label. */
+/** The last argument is the table's path, for messages. Throws DataInvalid if no sample has a label. */
 export function shownTags(listed: SampleList, sets: readonly SplitName[], place: string): ShownTags {
   const found = { train: new Set<string>(), validation: new Set<string>(), test: new Set<string>() };
   for (const [row, tags] of namesOf(listed).entries()) for (const tag of tags) found[sets[row] as SplitName].add(tag);
   const classes = [...new Set(splitNames.flatMap((set) => [...found[set]]))].sort(compareNames);
   if (classes.length === 0) {
-    throw new ThawError('DataInvalid', `spec.data.source: ${place} has no sample with a label; expected some`);
+    throw new ThawError('DataInvalid', `spec.data.source: ${place} has no sample with a label`);
   }
   const meanings = {
-    train: 'the network cannot learn that',
-    validation: 'its threshold is that of all labels together',
-    test: 'the test says nothing about that',
+    train: 'the model cannot learn such labels',
+    validation: 'such labels use the threshold tuned on all labels together',
+    test: 'test metrics do not cover such labels',
   };
   const warnings = splitNames.flatMap((set) => {
     const lacked = classes.filter((name) => !found[set].has(name));

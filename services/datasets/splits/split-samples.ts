@@ -1,7 +1,6 @@
-// Divides samples into train, validation and test by the hash of their id, or of their group's, class by class. A group
-// is never divided. The same samples always get the same sets; in a stable division also beside any others.
-// The usual division ranks the samples of each class by their hashes, which moves some across a border when others are
-// added. A stable one cuts the range of the hash instead.
+// Splits samples deterministically into train, validation and test by the hash of their id or group. A group is never
+// split. The default split is stratified: it ranks each class's samples by hash, so adding samples can move others
+// across a boundary. A stable split thresholds the hash instead, so a sample's split does not depend on other samples.
 
 import { createHash } from 'node:crypto';
 import type { Column } from '@thaw/common/data/columns.ts';
@@ -15,16 +14,16 @@ export interface Fractions {
   readonly validation: number;
   readonly test: number;
   /**
-   * Set where the hash alone decides. Shares and classes then come out less evenly, but a model that was trained before
-   * samples were added has never seen one of the later test set.
+   * Set for a stable split, in which only the hash decides. Sizes and classes are less balanced, but a model trained
+   * before samples were added has never seen a sample of the later test set.
    */
   readonly isStable?: true | undefined;
 }
 
-/** Smallest share of its wanted size with which a set is accepted; a smaller one was rounded away class by class. */
+/** Minimum size of a split as a fraction of its target. A smaller split is the result of per-class rounding. */
 const shareMin = 0.5;
 
-/** Divides the samples. `dataRules`: the rules by which a run was begun that is resumed. */
+/** Splits the samples. `dataRules` are the rules that a resumed run started with. */
 export function splitSamples(samples: Column<ToDivide>, fractions: Fractions, dataRules?: EarlierRules): SplitName[] {
   if (fractions.isStable) return Array.from(samples, (sample) => setAt(hashPlace(unitName(sample)), fractions));
   const units = unitsOf(samples);
@@ -35,7 +34,7 @@ export function splitSamples(samples: Column<ToDivide>, fractions: Fractions, da
   return Array.from(units.ofSamples, (unit) => sets[unit] as SplitName);
 }
 
-/** A number from 0 to below 1 that is spread evenly over texts. */
+/** Hashes a string to a uniform number in [0, 1). */
 function hashPlace(text: string): number {
   return createHash('sha256').update(text).digest().readUInt32BE() / 2 ** 32;
 }
@@ -54,9 +53,7 @@ function splitByClass({ order, sizes, labels }: Units, fractions: Fractions): Sp
   return sets;
 }
 
-/**
- * Whether a set became too small by rounding. Groups never divide evenly, so that with them only an empty set counts.
- */
+/** Whether rounding made a split too small. Groups never split evenly, so with groups only an empty split counts. */
 function isRoundedAway(sets: readonly SplitName[], { sizes, ofSamples, hasGroups }: Units, fractions: Fractions) {
   const counts = { train: 0, validation: 0, test: 0 };
   for (const [unit, set] of sets.entries()) counts[set] += sizes[unit] as number;
@@ -67,8 +64,8 @@ function isRoundedAway(sets: readonly SplitName[], { sizes, ofSamples, hasGroups
 }
 
 /**
- * Divides classes that are too small to be divided by themselves: the small sets take samples from one class after the
- * other until they have their share of the whole. The last sample of each class is used for training.
+ * Splits classes that are too small to stratify: test and validation take samples from the classes round-robin until
+ * they reach their target sizes. The last sample of each class stays in the training set.
  */
 function splitAcross({ order, sizes, labels, ofSamples }: Units, fractions: Fractions): SplitName[] {
   const byClass = new Map<string, number[]>();
@@ -101,7 +98,9 @@ function* inTurns(lists: readonly (readonly number[])[]): Generator<number, unde
   }
 }
 
-/** Whether the sets can have a sample of every class without becoming much larger. Groups are never divided evenly. */
+/**
+ * Whether every split can contain every class without growing much. Always true with groups, which never split evenly.
+ */
 function hasRoom(units: Units, fractions: Fractions): boolean {
   const { validation, test } = wantedSizes(units, fractions);
   const least = Math.min(...[validation, test].filter((size) => size > 0));

@@ -1,18 +1,18 @@
-// What is put into one set as a whole: groups, and the samples without one.
+// Units of splitting. A unit is a group or an ungrouped sample, and always goes into one split as a whole.
 
 import type { Column } from '@thaw/common/data/columns.ts';
 import { hashOrder } from '@thaw/common/data/hash-order.ts';
 import type { ListedSample } from '../sample-list.ts';
 
-/** What decides the set of a sample. */
+/** The fields that determine a sample's split. */
 export interface ToDivide extends Pick<ListedSample, 'id' | 'label' | 'group'> {
-  /** All classes that the sample shows, where it may show several; absent where it has one. */
+  /** All classes of a sample that can have several; absent for a single-label sample. */
   readonly shows?: readonly string[];
 }
 
-/** The units of a data set, each known by a number. */
+/** The units of a dataset, identified by index. */
 export interface Units {
-  /** Numbers of the units, sorted by their hashes. */
+  /** Unit indices, sorted by hash. */
   readonly order: Uint32Array;
   /** Number of samples in each unit. */
   readonly sizes: readonly number[];
@@ -24,9 +24,9 @@ export interface Units {
   countsOf(unit: number): Iterable<readonly [string, number]>;
   /** The unit of each sample. */
   readonly ofSamples: Uint32Array;
-  /** Whether some units have several samples or classes, so that they never divide evenly. */
+  /** Whether some units have several samples or classes, so that splits cannot be exact. */
   readonly hasGroups: boolean;
-  /** Whether samples show several classes each. */
+  /** Whether samples can have several classes. */
   readonly showSeveral: boolean;
 }
 
@@ -36,7 +36,7 @@ export function unitsOf(samples: Column<ToDivide>): Units {
   const ofSamples = new Uint32Array(samples.length);
   const sizes: number[] = [];
   const labels: string[] = [];
-  /** Place of each unit's first sample. */
+  /** Index of each unit's first sample. */
   const firsts: number[] = [];
   const groups = new Map<string, { readonly unit: number; readonly counts: Counts }>();
   const classes = new Map<number, Counts>();
@@ -70,7 +70,7 @@ export function unitsOf(samples: Column<ToDivide>): Units {
   return { order, sizes, labels, classesOf, countsOf, ofSamples, hasGroups: classes.size > 0, showSeveral };
 }
 
-/** The text whose hash decides where the unit of a sample goes. */
+/** Returns the string whose hash determines the unit's split. Changing it would change every split. */
 export function unitName({ id, group }: ToDivide): string {
   return group === undefined ? `sample ${id}` : `group ${group}`;
 }

@@ -1,8 +1,8 @@
-// Keeps a test of an example from fetching any package.
+// Prevents tests of example datasets from downloading packages.
 
 import type { Fetching } from '@thaw/fetching/fetching.ts';
 
-/** Ends an example before it fetches anything, with what it was about to fetch as the message. */
+/** Throws before a download starts. The error message describes the download. */
 export const fetchingNothing: Fetching = (what) => {
   throw new Error(what);
 };

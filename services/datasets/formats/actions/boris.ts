@@ -1,5 +1,5 @@
-// Reads tables of BORIS, "Export events → Aggregated events", as lists of moments. Its times go on from one video of an
-// observation to the next, and begin at the observation's offset.
+// Reads action segments from a BORIS table ("Export events → Aggregated events"). BORIS times start at the
+// observation's offset and run continuously across the videos of an observation.
 
 import path from 'node:path';
 import { plural } from '@thaw/common/text/number-text.ts';
@@ -8,18 +8,18 @@ import type { CsvRows, Row } from '../tables/list-rows.ts';
 import { momentFormat } from './moment-format.ts';
 import { momentsOf } from './moment-list.ts';
 
-/** Columns that BORIS's tables have, and those under which a list of moments has the same. */
+/** The columns that identify a BORIS table, and the standard segment columns that are derived from them. */
 const ownNames = ['Behavior', 'Behavior type', 'Start (s)', 'Stop (s)'];
 const added = ['path', 'start', 'end', 'label'];
 
-export const boris = momentFormat('a table of BORIS', async (source) => {
+export const boris = momentFormat('a BORIS export', async (source) => {
   if (!/\.[ct]sv$/i.test(source.file)) return null;
   const list = await readRows({ ...source, encoding: source.encoding });
   const isOwn = ownNames.every((name) => list.header.includes(name)) && !list.header.includes('path');
   return isOwn ? momentsOf(withColumns(list), source) : null;
 });
 
-/** The table with further columns as a list of moments has them, and without what has no end. */
+/** Adds the standard segment columns to the table, and drops point events, which have no duration. */
 function withColumns(list: CsvRows): CsvRows {
   const { header, rows, warnings = [] } = list;
   const cellOf = ({ values }: Row, ...names: string[]): string =>
@@ -28,7 +28,7 @@ function withColumns(list: CsvRows): CsvRows {
   const states = function* (): Generator<Row> {
     for (const row of rows) {
       if (isPoint(row)) continue;
-      // Tables of earlier versions have another name for it.
+      // Older BORIS versions use another column name.
       const file = cellOf(row, 'Media file name', 'Media file');
       const before = secondsBefore(file, {
         source: cellOf(row, 'Source'),
@@ -44,7 +44,7 @@ function withColumns(list: CsvRows): CsvRows {
     }
   };
   const points = [...rows].filter(isPoint).length;
-  const ofPoints = `${plural(points, 'point event')} of BORIS left out: only states have a start and an end`;
+  const ofPoints = `skipped ${plural(points, 'BORIS point event')}: only state events have a start and an end`;
   return {
     ...list,
     header: [...header, ...added],
@@ -53,7 +53,10 @@ function withColumns(list: CsvRows): CsvRows {
   };
 }
 
-/** Seconds of the videos that the first player shows before this one: "player #1:a.mp4;b.mp4" with "10.0;20.0". */
+/**
+ * Returns the total duration of the first player's videos before this one, from values such as "player #1:a.mp4;b.mp4"
+ * and "10.0;20.0".
+ */
 function secondsBefore(file: string, all: { readonly source: string; readonly seconds: string }): number {
   const [source, seconds] = [all.source, all.seconds].map((one) => one.split('|')[0] ?? '');
   const files = (source ?? '').replace(/^player #\d+:/, '').split(';');

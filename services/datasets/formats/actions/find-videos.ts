@@ -1,4 +1,4 @@
-// Finds the videos that a list names, and joins what several rows say of one.
+// Finds the video files that an annotation file refers to, and merges the rows of each video.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -7,13 +7,13 @@ import { FileFinder } from '../find-file.ts';
 import type { ListedMoment, ListedVideo, MomentSource } from './listed-video.ts';
 
 export interface FoundVideo extends ListedVideo {
-  /** Path below the list's folder; the listed name where the video is elsewhere, or missing. */
+  /** Path relative to the annotation file's folder; the listed name if the video is elsewhere or missing. */
   readonly id: string;
-  /** Absolute path; null where there is no such file. */
+  /** Absolute path; null if the file does not exist. */
   readonly file: string | null;
 }
 
-/** The videos in the order in which the list first names them. Throws DataInvalid where rows contradict each other. */
+/** Returns the videos in order of first mention. Throws DataInvalid if rows contradict each other. */
 export function findVideos(
   videos: Iterable<ListedVideo>,
   { file: list, of }: Pick<MomentSource, 'file' | 'of'>,
@@ -31,7 +31,7 @@ export function findVideos(
     const first = found.get(file ?? id);
     if (first) {
       requireSame(first, video, list);
-      // Appending one by one: a video may have more moments than a call takes arguments.
+      // Append one by one: a spread could exceed the maximum number of arguments.
       for (const moment of video.moments) first.moments.push(moment);
     } else {
       found.set(file ?? id, { ...video, moments: [...video.moments], id, file });
@@ -44,8 +44,9 @@ function requireSame(first: FoundVideo, video: ListedVideo, list: string): void 
   for (const what of ['set', 'group'] as const) {
     const [one = 'none', other = 'none'] = [first[what], video[what]];
     if (nameKey(one) === nameKey(other)) continue;
-    const found = `${first.id} in the ${what} "${other}", and before in "${one}"`;
+    const noun = what === 'set' ? 'split' : what;
+    const found = `${first.id} has the ${noun} "${other}" here, but "${one}" earlier`;
     const place = video.line === undefined ? list : `${list}:${video.line}`;
-    throw new ThawError('DataInvalid', `${place}: found ${found}; expected one ${what} for each video`);
+    throw new ThawError('DataInvalid', `${place}: ${found}; expected one ${noun} per video`);
   }
 }

@@ -1,5 +1,5 @@
-// Converts the moments of videos to labels: boxes of one line over the seconds of the video, with numbers for classes.
-// What does not fit its video is told and left out.
+// Converts action segments to annotations: boxes of height 1 along the time axis, with class indices. Segments that do
+// not fit their video are reported and skipped.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { LabelledBox } from '@thaw/common/objectives/label.ts';
@@ -12,15 +12,15 @@ import type { ListedMoment, ListedVideos } from './listed-video.ts';
 
 export interface MeasuredVideo extends FoundVideo {
   readonly file: string;
-  /** Seconds that the video lasts. */
+  /** Duration of the video. */
   readonly seconds: number;
 }
 
-/** Largest number of seconds that the width of regions may have. */
+/** Maximum video duration, which is limited by the width field of packed annotations. */
 const secondsMax = 2 ** 16 - 1;
 /**
- * How far a moment may go beyond the end: a second, and a thousandth of the video, by which players differ that take
- * 29.97 frames for 30.
+ * How far a segment may extend past the end: one second plus 0.1% of the duration, for players that round 29.97 fps to
+ * 30.
  */
 const [overSeconds, overShare] = [1, 0.001];
 
@@ -33,12 +33,15 @@ export class FittedMoments {
   readonly misplaced: ListedVideos['misplaced'][number][] = [];
   readonly #repeated: string[] = [];
 
-  /** The moments of a video as boxes. Those without a class count for all, and are ignored. Throws DataInvalid. */
+  /**
+   * Returns a video's segments as boxes. A segment without a class is an ignore region for all classes. Throws
+   * DataInvalid.
+   */
   boxesOf(video: MeasuredVideo): (Omit<LabelledBox, 'label'> & { readonly label: number | null })[] {
     const { id, seconds } = video;
     if (seconds > secondsMax) {
       const found = `${video.file} lasts ${durationText(seconds)}`;
-      throw new ThawError('DataInvalid', `${found}; expected at most ${durationText(secondsMax)}: divide the video`);
+      throw new ThawError('DataInvalid', `${found}; expected at most ${durationText(secondsMax)}: split the video`);
     }
     const seen = new Set<string>();
     return video.moments.flatMap((moment) => {
@@ -58,13 +61,13 @@ export class FittedMoments {
 
   get warnings(): string[] {
     const [first, ...others] = this.#repeated;
-    const repeated = `${plural(this.#repeated.length, 'moment')} listed twice and taken once`;
+    const repeated = `skipped ${plural(this.#repeated.length, 'duplicate segment')}`;
     const where = `(${others.length === 0 ? 'at' : 'first at'} ${first})`;
     return [...(first === undefined ? [] : [`${repeated} ${where}`]), ...alikeWarnings(this.classes.names)];
   }
 }
 
-/** Warnings about classes whose names differ by letter case or punctuation alone, as somebody mistypes them. */
+/** Warns about class names that differ only in case or punctuation, which suggests a typo. */
 function alikeWarnings(names: readonly string[]): string[] {
   const alike = new Map<string, string[]>();
   for (const name of names) {
@@ -73,13 +76,13 @@ function alikeWarnings(names: readonly string[]): string[] {
   }
   return [...alike.values()]
     .filter(({ length }) => length > 1)
-    .map((all) => `${all.join(' and ')} are learned as ${all.length} classes; expected one spelling if they are one`);
+    .map((all) => `${all.join(' and ')} count as ${all.length} classes; use one spelling if they are the same class`);
 }
 
-/** Why a moment cannot be one of its video, as the end of a sentence; null where it can. */
+/** Returns why a segment does not fit its video, as a predicate to follow its location; null if it fits. */
 function misfit({ start, end }: ListedMoment, { id, seconds }: Pick<MeasuredVideo, 'id' | 'seconds'>): string | null {
-  if (start < 0) return `starts at ${start} s, before ${id} does`;
-  if (end <= start) return `ends at ${end} s, and starts at ${start} s`;
+  if (start < 0) return `starts at ${start} s, before the start of ${id}`;
+  if (end <= start) return `ends at ${end} s, but starts at ${start} s`;
   if (start < seconds && end <= lastSecond(seconds)) return null;
-  return `lasts from ${start} to ${end} s, and ${id} ends at ${Number(seconds.toFixed(2))} s`;
+  return `lasts from ${start} to ${end} s, but ${id} ends at ${Number(seconds.toFixed(2))} s`;
 }

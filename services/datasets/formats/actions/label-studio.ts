@@ -1,5 +1,5 @@
-// Reads time lines of Label Studio, exported as JSON or JSON-MIN: `TimelineLabels` of a video, which count frames, and
-// `Labels` of its sound, which count seconds.
+// Reads Label Studio timelines, exported as JSON or JSON-MIN: `TimelineLabels` on a video (in frames) and `Labels` on
+// its audio track (in seconds).
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -12,13 +12,13 @@ import { momentFormat } from './moment-format.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Frames a second that Label Studio takes for any video, where its tag <Video> has no `frameRate`. */
+/** The frame rate that Label Studio assumes if the <Video> tag has no `frameRate`. */
 const usualFrames = 24;
-/** Names that the frame rate may have among the data of a task, from where `frameRate="$fps"` takes it. */
+/** Task data keys that may contain the frame rate, as referenced by `frameRate="$fps"`. */
 const rateNames = ['fps', 'frameRate', 'framerate', 'frame_rate'];
 
 export const labelStudio = momentFormat(
-  'an export of Label Studio with a time line',
+  'a Label Studio timeline export',
   async (source) => {
     const { file, of } = source;
     if (!objectLists.test(file)) return null;
@@ -44,8 +44,8 @@ export const labelStudio = momentFormat(
       videos.push({ name, line, moments });
     }
     if (areTasks && !areLabels) {
-      const found = `${plural(videos.length + unlabelled, 'task')} of Label Studio without a moment`;
-      const expected = 'expected regions of TimelineLabels on a video, or of Labels on its sound';
+      const found = `${plural(videos.length + unlabelled, 'Label Studio task')} but no action segment`;
+      const expected = 'expected TimelineLabels regions on a video, or Labels regions on its audio';
       throw new ThawError('DataInvalid', `${file}: found ${found}; ${expected}`);
     }
     if (!areLabels) return null;
@@ -55,19 +55,19 @@ export const labelStudio = momentFormat(
 );
 
 const ofFrames =
-  `frames of Label Studio are taken for ${usualFrames} a second, as it counts them by itself; where its tag <Video> has ` +
-  'another frameRate, each task needs that as "fps" among its data';
+  `assuming Label Studio's default of ${usualFrames} fps; if the <Video> tag sets ` +
+  'another frameRate, add it as "fps" to the data of each task';
 
 function ofUnlabelled(tasks: number): string[] {
-  return tasks === 0 ? [] : [`${plural(tasks, 'task')} without an annotation yet, left out`];
+  return tasks === 0 ? [] : [`skipped ${plural(tasks, 'unannotated task')}`];
 }
 
-/** Whether the first task of an export has a time line. */
+/** Whether the first task of an export has timeline labels. */
 function begins(task: Fields): boolean {
   return (valuesIn(task) ?? []).some((value) => Array.isArray(value.ranges) && Array.isArray(value.timelinelabels));
 }
 
-/** What people have marked in a task; null where nobody has worked on it. JSON-MIN has it beside the data. */
+/** Returns a task's annotation values; null if it is unannotated. JSON-MIN stores them next to the data fields. */
 function valuesIn(task: Fields): Fields[] | null {
   const { annotations } = task;
   if (!Array.isArray(annotations)) return Object.values(task).filter(Array.isArray).flat().filter(isFields);
@@ -86,17 +86,17 @@ function momentsIn(value: Fields, { rate, place }: Timeline): ListedMoment[] {
   const { ranges, timelinelabels, labels = timelinelabels, start, end } = value;
   const names = (Array.isArray(labels) ? labels : []).filter((one) => typeof one === 'string');
   const isTime = typeof start === 'number' && typeof end === 'number';
-  // The first frame has the number 1, and the last one belongs to the range.
+  // Frame numbers start at 1, and ranges are inclusive.
   const spans = Array.isArray(ranges)
     ? ranges.filter(isFields).map((one) => [(Number(one.start) - 1) / rate, Number(one.end) / rate] as const)
     : isTime
       ? [[start, end] as const]
       : [];
-  const where = Array.isArray(ranges) ? `${place} (${rate} frames a second)` : place;
+  const where = Array.isArray(ranges) ? `${place} (${rate} fps)` : place;
   return names.flatMap((name) => spans.map(([start, end]) => ({ name, start, end, place: where })));
 }
 
-/** The name of the task's video, without what an address has around it; null where there is none. */
+/** Returns the path of the task's video, stripped of URL query parts; null if there is none. */
 function videoIn(data: Fields, of: MomentSource['of']): string | null {
   for (const value of Object.values(data)) {
     if (typeof value !== 'string') continue;

@@ -1,54 +1,54 @@
-// What the readers of all lists of moments share: videos with what happens in them, as the files have it. Nothing is
-// compared with the videos themselves here.
+// Types shared by the action segment readers. They describe videos and segments as listed, before any check against the
+// video files.
 
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { ReadList } from '../../sample-list.ts';
 import type { SampleWishes } from '../sample-format.ts';
 
 export interface MomentSource extends SampleWishes {
-  /** Absolute path of the list. */
+  /** Absolute path of the annotation file. */
   readonly file: string;
-  /** The job's field, which error messages name. */
+  /** The job field to name in errors. */
   readonly field: string;
 }
 
 export interface ListedVideos {
-  /** A video may come several times, each time with some of its moments. */
+  /** A video may occur several times, each time with some of its segments. */
   readonly videos: readonly ListedVideo[];
-  /** Moments that lack something: their place, and what is wrong, as the end of a sentence. */
+  /** Incomplete segments. `id` is the location, and `reason` completes a sentence that starts with it. */
   readonly misplaced: readonly { readonly id: string; readonly reason: string }[];
   readonly warnings: readonly string[];
-  /** The character between the list's columns, where it has any. */
+  /** The CSV delimiter, if the file has one. */
   readonly separator?: ReadList['separator'];
   /** Name of the column that the likely groups come from. */
   readonly groupColumn?: string | undefined;
 }
 
 export interface ListedVideo {
-  /** The video's file as it is written. */
+  /** The video's path as listed. */
   readonly name: string;
   /** Another name that the file may have. */
   readonly alias?: string | undefined;
-  /** Line of the list where the video stands; absent where that is not known. */
+  /** The line that lists the video; absent if unknown. */
   readonly line?: number;
-  /** None where nothing happens in the video. */
+  /** Empty if the video contains no action. */
   readonly moments: readonly ListedMoment[];
   readonly set?: SplitName | undefined;
-  /** Group that the job's own column names. */
+  /** Value of the job's group column. */
   readonly group?: string | undefined;
   readonly likelyGroup?: string | undefined;
-  /** Seconds that the video lasts, for files whose header does not say. */
+  /** Listed duration, used if the video's header has none. */
   readonly seconds?: number | undefined;
 }
 
 export interface ListedMoment {
-  /** Name of its class. */
+  /** The class name. */
   readonly name: string;
   /** Seconds from the start of the video. */
   readonly start: number;
   readonly end: number;
-  /** True where it is not sure that this happens: the moment is neither learned nor judged. */
+  /** True for an ambiguous segment, which training and evaluation ignore. */
   readonly isIgnored?: boolean | undefined;
-  /** Where the moment stands, for messages: the list with its line. */
+  /** File and line of the segment, for messages. */
   readonly place: string;
 }

@@ -1,12 +1,12 @@
-// Makes formats of the readers of lists with moments of videos: what happens, from when to when.
+// Wraps a reader of action segments as a dataset format.
 
 import type { SampleFormat } from '../sample-format.ts';
 import type { ListedVideos, MomentSource } from './listed-video.ts';
 import { readMoments } from './read-moments.ts';
 
 /**
- * `list`: lists the videos of a file; null where it is of another format. Throws SourceNotFound or DataInvalid.
- * `begins`: tells the format by the first object of a list.
+ * `list` returns the videos of a file, or null if the file has another format; it throws SourceNotFound or DataInvalid.
+ * `begins` detects the format from the first object of a JSON file.
  */
 export function momentFormat(
   title: string,

@@ -1,5 +1,5 @@
-// Reads lists in columns with a moment of a video in each row: its file, start, end and class. A row with nothing but a
-// file says that nothing happens there.
+// Reads tables with one action segment per row: video path, start, end and class. A row with only a path declares a
+// video without actions.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -16,14 +16,14 @@ import type { ListedVideo, ListedVideos, MomentSource } from './listed-video.ts'
 import { momentFormat } from './moment-format.ts';
 import { secondsIn } from './moment-times.ts';
 
-/** Names of columns that say how long the whole video is. */
+/** Column names for the duration of the whole video. */
 const lengthNames = new Set(['videoduration', 'videolength', 'mediaduration', 'medialength', 'fileduration']);
 
-export const momentList = momentFormat('a list with the columns path, start, end and label', async (source) =>
+export const momentList = momentFormat('a table with the columns path, start, end and label', async (source) =>
   momentsOf(await readRows({ ...source, encoding: source.encoding }), source),
 );
 
-/** The videos of a list in columns. Throws DataInvalid. */
+/** Returns the videos and segments of a table. Throws DataInvalid. */
 export function momentsOf(list: CsvRows, source: MomentSource): ListedVideos {
   const { file, field } = source;
   const columns = columnsOf(list, source);
@@ -38,7 +38,7 @@ export function momentsOf(list: CsvRows, source: MomentSource): ListedVideos {
     if (typeof read.reason === 'string') misplaced.push({ id: placeOf(row, file), reason: read.reason });
     if (read.video) videos.push(read.video);
   }
-  if (videos.length === 0) throw new ThawError('DataInvalid', `${field}: ${file} holds no row with a video`);
+  if (videos.length === 0) throw new ThawError('DataInvalid', `${field}: ${file} has no row with a video`);
   return {
     ...{ videos, misplaced, separator },
     warnings: [...warnings, ...columns.warnings],
@@ -48,7 +48,7 @@ export function momentsOf(list: CsvRows, source: MomentSource): ListedVideos {
 
 type MomentColumns = ListColumns & { readonly label: number; readonly stretch: StretchColumns };
 
-/** Throws DataInvalid where a column is missing. */
+/** Throws DataInvalid if a column is missing. */
 function columnsOf(list: CsvRows, source: MomentSource): MomentColumns {
   const { file, field, of, group, columns: named, mayLackNamed, dataRules } = source;
   const ofVideos = { ...of, hasStretches: true, standsInLists: false };
@@ -62,16 +62,15 @@ function columnsOf(list: CsvRows, source: MomentSource): MomentColumns {
 
 function withoutTimes({ header }: CsvRows): string {
   const other = header.filter((name) => otherTimes.test(columnKey(name)));
-  const remedy =
-    'expected "start" and "end" in seconds, or data.columns with their names here: {start: NAME, end: NAME}';
+  const remedy = 'expected "start" and "end" in seconds, or their names in data.columns: {start: NAME, end: NAME}';
   if (other.length === 0) return `found the columns ${header.join(', ')}; ${remedy}`;
   const found = `found times in "${other.join('" and "')}"`;
-  return `${found}; ${remedy}. Frames are divided by the frames per second, and milliseconds by 1000`;
+  return `${found}; ${remedy}. Divide frame numbers by the frame rate, and milliseconds by 1000`;
 }
 
 interface Reading {
   readonly columns: MomentColumns;
-  /** Column of the video's length; -1 where there is none. */
+  /** Index of the video duration column; -1 if there is none. */
   readonly seconds: number;
   readonly header: readonly string[];
   readonly file: string;
@@ -79,21 +78,18 @@ interface Reading {
 
 interface ReadRow {
   readonly video?: ListedVideo;
-  /** Why the row has no moment, as the end of a sentence; absent where all is right. */
+  /** Why the row has no valid segment, as a predicate to follow its location; absent for a valid row. */
   readonly reason?: string;
 }
 
-/** Null for a row that holds nothing. Throws DataInvalid where a row cannot be understood. */
+/** Returns null for an empty row. Throws DataInvalid for a malformed row. */
 function videoOf(row: Row, { columns, seconds: ofVideo, header, file }: Reading): ReadRow | null {
   const { values, line } = row;
   const value = (place: number | undefined): string => {
     const structure = row.structures?.get(place ?? -1);
     if (!structure) return (values[place ?? -1] ?? '').trim();
-    const found = `column "${header[place as number]}" holds ${structureText(structure)}`;
-    throw new ThawError(
-      'DataInvalid',
-      `${file}:${line}: found that ${found}; expected one value, and a row for each moment`,
-    );
+    const found = `column "${header[place as number]}" contains ${structureText(structure)}`;
+    throw new ThawError('DataInvalid', `${file}:${line}: ${found}; expected a single value, and one row per segment`);
   };
   const { path: ofPath, label, stretch, split, group, likelyGroup } = columns;
   const places = [label, stretch.start, stretch.end];
@@ -104,7 +100,7 @@ function videoOf(row: Row, { columns, seconds: ofVideo, header, file }: Reading)
   if (split !== undefined && !set)
     throw new ThawError(
       'DataInvalid',
-      `${file}:${line}: found the set "${value(split)}"; expected train, validation or test`,
+      `${file}:${line}: unknown split "${value(split)}"; expected train, validation or test`,
     );
   const seconds = secondsIn(value(ofVideo));
   const video = {
@@ -121,7 +117,8 @@ function videoOf(row: Row, { columns, seconds: ofVideo, header, file }: Reading)
   if (gap !== null) return { video, reason: `has the label "${name}", ${gap}` };
   const [start, end] = [secondsIn(first), secondsIn(last)];
   const wrong = Number.isNaN(start) ? first : Number.isNaN(end) ? last : null;
-  if (wrong !== null) return { video, reason: `has the time "${wrong}", which is neither 62.5 nor 0:01:02.5` };
+  if (wrong !== null)
+    return { video, reason: `has the invalid time "${wrong}" (expected a form like 62.5 or 0:01:02.5)` };
   return { video: { ...video, moments: [{ name, start, end, place: placeOf(row, file) }] } };
 }
 

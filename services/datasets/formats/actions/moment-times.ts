@@ -1,10 +1,10 @@
-// Reads the times of moments as people write them. What stretches of files allow is allowed here too.
+// Parses the start and end times of action segments. Accepts a superset of the formats for clip time ranges.
 
 import { secondsFrom } from '../tables/stretch-times.ts';
 
 /**
- * Seconds in a text such as 62.5, 62,5, 1:02.5 or 0:01:02.5; NaN for anything else. A time with one colon has minutes and
- * seconds: nobody marks moments by hours and minutes.
+ * Parses 62.5, 62,5, 1:02.5 or 0:01:02.5 as seconds; NaN for anything else. A time with one colon means minutes and
+ * seconds, because hours and minutes are too coarse for actions.
  */
 export function secondsIn(text: string): number {
   const plain = text.replace(/^([\d:]+),(\d+)$/, '$1.$2');

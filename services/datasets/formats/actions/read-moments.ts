@@ -1,5 +1,5 @@
-// Lists videos as samples, one for each file, with the moments that a list names in them. A video's header says how
-// long it is; no picture is decoded.
+// Lists one sample per video, annotated with its action segments. Durations come from the video headers; no frame is
+// decoded.
 
 import path from 'node:path';
 import { CountList } from '@thaw/common/data/columns.ts';
@@ -12,9 +12,9 @@ import type { ListedVideos, MomentSource } from './listed-video.ts';
 import { requireSeconds } from './require-seconds.ts';
 import { lengthsAtOnce, videoLength } from './video-lengths.ts';
 
-/** Column that says how long a video is, where its header does not. */
+/** The column that supplies a video's duration if its header has none. */
 const lengthColumn = 'video_duration';
-const why = 'and its file does not tell how long it is, as one that is damaged';
+const why = 'and the file reports no duration, so it may be corrupt';
 
 /** Throws DataInvalid. */
 export async function readMoments(listed: ListedVideos, source: MomentSource): Promise<Listed> {
@@ -48,7 +48,7 @@ export async function readMoments(listed: ListedVideos, source: MomentSource): P
 }
 
 interface Measuring {
-  /** Takes the videos that are missing, or whose length nobody knows. */
+  /** Collects the videos that are missing or have no known duration. */
   readonly samples: SampleList;
   readonly source: MomentSource;
 }

@@ -1,14 +1,17 @@
-// Recognises lists whose times are frames or milliseconds: nearly all moments would begin when their videos are over.
+// Detects times given in frames or milliseconds: read as seconds, nearly all segments would start after their videos
+// end.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { lastSecond, type MeasuredVideo } from './fit-moments.ts';
 
-/** Part of the moments that shows another unit; single ones are mistakes of their own. */
+/** Fraction of late segments that indicates a wrong unit. Fewer are reported individually. */
 const partMin = 0.5;
-/** Most frames in a second of usual videos. */
+/** Highest frame rate of common videos. */
 const framesMax = 62;
 
-/** Throws DataInvalid where most moments begin behind the end of their videos. `list`: the file, for messages. */
+/**
+ * Throws DataInvalid if most segments start after the end of their videos. `list` is the file to name in the message.
+ */
 export function requireSeconds(videos: readonly MeasuredVideo[], list: string): void {
   let [count, late, furthest, areWhole] = [0, 0, 0, true];
   let example = '';
@@ -19,13 +22,12 @@ export function requireSeconds(videos: readonly MeasuredVideo[], list: string): 
       areWhole &&= Number.isInteger(start) && Number.isInteger(end);
       if (start <= lastSecond(seconds)) continue;
       late += 1;
-      example ||= `${place} at ${start}, where ${id} lasts ${Number(seconds.toFixed(2))} s`;
+      example ||= `${place} starts at ${start}, but ${id} lasts ${Number(seconds.toFixed(2))} s`;
     }
   }
   if (late <= partMin * count) return;
-  const found = `${late} of ${count} moments that begin behind the end of their videos (${example})`;
-  const likely =
-    furthest <= framesMax ? 'frames: divide them by the frames per second' : 'milliseconds: divide by 1000';
-  const remedy = areWhole ? `, and these look like ${likely}` : ' from the start of each file';
-  throw new ThawError('DataInvalid', `${list}: found ${found}; expected seconds${remedy}`);
+  const found = `${late} of ${count} segments start after the end of their videos (${example})`;
+  const likely = furthest <= framesMax ? 'frames: divide by the frame rate' : 'milliseconds: divide by 1000';
+  const remedy = areWhole ? `, but these look like ${likely}` : ' from the start of each file';
+  throw new ThawError('DataInvalid', `${list}: ${found}; expected seconds${remedy}`);
 }

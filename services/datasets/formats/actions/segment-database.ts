@@ -1,5 +1,5 @@
-// Reads the JSON that ActivityNet and other published sets have: an object `database` with each video by its name, and
-// the segments of what happens there.
+// Reads the JSON format of ActivityNet and other public datasets: a `database` object that maps video names to their
+// action segments.
 
 import path from 'node:path';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
@@ -25,11 +25,11 @@ const schema = z.object({
   ),
 });
 
-/** The class by which THUMOS marks what nobody can judge. */
+/** The class that THUMOS gives to ambiguous segments. */
 const unsure = 'Ambiguous';
 
 export const segmentDatabase = momentFormat(
-  'a JSON with a "database", as ActivityNet and THUMOS have it',
+  'ActivityNet or THUMOS JSON with a "database" key',
   async (source) => {
     const { file } = source;
     const text = objectLists.test(file) ? await textOf(file, source) : '';
@@ -40,7 +40,7 @@ export const segmentDatabase = momentFormat(
       const moments = annotations.map(({ segment: [start, end], label }) => {
         return { name: label === unsure ? ignored : label, start, end, place };
       });
-      // The script that fetches ActivityNet puts "v_" before the names of files.
+      // ActivityNet's download script prefixes file names with "v_".
       return { name, alias: `v_${name}`, set: setNamed(subset), seconds: duration, moments };
     });
     return { ...withSets(videos), misplaced: [] };
@@ -52,13 +52,13 @@ function jsonIn(text: string, file: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
-    throw new ThawError('DataInvalid', `${file}: found no JSON (${(cause as Error).message})`, { cause });
+    throw new ThawError('DataInvalid', `${file}: invalid JSON (${(cause as Error).message})`, { cause });
   }
 }
 
 /**
- * The videos with their sets. The labels of ActivityNet's test set are secret, so that it is left out, and THUMOS trains
- * on its validation set, because the videos of its training set are cut.
+ * Assigns the videos to splits. ActivityNet's test set is skipped because its labels are withheld. THUMOS trains on its
+ * validation set because its training videos are trimmed.
  */
 function withSets(all: readonly ListedVideo[]): Pick<ListedVideos, 'videos' | 'warnings'> {
   const isSecret = (set: SplitName): boolean => all.every((video) => video.set !== set || video.moments.length === 0);
@@ -66,10 +66,10 @@ function withSets(all: readonly ListedVideo[]): Pick<ListedVideos, 'videos' | 'w
   const videos = all.filter(({ set }) => set === undefined || !secret.includes(set));
   const left = all.length - videos.length;
   const warnings =
-    left === 0 ? [] : [`${plural(left, 'video')} left out: the ${secret.join(' and ')} set has no labelled moment`];
+    left === 0 ? [] : [`skipped ${plural(left, 'video')}: the ${secret.join(' and ')} set has no labeled segment`];
   if (videos.some(({ set }) => set === undefined))
     return { videos: videos.map((video) => ({ ...video, set: undefined })), warnings };
   if (videos.some(({ set }) => set === 'train')) return { videos, warnings };
   const trained = videos.map((video) => (video.set === 'validation' ? { ...video, set: 'train' as const } : video));
-  return { videos: trained, warnings: [...warnings, 'there is no train set: the validation set is trained on'] };
+  return { videos: trained, warnings: [...warnings, 'there is no training set; training on the validation set'] };
 }

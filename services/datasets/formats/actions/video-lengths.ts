@@ -1,5 +1,4 @@
-// Finds out how long videos last, by their headers. What is known of a file that looks unchanged is kept, so that ten
-// thousand videos are opened once.
+// Reads video durations from their headers. Durations are cached by file stamp, so each video is opened only once.
 
 import { stat } from 'node:fs/promises';
 import { digestOf } from '@thaw/common/data/digest.ts';
@@ -8,10 +7,10 @@ import { type Clock, systemClock } from '@thaw/common/system/clock.ts';
 import { settledMilliseconds } from '../../digests/digest-files.ts';
 import type { SampleWishes } from '../sample-format.ts';
 
-/** Videos that are asked at the same time, of which ffmpeg opens several together. */
+/** Number of concurrent duration requests. One ffmpeg process serves several of them. */
 export const lengthsAtOnce = 64;
 
-/** Seconds that a file lasts; null where its header does not say, or it cannot be read. */
+/** Returns a video's duration in seconds; null if the file is unreadable or its header has no duration. */
 export async function videoLength(
   file: string,
   { of, lengths }: Pick<SampleWishes, 'of' | 'lengths'>,
@@ -22,7 +21,7 @@ export async function videoLength(
   return typeof seconds === 'number' ? seconds : null;
 }
 
-/** Identifies the file as long as it is not changed; undefined where it was changed too recently to notice another. */
+/** Returns the file's stamp; undefined if the file changed so recently that a further change could go unnoticed. */
 async function lookOf(file: string, now: number): Promise<string | undefined> {
   const found = await stat(file).catch(() => null);
   if (!found) return undefined;

@@ -1,5 +1,5 @@
-// Reads CVAT's own XML, its export "CVAT for images": one file that lists all pictures with their shapes. Its
-// documentation is https://docs.cvat.ai/docs/other/xml_format.
+// Reads the "CVAT for images" export: one XML file that lists all images with their shapes. See
+// https://docs.cvat.ai/docs/other/xml_format.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -20,13 +20,13 @@ export const cvat = regionFormat('CVAT', [cvatWriter], async (source) => {
   const lists = await openLists(source);
   if (lists.length === 0) return null;
   const pictures = new Map<string, ListedPicture>();
-  /** Shapes of each picture, as they are written; two lists may have the same picture. */
+  /** The raw XML of each image's shapes. Two files may list the same image. */
   const shapes = new Map<string, string>();
   const missing: string[] = [];
   const leftOut = new Map<string, number>();
   for (const { place, text } of lists) {
     const finder = finderOf(place, source);
-    // Datumaro writes a list for each set, such as train.xml.
+    // Datumaro writes one file per split, such as train.xml.
     const ofList = source.isAsBefore ? undefined : setNamed(path.basename(place, '.xml'));
     for (const { attributes, content } of elementsIn(text, 'image')) {
       const { name = '', subset = '' } = attributes;
@@ -54,10 +54,10 @@ export const cvat = regionFormat('CVAT', [cvatWriter], async (source) => {
     missing,
     get warnings() {
       const count = [...leftOut.values()].reduce((sum, one) => sum + one, 0);
-      const left = `${plural(count, 'shape')} left out, which are neither boxes nor outlines`;
+      const left = `skipped ${plural(count, 'shape')} of an unsupported type`;
       return [...setWarnings(listed), ...(count === 0 ? [] : [`${left}: ${[...leftOut.keys()].join(', ')}`])];
     },
-    whyEmpty: 'expected boxes, polygons, ellipses or masks: tags of whole pictures have no place',
+    whyEmpty: 'expected boxes, polygons, ellipses or masks, not only image-level tags',
   };
 });
 
@@ -71,14 +71,14 @@ async function openLists(source: RegionSource): Promise<CvatList[]> {
   const opened: CvatList[] = [];
   for (const name of listsIn(source)) {
     const place = path.join(source.root, name);
-    // XML of other programs may lie there, in any encoding.
+    // The folder may also contain XML from other programs, in any encoding.
     const text = await readXml(place).catch(() => '');
     if (listsPictures(text, place)) opened.push({ place, text });
   }
   return opened;
 }
 
-/** Names of all pictures that lists of CVAT have, without their folders. */
+/** Returns the base names of all images that CVAT files list. */
 export async function namesInCvat(source: RegionSource): Promise<ReadonlySet<string>> {
   const names = new Set<string>();
   for (const list of listsIn(source)) {
@@ -89,7 +89,7 @@ export async function namesInCvat(source: RegionSource): Promise<ReadonlySet<str
   return names;
 }
 
-/** Files that may be such lists. An XML beside each picture is Pascal VOC's. */
+/** Returns the candidate CVAT files. An XML file that is paired with an image belongs to Pascal VOC. */
 function listsIn({ only, files, pictures }: RegionSource): readonly string[] {
   const all = (only === undefined ? files : [only]).filter((file) => /\.xml$/i.test(file));
   const known = all.filter((file) => path.posix.basename(file) === 'annotations.xml');
@@ -98,15 +98,15 @@ function listsIn({ only, files, pictures }: RegionSource): readonly string[] {
 
 const isOfCvat = /<annotations>\s*(<version>|<meta>|<image\s)/;
 
-/** Whether a text lists pictures as CVAT does. Throws DataInvalid for its list of a video. */
+/** Whether the XML is a "CVAT for images" export. Throws DataInvalid for "CVAT for video". */
 function listsPictures(text: string, place: string): boolean {
   if (!isOfCvat.test(text)) return false;
   if (/<image\s/.test(text) || !/<track\s/.test(text)) return true;
-  const expected = 'expected the export "CVAT for images", which has the same objects picture by picture';
+  const expected = 'expected the "CVAT for images" export, which lists the same objects frame by frame';
   throw new ThawError('DataInvalid', `${place}: found "CVAT for video"; ${expected}`);
 }
 
-/** Exports have their pictures in `images`; those of projects are in a folder for each subset there. */
+/** Exports store their images in `images`; project exports have one subfolder per subset there. */
 function finderOf(place: string, { root, pictures }: RegionSource): FileFinder {
   const folder = path.dirname(place);
   const others = pictures.map((picture) => path.join(root, picture));
@@ -119,7 +119,7 @@ interface Element {
   readonly content: string;
 }
 
-/** The elements with one of these tags, such as `box|polygon`. None of them holds another. */
+/** Yields the elements that match `tags`, such as `box|polygon`. These elements must not be nested. */
 function* elementsIn(text: string, tags: string): Generator<Element> {
   const element = new RegExp(`<(${tags})\\s([^>]*?)(?:/>|>([\\s\\S]*?)</\\1>)`, 'g');
   for (const [, tag = '', written = '', content = ''] of text.matchAll(element)) {
@@ -145,7 +145,7 @@ function objectsIn(text: string, place: string, leftOut: Map<string, number>): L
     const other = group === undefined ? undefined : groups.get(key);
     const before = other === undefined ? undefined : objects[other];
     if (!shape) leftOut.set(tag, (leftOut.get(tag) ?? 0) + 1);
-    // An object that is partly hidden is several shapes of one group.
+    // A partly occluded object consists of several shapes with one group id.
     else if (other !== undefined && before?.polygons && shape.polygons)
       objects[other] = { ...before, polygons: [...before.polygons, ...shape.polygons] };
     else {
@@ -158,7 +158,7 @@ function objectsIn(text: string, place: string, leftOut: Map<string, number>): L
 
 type Shape = Pick<ListedObject, 'edges' | 'polygons'>;
 
-/** Reads one shape; null for one that is neither a box nor an outline. Throws DataInvalid. */
+/** Parses one shape; null for an unsupported type. Throws DataInvalid. */
 function shapeIn(tag: string, attributes: Element['attributes'], place: string): Shape | null {
   const numbersOf = (...keys: readonly string[]): number[] => {
     const numbers = keys.flatMap((key) => (attributes[key] ?? '').split(/[,;]/)).map(Number.parseFloat);
@@ -184,18 +184,18 @@ function shapeIn(tag: string, attributes: Element['attributes'], place: string):
   return { edges: turnedBox([left, top, right, bottom], degrees) };
 }
 
-/** Number of corners of the polygon that replaces an ellipse. */
+/** Number of vertices of the polygon that approximates an ellipse. */
 const ellipseCorners = 64;
 
 /**
- * Outlines of a mask, with each run of a row as a rectangle of its own: drawn, they cover the same pixels. The runs go
- * along the rows of the mask's box, and the first is outside of the object. Throws DataInvalid.
+ * Converts an RLE mask to polygons that cover the same pixels: one rectangle per horizontal run. The runs are row-major
+ * within the mask's box and start with background. Throws DataInvalid.
  */
 function rowsOf([left = 0, top = 0, width = 0, height = 0, ...runs]: readonly number[], place: string): number[][] {
   const pixels = runs.reduce((sum, run) => sum + run, 0);
   if (pixels !== width * height) {
-    const found = `found an rle of ${pixels} pixels in a mask of ${width} x ${height}`;
-    throw new ThawError('DataInvalid', `${place}: ${found}; expected one for all of them`);
+    const found = `the rle has ${pixels} pixels, but the mask is ${width} x ${height}`;
+    throw new ThawError('DataInvalid', `${place}: ${found}; expected an rle that covers the whole mask`);
   }
   const rows: number[][] = [];
   let end = 0;

@@ -1,6 +1,6 @@
-// Converts listed objects to labels: numbers for classes, places within the picture, and boxes, which may have
-// points or outlines, or a mask. Mistakes are
-// counted.
+// Converts listed objects to training annotations: assigns class indices, clips objects to the image, and produces
+// either a segmentation mask or bounding boxes with optional keypoints or instance masks. Counts label problems on the
+// way.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Regions } from '@thaw/common/data/regions.ts';
@@ -22,7 +22,7 @@ export interface Fitting {
   readonly wanted: Wanted;
 }
 
-/** Converts the labels of one picture. `size`: of the upright picture. Throws DataInvalid. */
+/** Converts the annotations of one image. `size` is the size after EXIF rotation. Throws DataInvalid. */
 export function fitRegions(
   picture: Pick<ListedPicture, 'id' | 'place'>,
   size: SampleSize,
@@ -78,10 +78,13 @@ function boxesOf(objects: readonly PlacedObject[], size: SampleSize, picture: Of
   return boxes;
 }
 
-/** The share of its box that an object is taken to cover where no list says more, as in Ultralytics and MMPose. */
+/** Fraction of its box that an object is assumed to cover if no area is given, as in Ultralytics and MMPose. */
 const usualCover = 0.53;
 
-/** What is wanted of an object beside its box. One without an outline is ignored, with all pixels of its box. */
+/**
+ * Returns the keypoints or instance mask that the task needs. An object that lacks a needed mask becomes a box-shaped
+ * ignore region.
+ */
 function besideBox(object: PlacedObject, size: SampleSize, { id, mistakes, wanted }: OfPicture): Partial<LabelledBox> {
   const { points = [], area, edges, polygons, runs, isIgnored } = object;
   if (wanted === 'points') {
@@ -94,9 +97,7 @@ function besideBox(object: PlacedObject, size: SampleSize, { id, mistakes, wante
   return { outline: objectOutline(object, size), ...(!hasOutline && { isIgnored: true }) };
 }
 
-/**
- * Whether two boxes are the same, because two people have labelled the picture, or a tool has written the box twice.
- */
+/** Whether two boxes are duplicates, as when two people labeled the image or a tool wrote the box twice. */
 function isSame(one: LabelledBox, other: LabelledBox): boolean {
   const isSameBox = one.label === other.label && one.edges.every((edge, i) => edge === other.edges[i]);
   return isSameBox && isDeepStrictEqual([one.pose, one.outline], [other.pose, other.outline]);
@@ -107,7 +108,7 @@ function maskOf(objects: readonly PlacedObject[], size: SampleSize, { id, classe
   const drawn = objects.map((object) => {
     const hasOutline = object.polygons !== undefined || object.runs !== undefined;
     if (!hasOutline) mistakes.count('noOutline', id);
-    // A crowd is no single object, but its places are of its class.
+    // A crowd is not a single instance, but its pixels still belong to its class.
     const isLabelled = hasOutline && meantName(object.name) !== null;
     return { ...object, value: isLabelled ? classes.of(object.name) : unlabelled };
   });

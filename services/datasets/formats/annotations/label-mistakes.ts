@@ -1,20 +1,20 @@
-// Counts mistakes in labels that do not prevent training. Each kind becomes one sentence with the first place where it
-// occurs.
+// Counts label problems that do not prevent training. Each kind produces one warning, which names the first affected
+// image.
 
 import { plural } from '@thaw/common/text/number-text.ts';
 
-/** Kinds of mistakes, each with what it concerns and the words that follow "12 objects" or "1 object". */
+/** The noun and the description of each kind of problem. The description follows a count such as "12 objects". */
 const kinds = {
-  cut: ['object', 'cut off at the edge of the picture'],
-  outside: ['object', 'outside of the picture and left out'],
-  empty: ['object', 'without an area and left out'],
-  repeated: ['object', 'listed twice in the same place and taken once'],
-  ignored: ['object', 'marked as a crowd or as difficult, and neither learned nor judged'],
-  noOutline: ['object', 'with a box and no outline, so that the places of the box count as unlabelled'],
-  noPoints: ['object', 'without a labelled point, and neither learned nor judged'],
-  otherClass: ['object', 'of a class that has no points, and left out'],
-  scaled: ['picture', 'listed with another size than it has, so that labels are scaled to it'],
-  otherSize: ['picture', 'listed with another size than it has, which labels do not seem to be meant in'],
+  cut: ['object', 'clipped to the image border'],
+  outside: ['object', 'skipped: outside the image'],
+  empty: ['object', 'skipped: zero area'],
+  repeated: ['object', 'skipped: duplicate annotation'],
+  ignored: ['object', 'ignored in training and evaluation: marked as crowd or difficult'],
+  noOutline: ['object', 'with a box but no polygon or mask: pixels in the box count as unlabeled'],
+  noPoints: ['object', 'ignored in training and evaluation: no labeled keypoint'],
+  otherClass: ['object', 'skipped: the class has no keypoints'],
+  scaled: ['image', 'listed with a different size: annotations are rescaled to the actual size'],
+  otherSize: ['image', 'listed with a different size: annotations do not seem to use that size and are not rescaled'],
 } as const;
 
 export type MistakeKind = keyof typeof kinds;
@@ -22,7 +22,7 @@ export type MistakeKind = keyof typeof kinds;
 export class LabelMistakes {
   readonly #counts = new Map<MistakeKind, { count: number; readonly first: string }>();
 
-  /** Counts a mistake. `where`: the picture. */
+  /** Counts a problem. `where` is the image's id. */
   count(kind: MistakeKind, where: string): void {
     const found = this.#counts.get(kind) ?? { count: 0, first: where };
     found.count += 1;

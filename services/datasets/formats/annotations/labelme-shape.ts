@@ -1,4 +1,4 @@
-// Reads one shape that somebody drew in LabelMe.
+// Parses one LabelMe shape.
 
 import type { ListedObject } from './listed-picture.ts';
 import { pngValues } from './masks/png-values.ts';
@@ -7,11 +7,11 @@ export interface DrawnShape {
   readonly label: string;
   readonly points: readonly (readonly [x: number, y: number])[];
   readonly shape_type?: string | null | undefined;
-  /** A PNG in base64 of the area between the two points. */
+  /** A base64-encoded PNG of the rectangle between the two points. */
   readonly mask?: string | null | undefined;
 }
 
-/** Number of corners of the polygon that replaces a circle. */
+/** Number of vertices of the polygon that approximates a circle. */
 const circlePoints = 64;
 
 /** Converts a shape; null for one without an area, such as a line. Throws an Error with the reason. */
@@ -25,7 +25,7 @@ export async function shapeObject({
   switch (type ?? 'polygon') {
     case 'polygon':
     case 'oriented_rectangle':
-    // X-AnyLabeling calls a turned box so.
+    // X-AnyLabeling's name for a rotated box.
     case 'rotation':
       return points.length < 3 ? null : { name, polygons: [points.flat()] };
     case 'rectangle': {
@@ -50,7 +50,7 @@ export async function shapeObject({
   }
 }
 
-/** Outlines of a mask, with each run of a row as a rectangle of its own: drawn, they cover the same pixels. */
+/** Converts a mask to polygons that cover the same pixels: one rectangle per horizontal run. */
 async function outlinesIn(mask: string, [left, top]: readonly [number, number]): Promise<number[][]> {
   const { width, height, values } = await pngValues(Buffer.from(mask, 'base64')).catch((cause: Error) => {
     throw new Error(`found a mask that is ${cause.message}`, { cause });

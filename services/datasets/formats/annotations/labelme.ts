@@ -1,5 +1,4 @@
-// Reads LabelMe's JSON, which has a file for each picture with its shapes, and often with the picture itself, which is
-// skipped.
+// Reads LabelMe JSON: one file of shapes per image. Embedded image data is skipped.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -37,7 +36,7 @@ export const labelme = regionFormat('LabelMe', [labelmeWriter], async (source) =
   const left = new Map<string, number>();
   const { pairs, others } = await withPaths(found, root);
   const warnings =
-    others.length === 0 ? [] : [`${plural(others.length, 'JSON')} left out, such as ${others[0]}: ${why}`];
+    others.length === 0 ? [] : [`skipped ${plural(others.length, 'JSON file')}, such as ${others[0]}: ${why}`];
   const listed = pictureList(source, {
     pairs,
     read: (file) => objectsIn(file, source, (kind) => left.set(kind, (left.get(kind) ?? 0) + 1)),
@@ -46,16 +45,16 @@ export const labelme = regionFormat('LabelMe', [labelmeWriter], async (source) =
     ...listed,
     get warnings() {
       const kinds = [...left].map(([kind, count]) => plural(count, kind)).join(', ');
-      return [...warnings, ...listed.warnings, ...(kinds === '' ? [] : [`${kinds} left out, which have no area`])];
+      return [...warnings, ...listed.warnings, ...(kinds === '' ? [] : [`skipped shapes without an area: ${kinds}`])];
     },
   };
 });
 
-const why = 'the picture has labels in another file too';
+const why = 'the image already has another label file';
 
 /**
- * Pairs the remaining pictures, whose names differ from those of their JSON files, by the path in the file. `others`:
- * files whose picture has another, such as copies that somebody kept.
+ * Pairs the remaining JSON files with images by their `imagePath`. `others` lists files whose image is already paired,
+ * such as backup copies.
  */
 async function withPaths(pairs: Pairs, root: string): Promise<{ readonly pairs: Pairs; readonly others: string[] }> {
   const finder = new FileFinder({ folders: [root], others: pairs.pictures.map((file) => path.join(root, file)) });
@@ -104,7 +103,7 @@ async function objectsIn(
       leftOut(shape.shape_type ?? 'shape');
       continue;
     }
-    // An object that is partly hidden is several polygons of one group.
+    // A partly occluded object consists of several polygons with one group id.
     const group = shape.group_id === null || shape.group_id === undefined ? null : `${shape.group_id} ${shape.label}`;
     const other = group === null ? undefined : groups.get(group);
     const before = other === undefined ? undefined : objects[other];

@@ -1,5 +1,5 @@
-// What the readers of all formats share: pictures with their objects or masks as the files have them, and classes by
-// name. Nothing is compared with the picture itself here.
+// Types shared by the annotation readers. They describe images, objects, masks and class names as listed, before any
+// check against the image files.
 
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
@@ -8,66 +8,67 @@ import type { SampleWishes } from '../sample-format.ts';
 
 export type Wanted = 'boxes' | 'points' | 'outlines' | 'masks';
 
-/** The files in which labels are searched for. */
+/** The files to search for annotations. */
 export interface RegionSource extends Pick<SampleWishes, 'of'> {
-  /** The job's field, which error messages name. */
+  /** The job field to name in errors. */
   readonly field: string;
   /**
-   * What labels are converted to. Masks come from masks, polygons or runs; boxes from boxes, or from the bounds of a
-   * polygon, a run or a region of a mask; outlines from polygons or runs.
+   * The annotation type that the task needs. Semantic masks come from PNG masks, polygons or RLE. Boxes come from
+   * boxes, or from the bounds of a polygon, RLE or connected mask component. Instance masks ('outlines') come from
+   * polygons or RLE.
    */
   readonly wanted: Wanted;
-  /** Whether labels and sets are read as the last release read them, for a run that it began. */
+  /** Whether to follow the legacy data rules (version 3 or earlier), for a run that started under them. */
   readonly isAsBefore: boolean;
-  /** Folder of the source; ids of pictures are paths below it. */
+  /** The dataset folder; image ids are paths relative to it. */
   readonly root: string;
   /** Paths of all files below the folder, in byte order. */
   readonly files: readonly string[];
-  /** Those files that are pictures, some of which may be masks. */
+  /** The image files, some of which may be masks. */
   readonly pictures: readonly string[];
-  /** A single file that is meant, in place of the whole folder. */
+  /** The only annotation file to read, if the job names a file instead of a folder. */
   readonly only?: string;
-  /** Absolute path of a data.yaml that the job names in place of its folder. */
+  /** Absolute path of the data.yaml, if the job names one instead of a folder. */
   readonly named?: string;
 }
 
 export interface ListedPictures {
   readonly pictures: readonly ListedPicture[];
-  /** Names of classes that are listed separately; some may have no object. */
+  /** The declared class names; some classes may have no object. */
   readonly names: readonly string[];
-  /** Ids of listed pictures whose files are missing. */
+  /** Ids of listed images whose files are missing. */
   readonly missing: readonly string[];
   readonly warnings: readonly string[];
-  /** Number of pictures whose labels are read at once, where these take much memory. */
+  /** Limit on concurrent reads, for annotations that need much memory. */
   readonly atOnce?: number;
-  /** Why there may be no object at all, as a part of a sentence. */
+  /** The remedy to show if the dataset contains no object. */
   readonly whyEmpty?: string;
-  /** The points that objects have, for each class or list that says it. */
+  /** The keypoint definition of each class or file that has one. */
   readonly skeletons?: readonly ListedSkeleton[];
 }
 
-/** The points of objects as a file describes them; what it leaves open is absent. */
+/** A keypoint definition as written in a file; unspecified fields are absent. */
 export interface ListedSkeleton {
-  /** The file and the part of it, for messages. */
+  /** The file and the location in it, for messages. */
   readonly place: string;
   readonly count: number;
   readonly names?: readonly string[] | undefined;
-  /** Numbers of points, from 0. */
+  /** The 0-based index of each keypoint's flip partner. */
   readonly mirrored?: readonly number[] | undefined;
   readonly links?: readonly (readonly [number, number])[] | undefined;
   readonly sigmas?: readonly number[] | undefined;
 }
 
 export interface ListedPicture {
-  /** Path of the picture relative to the source's root. */
+  /** Path of the image relative to the source's root. */
   readonly id: string;
-  /** Absolute path of the picture. */
+  /** Absolute path of the image. */
   readonly file: string;
-  /** The file that lists the picture, for messages. */
+  /** The file that lists the image, for messages. */
   readonly place: string;
   readonly set?: SplitName | undefined;
   readonly group?: string | undefined;
-  /** Reads the picture's labels. `size`: of the upright picture. Throws DataInvalid. */
+  /** Reads the image's annotations. `size` is the size after EXIF rotation. Throws DataInvalid. */
   read(size: SampleSize): Promise<Listed>;
 }
 
@@ -76,7 +77,7 @@ export type Listed = ListedObjects | ListedMask;
 export interface ListedObjects {
   readonly kind: 'objects';
   readonly objects: readonly ListedObject[];
-  /** Size of the picture according to the list, which may be wrong. */
+  /** The image size according to the annotation file, which may be wrong. */
   readonly size?: SampleSize | undefined;
 }
 
@@ -84,30 +85,30 @@ export interface ListedMask extends SampleSize {
   readonly kind: 'mask';
   /** Indices into `names`, of shape [height, width]. */
   readonly values: Uint8Array;
-  /** Names of classes; null stands for unlabelled places. */
+  /** Class names; null marks unlabeled pixels. */
   readonly names: readonly (string | null)[];
-  /** Size of the mask's file. */
+  /** Original size of the mask image. */
   readonly size: SampleSize;
 }
 
 export type Edges = readonly [left: number, top: number, right: number, bottom: number];
 
-/** An object in pixels of the upright picture. It has a box, an outline, or both. */
+/** An object, in pixels of the upright image. It has a bounding box, a segmentation, or both. */
 export interface ListedObject {
   readonly name: string;
   readonly edges?: Edges;
-  /** Polygons as flat lists of x and y, each closed by itself. */
+  /** Polygons as flat arrays of x and y, each implicitly closed. */
   readonly polygons?: readonly (readonly number[])[];
   readonly runs?: Runs;
-  /** The object's points, where they are wanted and its class has some. */
+  /** The object's keypoints, if the task needs them and its class has any. */
   readonly points?: readonly Point[];
-  /** How many pixels an object with points covers, where its list says it. */
+  /** Area in pixels of an object with keypoints, if the annotation gives one. */
   readonly area?: number;
-  /** True for a crowd, or for an object that is too hard to judge. */
+  /** True for an object marked as crowd or difficult. */
   readonly isIgnored?: boolean;
 }
 
-/** Run lengths as in COCO: down the columns, beginning with pixels outside of the object. */
+/** COCO run-length encoding (RLE): column-major, starting with background. */
 export interface Runs extends SampleSize {
   readonly counts: readonly number[];
 }

@@ -1,5 +1,4 @@
-// Pairs files of labels with pictures where both lie in folders: their names are alike, and so are those of their
-// folders, except for words such as "images" and "labels".
+// Pairs label files with images by file name and folder name, ignoring words such as "images" and "labels".
 
 import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
@@ -8,20 +7,20 @@ import { setNamed } from '../folders/set-words.ts';
 
 export interface Pairs {
   readonly pictures: readonly string[];
-  /** Pairs in the order of the pictures; pictures without labels are left out. */
+  /** The pairs, in image order. Images without labels are omitted. */
   readonly labelled: readonly { readonly picture: string; readonly labels: string }[];
-  /** Files of labels whose picture is missing. */
+  /** Label files whose image is missing. */
   readonly lost: readonly string[];
 }
 
-/** Words in names of folders that tell what they hold. */
+/** Words in folder names that describe the type of content. */
 const roles = new Set(
   'images image imgs img photos pictures labels label masks mask annotations annotation annots annot anns gt json jsons xml xmls txt obj data'.split(
     ' ',
   ),
 );
 const joinedRoles = /jpegimages|segmentationclass(?:png)?|groundtruth|ground_truth|img_dir|ann_dir/gi;
-/** What file names have besides that of the picture, as in 0001_mask.png and mask_0001.png. */
+/** Prefixes and suffixes added to the image's name, as in 0001_mask.png and mask_0001.png. */
 const marks = /^(image|img|mask|label|seg|gt)[ _-]|[ _.-](image|img|mask|masks|label|labels|seg|segmentation|gt|l)$/gi;
 
 /** Pairs the files. All paths are below one folder. */
@@ -66,7 +65,7 @@ function grouped(files: Iterable<string>, keyOf: (file: string) => string): Map<
   return groups;
 }
 
-/** The set that a folder in the path is named after, as in images/train2017 or obj_valid_data. */
+/** Returns the split that a folder in the path is named after, as in images/train2017 or obj_valid_data. */
 export function setOfPath(file: string): SplitName | undefined {
   const folders = path.posix.dirname(file).split('/');
   return folders
@@ -76,9 +75,8 @@ export function setOfPath(file: string): SplitName | undefined {
 }
 
 /**
- * Whether a picture lies in a folder of a class: the first on its way that no set is named after tells what the
- * pictures show, and not that they are pictures, as `images` does. A name without words, such as `0`, tells nothing
- * else.
+ * Whether an image is in a class folder: the first folder in its path that is not a split has a name other than a
+ * content word such as `images`. A name without letters, such as `0`, counts as a class.
  */
 export function liesInClass(file: string): boolean {
   for (const folder of file.split('/').slice(0, -1)) {

@@ -1,9 +1,9 @@
-// Reports where a JSON of labels does not have the form of its format.
+// Validates JSON annotations against a schema and reports the location of the first mismatch.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { z } from 'zod';
 
-/** Checks a value with a schema. `placeOf`: the file and the piece, for errors. Throws DataInvalid. */
+/** Parses a value with a schema. The callback returns the value's location for errors. Throws DataInvalid. */
 export function parsedBy<T>(schema: z.ZodType<T>, value: unknown, placeOf: () => string): T {
   const { success, data, error } = schema.safeParse(value);
   if (success) return data;

@@ -1,4 +1,4 @@
-// Lists pictures whose labels are in a file of their own each, for the readers of YOLO, Pascal VOC, LabelMe and masks.
+// Lists images that each have their own label file, for the YOLO, Pascal VOC, LabelMe and mask readers.
 
 import path from 'node:path';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
@@ -11,18 +11,18 @@ interface OwnFiles extends Pick<ListedPictures, 'skeletons'> {
   readonly pairs: Pairs;
   /** Reads the labels in a file, given by its absolute path. */
   readonly read: (file: string, size: SampleSize) => Promise<Listed>;
-  /** Returns the set of a picture by its path, where a list gives one. */
+  /** Returns the split of an image path, if the dataset defines one. */
   readonly setOf?: ((picture: string) => ListedPicture['set']) | undefined;
-  /** Whether a picture without labels is known to have no object. By default this is unknown. */
+  /** Whether an image without a label file is known to contain no object. Default: false. */
   readonly isBackground?: (picture: string) => boolean;
-  /** Whether a picture is left out, because the lists of sets do not name it. By default none is. */
+  /** Whether to skip an image because no split file lists it. Default: false. */
   readonly isInNone?: (picture: string) => boolean;
   readonly names?: readonly string[];
   readonly warnings?: readonly string[];
   readonly whyEmpty?: string;
 }
 
-/** Lists the pictures. Those without labels are left out, with a warning. */
+/** Lists the images. Images without labels are skipped with a warning. */
 export function pictureList({ root }: RegionSource, own: OwnFiles): ListedPictures {
   const { pairs, read, setOf = setOfPath, isBackground = () => false, isInNone = () => false, ...more } = own;
   const files = new Map(pairs.labelled.map(({ picture, labels }) => [picture, path.join(root, labels)]));
@@ -43,19 +43,19 @@ export function pictureList({ root }: RegionSource, own: OwnFiles): ListedPictur
     };
   });
   const leftOut = [
-    ...(left.length > 0 ? [`${plural(left.length, 'picture')} without labels left out, such as ${left[0]}`] : []),
-    ...(others.length > 0 ? [`${plural(others.length, 'picture')} in no set left out, such as ${others[0]}`] : []),
+    ...(left.length > 0 ? [`skipped ${plural(left.length, 'image')} without labels, such as ${left[0]}`] : []),
+    ...(others.length > 0 ? [`skipped ${plural(others.length, 'image')} not in any split, such as ${others[0]}`] : []),
   ];
   return {
     names: [],
     ...more,
     pictures,
-    missing: pairs.lost.map((file) => `the picture of ${file}`),
+    missing: pairs.lost.map((file) => `the image of ${file}`),
     warnings: [...(more.warnings ?? []), ...leftOut, ...setWarnings(pictures)],
   };
 }
 
-/** Name that several pictures from Roboflow share, which makes them from one and appends letters of its own. */
+/** Returns the source image's name for a Roboflow file. Augmented copies share that name and differ in a suffix. */
 export function groupOf(picture: string): string | undefined {
   return /([^/]+)\.rf\.\w+\.\w+$/.exec(picture)?.[1];
 }

@@ -1,11 +1,11 @@
-// Computes where a listed object is: the edges of its box, or the bounds of its outline.
+// Computes and transforms the bounding boxes of listed objects.
 
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
 import type { Edges, ListedObject, Runs } from './listed-picture.ts';
 
 export type PlacedObject = ListedObject & { readonly edges: Edges };
 
-/** The object with its edges. If its box has no area, they are taken from the outline, or from the points. */
+/** Returns the object with a bounding box. An empty box is replaced by the bounds of the segmentation or keypoints. */
 export function placed(object: ListedObject): PlacedObject {
   const { edges, polygons, runs, points = [] } = object;
   if (edges && areaOf(edges) > 0) return { ...object, edges };
@@ -15,7 +15,7 @@ export function placed(object: ListedObject): PlacedObject {
   return { ...object, edges: around ?? [0, 0, 0, 0] };
 }
 
-/** The same object in a picture of another size. Runs are left as they are, because they have a size of their own. */
+/** Rescales an object to another image size. RLE masks are unchanged, because they carry their own size. */
 export function scaled(object: PlacedObject, from: SampleSize, to: SampleSize): PlacedObject {
   const [x, y] = [to.width / from.width, to.height / from.height];
   if (x === 1 && y === 1) return object;
@@ -31,7 +31,7 @@ export function scaled(object: PlacedObject, from: SampleSize, to: SampleSize): 
   };
 }
 
-/** The box around a box that was turned about its centre. */
+/** Returns the axis-aligned bounds of a box rotated about its center. */
 export function turnedBox([left, top, right, bottom]: Edges, degrees: number): Edges {
   if (degrees === 0) return [left, top, right, bottom];
   const angle = (degrees * Math.PI) / 180;
@@ -47,8 +47,7 @@ export function areaOf([left, top, right, bottom]: Edges): number {
 }
 
 /**
- * How far an object may lie outside of a picture, as a share of its side: a hand that draws along an edge gets a little
- * over it.
+ * How far an object may extend beyond the image, as a fraction of the side. Hand-drawn shapes often overshoot slightly.
  */
 const tolerance = 0.01;
 

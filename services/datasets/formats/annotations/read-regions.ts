@@ -1,5 +1,4 @@
-// Lists labelled pictures as samples: their labels are read one picture after the other, fitted to it and packed. No
-// picture is decoded except masks.
+// Lists annotated images as samples: reads, converts and packs the annotations of each image. Only masks are decoded.
 
 import { packRegions } from '@thaw/common/data/regions.ts';
 import type { Skeleton } from '@thaw/common/data/skeleton.ts';
@@ -17,7 +16,7 @@ import { LabelMistakes } from './label-mistakes.ts';
 import type { Listed, ListedPicture, ListedPictures, RegionSource } from './listed-picture.ts';
 import { haveSets } from './splits/own-sets.ts';
 
-/** Throws DataInvalid, also where no picture has an object that is learned. */
+/** Throws DataInvalid for invalid annotations, or if no image has an object to train on. */
 export async function readRegions(
   listed: ListedPictures,
   { root, field, of, wanted }: RegionSource,
@@ -29,7 +28,7 @@ export async function readRegions(
   const hasSets = haveSets(listed.pictures);
   const readLabels = async (picture: ListedPicture) => {
     const size = await of.sizeOf?.(picture.file);
-    // The error is reported when the picture itself is read.
+    // An unreadable image is reported later, when it is decoded.
     const labels: Listed = size ? await picture.read(size) : { kind: 'objects', objects: [] };
     return { picture, size: size ?? { width: 1, height: 1 }, labels };
   };
@@ -51,12 +50,12 @@ export async function readRegions(
   return { samples, warnings: [...listed.warnings, ...unused, ...mistakes.warnings] };
 }
 
-/** Throws DataInvalid where the lists name no points. */
+/** Throws DataInvalid if the dataset defines no keypoints. */
 function skeletonIn({ skeletons: [first, ...others] = [], pictures }: ListedPictures, field: string): Skeleton {
   if (first) return settleSkeleton([first, ...others]);
-  const expected = 'expected `keypoints` in the categories of COCO, or `kpt_shape` in the data.yaml of YOLO';
-  const found = `found no names or number of points for ${pictures[0]?.place}`;
-  throw new ThawError('DataInvalid', `${field}: ${found}; ${expected}; task: objectDetection learns from boxes`);
+  const expected = 'expected `keypoints` in the COCO categories, or `kpt_shape` in the YOLO data.yaml';
+  const found = `found no keypoint definition for ${pictures[0]?.place}`;
+  throw new ThawError('DataInvalid', `${field}: ${found}; ${expected}; to train on boxes, use task: objectDetection`);
 }
 
 function isLearned(object: LabelledBox): boolean {
@@ -67,31 +66,32 @@ interface Found {
   readonly wanted: RegionSource['wanted'];
   readonly classes: ClassNumbers;
   readonly mistakes: LabelMistakes;
-  /** Whether a picture has a box that is learned, or a mask. */
+  /** Whether any image has a mask or a box to train on. */
   readonly hasObjects: boolean;
 }
 
-/** Throws DataInvalid where no picture has any object that is learned. */
+/** Throws DataInvalid if no image has an object to train on. */
 function requireLabels(listed: ListedPictures, found: Found, field: string): void {
   if (found.hasObjects && found.classes.names.some((name) => name !== background)) return;
   const { pictures } = listed;
   const [what, expected] = whyNone(listed, found);
-  const where = `in ${plural(pictures.length, 'picture')}, by ${pictures[0]?.place}`;
+  const where = `in ${plural(pictures.length, 'image')}, according to ${pictures[0]?.place}`;
   throw new ThawError('DataInvalid', `${field}: found ${what} ${where}; ${expected}`);
 }
 
-/** What was found in place of objects that are learned, and what would be right. */
+/** Returns the finding and the remedy for a dataset without objects to train on. */
 function whyNone({ whyEmpty }: ListedPictures, { mistakes, wanted }: Found): readonly [string, string] {
   const [boxes, pointless] = [mistakes.countOf('noOutline'), mistakes.countOf('noPoints')];
-  const ofBoxes = 'task: objectDetection learns from boxes';
-  if (boxes > 0) return [`${boxes} boxes and no outline`, `expected polygons or masks; ${ofBoxes}`];
-  if (pointless > 0) return [`${plural(pointless, 'object')} and no labelled point`, `expected some; ${ofBoxes}`];
+  const ofBoxes = 'to train on boxes, use task: objectDetection';
+  if (boxes > 0) return [`${boxes} boxes but no segmentation`, `expected polygons or masks; ${ofBoxes}`];
+  if (pointless > 0)
+    return [`${plural(pointless, 'object')} but no labeled keypoint`, `expected keypoints; ${ofBoxes}`];
   const ignored = mistakes.countOf('ignored');
-  if (ignored === 0) return ['no object', whyEmpty ?? 'expected some that are labelled'];
+  if (ignored === 0) return ['no object', whyEmpty ?? 'expected annotated objects'];
   const other = wanted === 'outlines' ? 'CVAT for images' : 'Segmentation mask';
   return [
-    `${plural(ignored, 'object')}, all marked as a crowd or as difficult,`,
-    `expected others too: CVAT marks all masks so in its COCO, and its export "${other}" has them as they are`,
+    `${plural(ignored, 'object')}, all marked as crowd or difficult,`,
+    `expected regular objects; CVAT's COCO export marks all masks as crowds, so use its "${other}" export`,
   ];
 }
 

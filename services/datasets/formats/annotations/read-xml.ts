@@ -1,4 +1,5 @@
-// Reads the XML of annotation tools. It is simple enough for regular expressions: no element holds another of its kind.
+// Reads the XML of annotation tools. Regular expressions are enough, because no element nests inside one with the same
+// tag.
 
 import { readFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -16,7 +17,9 @@ export async function readXml(file: string): Promise<string> {
 
 const signs: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
 
-/** Resolves the entities in a text or an attribute. Content with tags has none outside of them. */
+/**
+ * Resolves XML entities in text or an attribute value. Content that contains tags is only stripped of a CDATA wrapper.
+ */
 export function unescaped(text: string): string {
   if (text.includes('<')) return text.replace(/^<!\[CDATA\[([\s\S]*)\]\]>$/, '$1');
   return text.replace(/&(?:#(\d+)|#x([\da-f]+)|(\w+));/gi, (whole, decimal, hexadecimal, name) => {

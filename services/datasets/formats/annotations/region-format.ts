@@ -1,4 +1,5 @@
-// Makes formats of the readers of annotation tools' files: pictures with boxes, points, outlines or masks.
+// Wraps a reader of image annotations (bounding boxes, keypoints, instance masks or semantic masks) as a dataset
+// format.
 
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
@@ -12,7 +13,7 @@ import { readRegions } from './read-regions.ts';
 import { dataFolderOf, requirePlaces } from './splits/data-yaml.ts';
 
 /**
- * `list`: lists the pictures with labels of this format; null where there are none. Throws SourceNotFound or
+ * `list` returns the images annotated in this format, or null if there are none. It throws SourceNotFound or
  * DataInvalid.
  */
 export function regionFormat(
@@ -35,18 +36,18 @@ export function regionFormat(
   };
 }
 
-/** How many pictures are looked at for outlines. */
+/** Number of images that are inspected for instance masks. */
 const lookedMax = 16;
 
 async function besideBoxes({ skeletons = [], pictures }: ListedPictures): Promise<('points' | 'outlines')[]> {
-  // The size decides where objects are, and not what they have. A mistake is reported when the labels are read.
+  // Any size works, because only the annotation types matter here. Errors are reported when the labels are read.
   const reading = pictures.slice(0, lookedMax).map((one) => one.read({ width: 1000, height: 1000 }).catch(() => null));
   const objects = (await Promise.all(reading)).flatMap((one) => (one?.kind === 'objects' ? one.objects : []));
   const hasOutlines = objects.some(({ polygons, runs }) => polygons ?? runs);
   return [...(skeletons.length > 0 ? (['points'] as const) : []), ...(hasOutlines ? (['outlines'] as const) : [])];
 }
 
-/** Whether a file stands for its folder: people often name the file that other training programs ask for. */
+/** Whether a file represents its whole folder. Users often pass the file that other training tools expect. */
 function isOfFolder(file: string): boolean {
   return /\.(ya?ml|txt|names)$/.test(file);
 }
@@ -65,7 +66,7 @@ async function sourceAt(place: ListedPlace, { labels, of, dataRules }: SampleWis
   return { ...wishes, root: folder.location, files, pictures, ...(isNamed && { named: location }) };
 }
 
-/** Folders of data that lie elsewhere than their data.yaml, which all formats look at. */
+/** Caches dataset folders that differ from their data.yaml's folder, because every format lists them. */
 const dataFolders = new WeakMap<ListedPlace, ListedPlace>();
 
 async function dataFolder(place: ListedPlace): Promise<ListedPlace> {
@@ -77,12 +78,12 @@ async function dataFolder(place: ListedPlace): Promise<ListedPlace> {
   return known;
 }
 
-/** Files that annotation tools write: labels, names of classes, and lists of sets. */
+/** Files that annotation tools write: labels, class names and split lists. */
 const labelFiles = /\.(txt|names|json|xml|ya?ml)$/i;
 
 /**
- * The pictures and labels of a folder, or a list alone, and the pictures that lie elsewhere. Where a folder is one set
- * of several, names of classes lie above it.
+ * Returns all files of the dataset: the folder's images and labels (or the single annotation file), images stored
+ * elsewhere, and the class list, which may be in the parent folder.
  */
 async function filesOf(source: RegionSource, pictures: Iterable<string>): Promise<Iterable<string>> {
   const { root, only, of, named } = source;
@@ -97,10 +98,10 @@ function noPictures({ missing }: ListedPictures, { location, field }: ListedPlac
   if (missing.length === 0) {
     return new ThawError(
       'DataInvalid',
-      `${field}: ${location}: found a list without pictures; expected some with labels`,
+      `${field}: ${location}: the annotations list no images; expected annotated images`,
     );
   }
-  const found = `found none of ${missing.length} labelled pictures, such as ${missing[0]}`;
-  const expected = 'expected them beside their labels: CVAT and Label Studio export them on request only';
+  const found = `found none of the ${missing.length} annotated images, such as ${missing[0]}`;
+  const expected = 'expected them next to their labels; CVAT and Label Studio export images only on request';
   return new ThawError('SourceNotFound', `${field}: ${location}: ${found}; ${expected}`);
 }

@@ -1,6 +1,5 @@
-// Checks the size of labelled pictures. Labels are places in the picture that somebody saw, which may have been turned
-// by its camera's orientation or not, and made smaller before or after. The size in the list shows this; if it does not
-// fit, training would learn from the wrong places.
+// Compares each image's size with the size in its annotations. Coordinates refer to the image that the annotation tool
+// displayed, which may differ in EXIF rotation or scale. An unnoticed mismatch would train on wrong coordinates.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
@@ -10,42 +9,47 @@ import { isWithin, placed } from './place-objects.ts';
 
 type Named = Pick<ListedPicture, 'id' | 'place'>;
 
-/** Largest relative difference between shapes that count as equal, because sides are whole pixels. */
+/** Relative tolerance for aspect ratios, because sides are rounded to integers. */
 const shapeTolerance = 0.01;
 
-/** The size of the picture to which the objects' places refer. `size`: of the upright picture. Throws DataInvalid. */
+/** Returns the image size that the coordinates refer to. `size` is the size after EXIF rotation. Throws DataInvalid. */
 export function labelledSize(
   picture: Named,
   size: SampleSize,
   { listed, mistakes }: { readonly listed: ListedObjects; readonly mistakes: LabelMistakes },
 ): SampleSize {
-  const said = listed.objects.find(({ runs }) => runs)?.runs ?? listed.size;
-  if (!said || isSame(said, size)) return size;
+  const declared = listed.objects.find(({ runs }) => runs)?.runs ?? listed.size;
+  if (!declared || isSame(declared, size)) return size;
   const objects = listed.objects.map(placed);
-  const isOfSaid = objects.every((object) => isWithin(object, said));
-  if (isOfSaid && isAlike(said, size, shapeTolerance)) {
+  const isOfSaid = objects.every((object) => isWithin(object, declared));
+  if (isOfSaid && isAlike(declared, size, shapeTolerance)) {
     mistakes.count('scaled', picture.id);
-    return said;
+    return declared;
   }
   if (isOfSaid && objects.some((object) => !isWithin(object, size)))
-    refuse(picture, size, { found: `listed as ${textOf(said)}, and labels leave it`, said });
-  if (!isSame(turned(said), size)) mistakes.count('otherSize', picture.id);
+    refuse(picture, size, { found: `is listed as ${textOf(declared)}, and annotations extend beyond it`, declared });
+  if (!isSame(turned(declared), size)) mistakes.count('otherSize', picture.id);
   return size;
 }
 
 /**
- * Requires a mask to have the shape of its picture. It is stretched to the picture, so it may differ by a part of a
- * pixel. Throws DataInvalid.
+ * Requires a mask to have its image's aspect ratio, up to rounding; the mask is resized to the image. Throws
+ * DataInvalid.
  */
-export function requireShape(picture: Named, size: SampleSize, { size: said }: ListedMask): void {
-  if (!isAlike(said, size, 3 * shapeTolerance)) refuse(picture, size, { found: `its mask ${textOf(said)}`, said });
+export function requireShape(picture: Named, size: SampleSize, { size: declared }: ListedMask): void {
+  if (!isAlike(declared, size, 3 * shapeTolerance))
+    refuse(picture, size, { found: `its mask is ${textOf(declared)}`, declared });
 }
 
-function refuse({ id, place }: Named, size: SampleSize, { found, said }: { found: string; said: SampleSize }): never {
-  const why = isSame(turned(said), size)
-    ? 'it was labelled lying on its side: expected places in the upright picture, or a picture without an orientation in its EXIF'
-    : 'expected the picture that was labelled';
-  throw new ThawError('DataInvalid', `${place}: ${id} is ${textOf(size)} pixels and ${found}; ${why}`);
+function refuse(
+  { id, place }: Named,
+  size: SampleSize,
+  { found, declared }: { found: string; declared: SampleSize },
+): never {
+  const why = isSame(turned(declared), size)
+    ? 'the labels ignore the EXIF rotation: expected coordinates in the upright image, or no EXIF orientation'
+    : 'expected the same image that was annotated';
+  throw new ThawError('DataInvalid', `${place}: ${id} is ${textOf(size)} pixels but ${found}; ${why}`);
 }
 
 function textOf({ width, height }: SampleSize): string {

@@ -1,5 +1,5 @@
-// Reads Pascal VOC's XML: a file for each picture, with a box for each object, and tags in any order. Two formats of
-// LabelMe and that of Roboflow have polygons as well.
+// Reads Pascal VOC XML: one file per image with a bounding box per object, and tags in any order. Two LabelMe variants
+// and Roboflow's variant also contain polygons.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -13,7 +13,7 @@ import { regionFormat } from './region-format.ts';
 import { readImageSets } from './splits/image-sets.ts';
 import { vocWriter } from './write-voc.ts';
 
-/** Folders with masks, and with labels drawn for people to look at: their pictures are called like the photographs. */
+/** Folders of masks and visualizations, whose files have the same names as the photographs. */
 const drawnFolder = /(^|\/)(Segmentation(Class|Object)\w*|\w+Visualization)\//i;
 
 export const voc = regionFormat('Pascal VOC', [vocWriter], async (source) => {
@@ -31,7 +31,7 @@ export const voc = regionFormat('Pascal VOC', [vocWriter], async (source) => {
     pairs,
     read: async (file) => picturesObjects(await readXml(file), file, source),
     ...(await readImageSets(source, { pictures })),
-    whyEmpty: 'expected objects with boxes: Label Studio leaves out polygons here, and COCO has them',
+    whyEmpty: 'expected objects with bounding boxes; Label Studio omits polygons from VOC exports, so export as COCO',
   });
 });
 
@@ -49,14 +49,14 @@ function picturesObjects(text: string, file: string, { isAsBefore }: RegionSourc
 }
 
 /**
- * Number of the first pixel. VOC itself and Roboflow count pixels from 1, and include a box's last one; other tools
- * write places from 0.
+ * Returns the coordinate of the first pixel. The original VOC and Roboflow use 1-based inclusive coordinates; other
+ * tools use 0-based ones.
  */
 function firstPixel(text: string): 0 | 1 {
   return /^(The VOC\d+ Database|roboflow\.)/i.test(contentOf(text, 'database') ?? '') ? 1 : 0;
 }
 
-/** Size of the picture; undefined where the fields are missing or 0. */
+/** Returns the image size; undefined if the fields are missing or 0. */
 function sizeIn(text: string): SampleSize | undefined {
   const [width, height] = [
     Number(contentOf(text, 'width') ?? contentOf(text, 'ncols')),
@@ -80,8 +80,8 @@ function objectIn(text: string, { first, place, isAsBefore }: Around): ListedObj
   if (name === '' || (!hasBox && polygons.length === 0)) {
     const found = name === '' ? 'found no name' : `found "${name}" without the four numbers of a bndbox`;
     const expected = text.includes('<mask>')
-      ? 'expected the export "Segmentation mask" of CVAT, because this one has a file for each mask'
-      : 'expected both, as Pascal VOC has them';
+      ? 'expected the "Segmentation mask" export of CVAT; this export has a separate file per object mask'
+      : 'expected a name and a bndbox, as in Pascal VOC';
     throw new ThawError('DataInvalid', `${place}: ${found}; ${expected}`);
   }
   const [x0, y0, x1, y1] = edges as [number, number, number, number];
@@ -94,13 +94,13 @@ function objectIn(text: string, { first, place, isAsBefore }: Around): ListedObj
   };
 }
 
-/** Degrees by which CVAT says that a box was turned; the box is written as it was before. */
+/** Returns CVAT's rotation attribute in degrees. CVAT exports the box itself unrotated. */
 function rotationIn(text: string): number {
   const [, degrees] = /<name>rotation<\/name>\s*<value>([-+.\de]+)<\/value>/.exec(text) ?? [];
   return Number(degrees ?? 0);
 }
 
-/** Outlines of an object, which has several where something hides a part of it. */
+/** Returns an object's polygons. A partly occluded object has several. */
 function polygonsIn(text: string): number[][] {
   const outlines = ['polygon', 'segm'].map((tag) =>
     [...text.matchAll(new RegExp(`<${tag}>([\\s\\S]*?)</${tag}>`, 'g'))]

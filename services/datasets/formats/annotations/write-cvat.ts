@@ -1,4 +1,4 @@
-// Writes boxes as CVAT's own XML, "CVAT for images". CVAT marks shapes with the source "auto" as made by a model.
+// Writes bounding boxes as "CVAT for images" XML. The source "auto" marks a shape as a model prediction.
 
 import { escaped } from '@thaw/common/text/escaped.ts';
 import { type LabelWriter, labelOf } from '../label-writer.ts';

@@ -1,5 +1,4 @@
-// Writes boxes as LabelMe's JSON, a file beside each picture. Its field for remarks on a shape says how sure the model
-// is.
+// Writes bounding boxes as LabelMe JSON, one file next to each image. A shape's description contains its confidence.
 
 import path from 'node:path';
 import { type LabelWriter, labelOf, stemOf } from '../label-writer.ts';

@@ -1,4 +1,4 @@
-// Writes boxes as Pascal VOC's XML, in the folders that it has. Pixels count from 0, as annotation tools write them.
+// Writes bounding boxes as Pascal VOC XML in VOC's folder layout. Coordinates are 0-based, as in most annotation tools.
 
 import path from 'node:path';
 import { escaped } from '@thaw/common/text/escaped.ts';

@@ -1,11 +1,11 @@
-// Writes boxes as YOLO's texts, laid out as Ultralytics and CVAT have them. A line has no place for a score: a fifth
-// number would be a part of an outline to some readers.
+// Writes bounding boxes as YOLO label files in the layout of Ultralytics and CVAT. Confidences are omitted, because
+// some readers would interpret a fifth number as part of a polygon.
 
 import path from 'node:path';
 import { stringify } from 'yaml';
 import { type LabelWriter, labelOf, stemOf } from '../label-writer.ts';
 
-/** Decimals of a share. One of six is a hundredth of a pixel in the largest pictures. */
+/** Decimals of a normalized coordinate. Six resolve a hundredth of a pixel in the largest images. */
 const decimals = 6;
 
 export const yoloWriter: LabelWriter = {

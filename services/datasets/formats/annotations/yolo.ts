@@ -1,5 +1,5 @@
-// Reads YOLO's texts, which have a line for each object with the number of its class and a box or a polygon in shares
-// of the picture's sides; points follow a box. A picture without a text, or with an empty one, is background.
+// Reads YOLO label files. Each line contains a class index and a box or polygon in normalized coordinates; keypoints
+// follow the box. An image with a missing or empty label file is a background image.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -29,7 +29,7 @@ export const yolo = regionFormat('YOLO', [yoloWriter], async (source) => {
   const hasObjects = lost.length > 0 || (await objectTexts(root, texts)).length > 0;
   if (first === undefined || (!hasObjects && !(classes && (await areEmpty(root, texts))))) return null;
   if (!classes) {
-    const found = `found texts of YOLO, such as ${first}, and no names for the numbers of their classes`;
+    const found = `found YOLO label files, such as ${first}, but no class names`;
     throw new ThawError(
       'DataInvalid',
       `${field}: ${root}: ${found}; expected a data.yaml with names, or a classes.txt`,
@@ -48,11 +48,14 @@ export const yolo = regionFormat('YOLO', [yoloWriter], async (source) => {
     isBackground: (picture) => folders.has(path.posix.dirname(picture)),
     names: classes.names.filter((name) => name !== undefined),
     skeletons: classes.points ? [classes.points] : [],
-    whyEmpty: 'expected texts with objects: CVAT leaves out polygons and masks in "YOLO 1.1", and COCO has them',
+    whyEmpty: 'expected label files with objects; CVAT omits polygons and masks from "YOLO 1.1", so export as COCO',
   });
 });
 
-/** The places of the sets that the data.yaml with the classes names; one above the folder tells of others too. */
+/**
+ * Returns the split paths of the data.yaml that lists the classes. A data.yaml in the parent folder is ignored, because
+ * it also covers other folders.
+ */
 async function placesOf({ file }: ClassList, { root, named }: RegionSource): Promise<SetPlace[]> {
   const isOwn = file === named || file.startsWith(root + path.sep);
   return isOwn && /\.ya?ml$/.test(file) ? setPlacesIn(file, root) : [];
@@ -60,7 +63,7 @@ async function placesOf({ file }: ClassList, { root, named }: RegionSource): Pro
 
 const openedMax = 16;
 
-/** The texts that have objects. Other texts, written for people, may lie among the labels. */
+/** Returns the text files that contain objects. Other text files, such as a README, may be among the labels. */
 async function objectTexts(root: string, files: readonly string[]): Promise<string[]> {
   const found: string[] = [];
   const read = eachAhead(files, async (file) => ({ file, text: await textOf(path.join(root, file)) }));
@@ -73,7 +76,7 @@ async function areEmpty(root: string, files: readonly string[]): Promise<boolean
   return texts.every((text) => text.trim() === '');
 }
 
-/** The content of a text of labels, which has only numbers, so that any encoding will do. */
+/** Reads a label file. It contains only numbers, so the encoding does not matter. */
 async function textOf(file: string): Promise<string> {
   return (await readFile(file)).toString('latin1');
 }
@@ -89,7 +92,7 @@ function objectsIn(text: string, picture: OfPicture): ListedObject[] {
   return text.split('\n').flatMap((line, i) => (line.trim() === '' ? [] : [objectIn(line.trim(), i + 1, picture)]));
 }
 
-/** Largest value that counts as a share of a side; larger ones are pixels. */
+/** Largest value accepted as a normalized coordinate; larger values are pixels. */
 const shareMax = 2;
 
 function objectIn(line: string, number: number, { file, classes, size, wanted }: OfPicture): ListedObject {
@@ -100,12 +103,11 @@ function objectIn(line: string, number: number, { file, classes, size, wanted }:
   const [label = -1, ...all] = line.split(/\s+/).map(Number);
   const shares = classes.points ? all.slice(0, 4) : all;
   const name = classes.names[label];
-  if (shares.length === 5) refuse('a class and four numbers: the fifth seems to be the score of a prediction');
+  if (shares.length === 5) refuse('a class and four numbers; the fifth number looks like a confidence score');
   if (shares.length < 4 || shares.length % 2 === 1)
     refuse('a class with a box of four numbers, or with a polygon of six or more');
-  if (shares.some((share) => !(Math.abs(share) <= shareMax)))
-    refuse("places as shares of the picture's sides, from 0 to 1");
-  if (name === undefined) return refuse(`a class below ${classes.names.length}, as ${classes.file} has them`);
+  if (shares.some((share) => !(Math.abs(share) <= shareMax))) refuse('normalized coordinates from 0 to 1');
+  if (name === undefined) return refuse(`a class index below ${classes.names.length}, as listed in ${classes.file}`);
   const points = shares.map((share, i) => share * (i % 2 === 0 ? size.width : size.height));
   if (points.length > 4) return { name, polygons: [points] };
   const [x, y, width, height] = points as [number, number, number, number];
@@ -115,14 +117,17 @@ function objectIn(line: string, number: number, { file, classes, size, wanted }:
   return typeof own === 'string' ? refuse(own) : { name, edges, points: own };
 }
 
-/** The points after a box, or what was expected in their place. Without a visibility, one at 0 or below is unlabelled. */
+/**
+ * Parses the keypoints after a box, or returns a description of the expected form. Without a visibility value, a
+ * keypoint at the origin or with a negative coordinate is unlabeled.
+ */
 function pointsIn(
   all: readonly number[],
   { count, numbers, place }: NonNullable<ClassList['points']>,
   size: SampleSize,
 ): Point[] | string {
   if ((numbers !== 2 && numbers !== 3) || all.length !== count * numbers)
-    return `a class, a box and ${count} points of 2 or 3 numbers each, as kpt_shape in ${place} says`;
+    return `a class, a box and ${count} keypoints of 2 or 3 numbers each, matching kpt_shape in ${place}`;
   const points = Array.from({ length: count }, (_, point): Point => {
     const [x = 0, y = 0, visibility = Number(x >= 0 && y >= 0 && x + y > 0)] = all.slice(
       point * numbers,
@@ -131,6 +136,6 @@ function pointsIn(
     return visibility > 0 ? [x, y, 1] : [0, 0, 0];
   });
   if (all.some(Number.isNaN) || points.flat().some((share) => Math.abs(share) > shareMax))
-    return "points as shares of the picture's sides, from 0 to 1";
+    return 'normalized keypoint coordinates from 0 to 1';
   return points.map(([x, y, sureness]) => [x * size.width, y * size.height, sureness]);
 }

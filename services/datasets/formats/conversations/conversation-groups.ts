@@ -1,38 +1,38 @@
-// Finds conversations that belong together: those of one group of the list, and those about one text. A model that has
-// learned one question about a text knows more about the others than about any other text. A text is known by its long
-// paragraphs, wherever they stand before the first answer.
+// Groups conversations that share a group id or are about the same document, to prevent leakage between splits:
+// training on one question about a document helps with the others. A document is identified by its long paragraphs
+// anywhere before the first assistant reply.
 
 import { isLearned, type Turn } from '@thaw/common/modalities/texts/conversation.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 import { textKey } from '@thaw/common/text/text-key.ts';
 
-/** Fewest characters of a long paragraph. Most instructions that conversations share are shorter. */
+/** Minimum length of a long paragraph in characters. Most shared instructions are shorter. */
 const longMin = 100;
 /**
- * Largest part of a list that paragraphs join. What more conversations have in common is the form of the list, such as
- * its system prompt, and tells no text from another.
+ * Maximum fraction of the dataset that shared paragraphs may merge into one group. More common text is boilerplate,
+ * such as a system prompt.
  */
 const joinedMax = 0.2;
 
 export interface ToGroup {
-  /** What the list itself names as the conversation's group. */
+  /** The conversation's group id in the file. */
   readonly group?: string | undefined;
-  /** Keys of its long paragraphs, each once. */
+  /** Distinct hashes of the conversation's long paragraphs. */
   readonly paragraphs: readonly number[];
 }
 
-/** Keys of the long paragraphs before the first answer that is learned. */
+/** Returns the hashes of the long paragraphs before the first reply that is trained on. */
 export function longParagraphs(turns: readonly Turn[]): number[] {
   const answer = turns.findIndex(isLearned);
   const long = turns.slice(0, answer).flatMap(({ content }) => {
     const text = content.replace(/\r\n?/g, '\n');
-    // A paragraph is a line, or several that end at an empty one.
+    // A paragraph is a single line, or a block of lines that ends at a blank line.
     return [...text.split('\n'), ...text.split(/\n\s*\n/)].map(nameKey).filter(({ length }) => length >= longMin);
   });
   return [...new Set(long.map(textKey))];
 }
 
-/** The place of the first conversation of each one's group; undefined for conversations that stand alone. */
+/** Returns, for each conversation, the index of the first conversation of its group; undefined if it is ungrouped. */
 export function conversationGroups(conversations: readonly ToGroup[]): (number | undefined)[] {
   const most = Math.ceil(joinedMax * conversations.length);
   const firsts = Int32Array.from(conversations.keys());
@@ -59,7 +59,7 @@ export function conversationGroups(conversations: readonly ToGroup[]): (number |
     conversations.map(({ paragraphs }) => paragraphs),
     most,
   );
-  // Rare paragraphs come first, so that one that few texts begin with does not keep these from being joined.
+  // Merge on rare paragraphs first, so that a preamble shared by a few documents cannot use up the size limit.
   for (const places of shared.sort((a, b) => a.length - b.length)) join(places, most);
   return conversations.map((_, place) => {
     const first = firstOf(place);
@@ -67,7 +67,7 @@ export function conversationGroups(conversations: readonly ToGroup[]): (number |
   });
 }
 
-/** The places of each key that several conversations have, and at most so many. */
+/** Returns the conversation indices of each key that occurs in 2 to `most` conversations. */
 function conversationsByKey<Key>(keys: readonly (readonly Key[])[], most: number): number[][] {
   const counts = new Map<Key, number>();
   for (const own of keys) for (const key of own) counts.set(key, (counts.get(key) ?? 0) + 1);

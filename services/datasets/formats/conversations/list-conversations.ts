@@ -1,4 +1,4 @@
-// Lists conversations as samples, in whichever form a list has them. A sample holds its turns as JSON.
+// Lists conversations in any supported chat format as samples. A sample stores its turns as JSON.
 
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
@@ -18,7 +18,7 @@ import { objectLists, objectsOf } from '../tables/json-objects.ts';
 import { type TextList, textListFormat } from '../texts/text-lists.ts';
 import { conversationGroups, longParagraphs, type ToGroup } from './conversation-groups.ts';
 
-const title = `JSON lines with conversations: ${conversationForms}`;
+const title = `JSONL with conversations: ${conversationForms}`;
 
 export const conversations: SampleFormat = textListFormat({
   title,
@@ -30,14 +30,14 @@ export const conversations: SampleFormat = textListFormat({
 interface Found extends ToGroup {
   readonly id: string;
   readonly file: string;
-  /** The piece of the file that the conversation is, where it was written into one. */
+  /** The conversation's byte range, if it was extracted into a cache file. */
   readonly offset?: number;
   readonly bytes?: number;
   /** File and line. */
   readonly place: string;
-  /** The set that its file is named after. */
+  /** The split that the conversation's file is named after. */
   readonly set?: SplitName | undefined;
-  /** The value of its field that names a set. */
+  /** The value of the conversation's split field. */
   readonly split: unknown;
 }
 
@@ -65,8 +65,8 @@ async function listConversations(
   }
   const isNamed = named !== undefined && named !== eachByItself;
   if (isNamed && found.every(({ group }) => group === undefined)) {
-    const lacking = `found "${named}", which no conversation of ${location} has`;
-    throw new ThawError('DataInvalid', `spec.data.split.group: ${lacking}; expected a field of the list`);
+    const lacking = `no conversation in ${location} has the field "${named}"`;
+    throw new ThawError('DataInvalid', `spec.data.split.group: ${lacking}; expected an existing field`);
   }
   const firsts = isNamed ? [] : conversationGroups(found);
   const sets = isReadBy(3, dataRules) ? found.map(({ set }) => set) : setsOf(found, columns?.split);
@@ -81,14 +81,14 @@ async function listConversations(
       ...(isNamed && group !== undefined && { group }),
       ...(first && { likelyGroup: first.place }),
     });
-    if (first) samples.alike = 'of conversations that have a group or a long paragraph in common';
+    if (first) samples.alike = 'of conversations that share a group id or a long paragraph';
   }
   return { samples, warnings: [] };
 }
 
 /**
- * The set of each conversation: the one that its file is named after, or else the one that its field names. `named`:
- * the field, where the job names one. Throws DataInvalid where some conversations name a set and others do not.
+ * Returns each conversation's split, from its file name or else from its split field. `named` is the field name, if the
+ * job sets one. Throws DataInvalid if only some conversations have a split.
  */
 function setsOf(found: readonly Found[], named: string | undefined): (SplitName | undefined)[] {
   const hasField = named !== undefined || found.some(({ split }) => split !== undefined);
@@ -101,15 +101,15 @@ function setsOf(found: readonly Found[], named: string | undefined): (SplitName 
   });
 }
 
-/** Throws DataInvalid where the fields of a list put a group into two sets. */
+/** Throws DataInvalid if the split field puts a group into two splits. */
 function requireWholeGroups(found: readonly Found[], sets: readonly (SplitName | undefined)[]): void {
   const setOfGroup = new Map<string, SplitName | undefined>();
   for (const [i, { group, set: ofFile, place }] of found.entries()) {
     if (group === undefined || ofFile) continue;
     const other = setOfGroup.get(group) ?? sets[i];
     if (other !== sets[i]) {
-      const torn = `group "${group}" is in ${sets[i]} here and in ${other} above`;
-      throw new ThawError('DataInvalid', `${place}: ${torn}; expected one set`);
+      const torn = `group "${group}" is in ${sets[i]} here but in ${other} above`;
+      throw new ThawError('DataInvalid', `${place}: ${torn}; expected one split per group`);
     }
     setOfGroup.set(group, other);
   }

@@ -1,5 +1,5 @@
-// Reads texts with names by the rules 3 and earlier ones, for runs that were begun with them: places count the units of
-// UTF-16 in the text with \n as its only line end, whatever program has written the list.
+// Reads NER data under data rules 3 and earlier, for runs that started with them. Offsets count UTF-16 code units after
+// line endings are normalized to \n, whichever tool wrote the file.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { linesOf } from '../tables/text-lines.ts';
@@ -20,7 +20,7 @@ export function isEarlierConll(text: string): boolean {
   return false;
 }
 
-/** Throws DataInvalid, as the other readers here do, for what those rules refused. */
+/** Throws DataInvalid for input that those rules reject, as do the other readers in this file. */
 export function* readEarlierConll(text: string): Generator<EarlierText> {
   let words: string[] = [];
   let tags: string[] = [];
@@ -88,5 +88,8 @@ function nameOf(one: unknown, line: number): Name {
 }
 
 function refuse(line: number): never {
-  throw new ThawError('DataInvalid', `line ${line} is no text with names by the rules that the run was begun with`);
+  throw new ThawError(
+    'DataInvalid',
+    `line ${line} is not a valid NER sample under the data rules that the run started with`,
+  );
 }

@@ -1,5 +1,5 @@
-// Lists texts with named entities as samples. The places of a text are its characters, in one line, so that an entity
-// is a box of one line: the same packed regions hold objects in pictures and names in texts.
+// Lists texts with named entities (NER) as samples. An entity is stored as a box of height 1 over character offsets, so
+// objects in images and entities in texts share one packed annotation format.
 
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { packRegions } from '@thaw/common/data/regions.ts';
@@ -23,13 +23,13 @@ import { type TaggedWords, textsOfTags } from './read-tags.ts';
 import { nameLines, tagLines } from './write-entities.ts';
 
 const lists: TextListFormat = {
-  title: 'a list of texts with entities: JSON lines, or words with tags as CoNLL has them',
+  title: 'texts with named entities: JSONL, or tagged words in CoNLL format',
   names: /\.(jsonl?|ndjson|conll|conll2003|bio|iob2?|txt|tsv)$/i,
   begins: hasEntities,
   read: listNames,
 };
 const listFormat = textListFormat(lists);
-/** Tables often lie beside other lists, as notes about them. */
+/** CSV files are tried last, because they often contain only notes about the other files. */
 const tableFormat = textListFormat({ ...lists, names: /\.csv$/i });
 
 export const entities: SampleFormat = {
@@ -38,7 +38,7 @@ export const entities: SampleFormat = {
   find: async (place, wishes) => (await listFormat.find(place, wishes)) ?? tableFormat.find(place, wishes),
 };
 
-/** Whether the beginning of a file shows words with their tags, for those who ask what is to be learned of it. */
+/** Whether a file starts with tagged words. Used to infer the task. */
 export function beginsWithTags(text: string): boolean {
   const lines = text.split('\n').filter((line) => line.trim() !== '' && !/^(-DOCSTART-|#)/.test(line));
   const first = lines.slice(0, 3);
@@ -72,22 +72,22 @@ async function listNames(lists: AsyncIterable<TextList>, place: ListedPlace, wis
   }
   const unlabelled =
     skipped === 1
-      ? '1 text that nobody has labelled, or that was skipped, is left out'
-      : `${plural(skipped, 'text')} that nobody has labelled, or that were skipped, are left out`;
+      ? 'skipped 1 text that is unlabeled or was skipped during annotation'
+      : `skipped ${plural(skipped, 'text')} that are unlabeled or were skipped during annotation`;
   const listed = samples.done();
   listed.labelForm = all[0]?.form;
   const ofClasses = nameWarnings({ placeOf: () => place.location }, listed.regionNames);
   return { samples: listed, warnings: [...(skipped > 0 ? [unlabelled] : []), ...names.said(), ...ofClasses] };
 }
 
-/** What writes such a list. */
+/** Returns the name of the label writer for this file's format. */
 function formOf(text: string, file: string): string {
   if (isTagged(text) || !/^\s*[[{]/.test(text)) return tagLines.name;
   const [first] = objectsOf(text, file, expectedObject);
   return first && 'annotations' in first.object ? nameTasks.name : nameLines.name;
 }
 
-/** The texts of a list; null for those that nobody has labelled. */
+/** Returns the texts of a file, with null for each unlabeled text. */
 async function readAll(
   { text, file }: TextList,
   { field }: ListedPlace,
@@ -99,7 +99,7 @@ async function readAll(
   }
   const table = nameTableIn(text);
   if (table === 'rows') return [...readNameTable(await readRows({ file, field, encoding, of }), file)];
-  // The line of a header stays, so that the others keep their numbers.
+  // Blank the header instead of removing it, to preserve line numbers.
   return [...readTaggedLines(table === 'lines' ? text.replace(/\S.*/, '') : text, file)];
 }
 

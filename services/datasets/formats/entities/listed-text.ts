@@ -1,23 +1,22 @@
-// What the readers of texts with names return: names have their places as the list has them, and place-names.ts finds
-// out where these are in the text.
+// Types returned by the NER readers. Entities have their offsets as listed; place-names.ts aligns them with the text.
 
 import type { Counting } from '@thaw/common/text/characters.ts';
 
 export interface ListedName {
-  /** The classes that the list gives to this piece of the text. */
+  /** The classes that the file assigns to this span. */
   readonly classes: readonly [string, ...string[]];
-  /** Number of the name's first character in the text, counted from 0; `end` is that of the one after its last. */
+  /** The 0-based offset of the entity's first character; `end` is exclusive. */
   readonly start: number;
   readonly end: number;
-  /** The name itself, where the list has it beside its place. */
+  /** The entity's text, if the file includes it. */
   readonly text?: string;
 }
 
 export interface ListedText {
-  /** Line in which the text begins, counted from 1. */
+  /** The 1-based line on which the text starts. */
   readonly line: number;
   readonly text: string;
   readonly names: readonly ListedName[];
-  /** How the program that writes such lists counts characters, as far as the form of the list tells. */
+  /** The offset unit that the file's format suggests. */
   readonly counting: Counting;
 }

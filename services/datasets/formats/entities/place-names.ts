@@ -1,6 +1,6 @@
-// Finds the names of a list in its texts. Programs count characters in different ways, and few lists tell theirs: a
-// name that stands in the list beside its place decides, and otherwise the words of all texts together, because names
-// begin and end where words do.
+// Aligns listed entities with their texts. Tools count offsets in different units, and few files state the unit. It is
+// inferred from the entity's text if the file includes it, and otherwise from how well the offsets match word
+// boundaries across all texts.
 
 import { plainLines } from '@thaw/common/modalities/texts/read-text.ts';
 import { isWithinWord } from '@thaw/common/modalities/texts/words-in.ts';
@@ -17,18 +17,18 @@ import type { ListedName, ListedText } from './listed-text.ts';
 
 export interface PlacedName {
   readonly name: string;
-  /** Index of the name's first character in the text as networks read it; `end` is that of the one after its last. */
+  /** String index of the entity's start in the normalized text that the model reads; `end` is exclusive. */
   readonly start: number;
   readonly end: number;
 }
 
 export interface PlacedText {
   readonly names: readonly PlacedName[];
-  /** Why the text cannot be used, as the end of a sentence about it. */
+  /** Why the text is unusable, as a predicate to follow its id. */
   readonly misplaced?: string;
 }
 
-/** Places the names of one list after the other. The texts that it is told have to be of the same program. */
+/** Aligns entities one text at a time. All texts must come from the same tool. */
 export class NamePlacer {
   readonly #counting: Counting;
   readonly #blank = new Examples();
@@ -39,7 +39,7 @@ export class NamePlacer {
     this.#counting = countingOf(texts);
   }
 
-  /** `id`: the text's name in warnings. */
+  /** `id` identifies the text in warnings. */
   place({ text, names }: ListedText, id: string): PlacedText {
     const plain = plainLines(text);
     const usual = placeReader(text, this.#counting, true);
@@ -60,19 +60,18 @@ export class NamePlacer {
     return { names: this.#apart(found, plain, id) };
   }
 
-  /** Sentences about names that are learned otherwise than the list has them. */
+  /** Returns warnings about entities that were changed or dropped. */
   said(): string[] {
-    const whole =
-      'so that the whole word is learned; places count characters from 0, and the end is the one behind the name';
-    const longest = 'and only the longest is learned, because a word has one class; another job may learn the others';
+    const whole = 'so the whole word is labeled (offsets are 0-based, and the end is exclusive)';
+    const longest = 'so only the longest is used (a word has one class; train a separate job for the others)';
     return [
-      ...this.#blank.said('is blank', 'are blank', 'and nothing is learned of that'),
-      ...this.#within.said('begins or ends within a word', 'begin or end within a word', whole),
+      ...this.#blank.said('is blank', 'are blank', 'and will be skipped'),
+      ...this.#within.said('starts or ends inside a word', 'start or end inside a word', whole),
       ...this.#shared.said('overlaps another', 'overlap others', longest),
     ];
   }
 
-  /** The names without those that share characters with a longer one. */
+  /** Drops entities that overlap a longer one. */
   #apart(names: readonly PlacedName[], text: string, id: string): PlacedName[] {
     const kept: PlacedName[] = [];
     for (const one of names.toSorted((a, b) => b.end - b.start - (a.end - a.start))) {
@@ -86,10 +85,16 @@ export class NamePlacer {
   }
 }
 
-/** Most texts that are counted in all ways. More would tell the same, and some writings join letters in every text. */
+/**
+ * Maximum number of texts used to infer the offset unit. More add nothing, and in some scripts every text has combining
+ * characters.
+ */
 const countedMax = 10_000;
 
-/** The counting by which most names are where names can be. Only texts that programs count in several ways tell. */
+/**
+ * Returns the offset unit under which the most entities are plausible. Only texts whose offsets depend on the unit
+ * count.
+ */
 function countingOf(texts: Iterable<ListedText>): Counting {
   const fitting = new Map<Counting, number>();
   let usual: Counting | undefined;
@@ -117,14 +122,14 @@ interface Span {
   readonly end: number;
 }
 
-/** Where a name stands by one counting; null where it does not stand there. */
+/** Returns an entity's span under one offset unit; null if the span is invalid or has other text. */
 function spanOf(listed: ListedName, indexOf: PlaceReader, text: string): Span | null {
   const [start, end] = [indexOf(listed.start), indexOf(listed.end)];
   if (start === undefined || end === undefined || start > end) return null;
   return isOwn(listed, text.slice(start, end)) ? { start, end } : null;
 }
 
-/** A name that brings its own text may be counted otherwise than most. */
+/** Tries every offset unit for an entity that includes its text. */
 function spanOfOther(listed: ListedName, text: string, plain: string): Span | null {
   if (listed.text === undefined) return null;
   for (const counting of countings) {
@@ -134,7 +139,7 @@ function spanOfOther(listed: ListedName, text: string, plain: string): Span | nu
   return null;
 }
 
-/** Whether a name is where names can be. One that brings its own text is told by that. */
+/** Whether a span is plausible: it matches the entity's text if there is one, and otherwise word boundaries. */
 function isLikely(listed: ListedName, span: Span | null, text: string): boolean {
   if (!span || listed.text !== undefined) return span !== null;
   const found = text.slice(span.start, span.end);
@@ -142,8 +147,8 @@ function isLikely(listed: ListedName, span: Span | null, text: string): boolean 
 }
 
 /**
- * Whether a piece of a text is the name that the list has. Browsers leave out signs that nobody sees, and Label Studio
- * writes line ends within a name as `\\n`.
+ * Whether a substring matches the entity's listed text. Browsers drop invisible characters, and Label Studio writes
+ * line breaks inside an entity as `\\n`.
  */
 function isOwn({ text }: ListedName, found: string): boolean {
   const bare = (one: string): string => one.normalize().replace(/\\n|[\s\p{Cf}]+/gu, '').toLowerCase(); // biome-ignore format: one line
@@ -153,10 +158,10 @@ function isOwn({ text }: ListedName, found: string): boolean {
 function misplaced({ start, end, text }: ListedName, whole: string, indexOf: PlaceReader): string {
   const [first, last] = [indexOf(start), indexOf(end)];
   if (first === undefined || last === undefined || first > last) {
-    return `has a name from ${start} to ${end} in ${plural(charactersIn(whole), 'character')}`;
+    return `has an entity from offset ${start} to ${end} in a text of ${plural(charactersIn(whole), 'character')}`;
   }
-  const name = text === undefined ? 'a name' : `the name ${quoted(text)}`;
-  return `has ${name} at ${start}, where ${quoted(whole.slice(first, last))} stands`;
+  const name = text === undefined ? 'an entity' : `the entity ${quoted(text)}`;
+  return `has ${name} at offset ${start}, but the text there is ${quoted(whole.slice(first, last))}`;
 }
 
 const shownMax = 40;
@@ -167,7 +172,7 @@ function quoted(text: string): string {
 
 const examplesMax = 3;
 
-/** Names that a warning is about: how many of each class, and the first of them. */
+/** Collects the entities for one warning: a count per class, and the first few examples. */
 class Examples {
   #count = 0;
   readonly #classes = new Map<string, number>();
@@ -179,11 +184,13 @@ class Examples {
     if (this.#first.length < examplesMax) this.#first.push(place);
   }
 
-  /** A sentence about them, if there are any. `one`, `many`: what they do; `why`: what that means. */
+  /**
+   * Returns the warning, if any. `one` and `many` are the singular and plural predicate, and `why` is the consequence.
+   */
   said(one: string, many: string, why: string): string[] {
     if (this.#count === 0) return [];
-    const classes = Array.from(this.#classes, ([name, count]) => `${count} of ${name}`).join(', ');
-    const found = `${plural(this.#count, 'name')} in the list ${this.#count === 1 ? one : many}`;
+    const classes = Array.from(this.#classes, ([name, count]) => `${count} ${name}`).join(', ');
+    const found = this.#count === 1 ? `1 entity ${one}` : `${this.#count} entities ${many}`;
     return [`${found}, ${why}: ${classes}, such as ${this.#first.join(', ')}`];
   }
 }

@@ -1,5 +1,5 @@
-// Reads texts with names from the objects of lists: exports of Label Studio, Doccano and Prodigy, what spaCy and the
-// datasets library write, and words with tags.
+// Reads NER samples from JSON objects: exports of Label Studio, Doccano and Prodigy, the output of spaCy and Hugging
+// Face datasets, and tagged words.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Counting } from '@thaw/common/text/characters.ts';
@@ -11,17 +11,20 @@ type Fields = Readonly<Record<string, unknown>>;
 export const expectedObject =
   'expected "text" with "entities", such as [[0, 5, "PER"]], or "tokens" with "tags", such as ["B-PER", "O"]';
 
-/** Whether an object of a list has the fields of a text with names, or of words with tags. */
+/** Whether an object has the fields of a text with entities, or of tagged words. */
 export function hasEntities(object: Fields): boolean {
   const { tokens, tags, text, entities } = fieldsIn(object);
   if (tokens) return Array.isArray(tags);
   if (typeof text !== 'string' || !Array.isArray(entities)) return false;
-  // A text without names may be of any list, but one with other answers in Label Studio is not of names.
+  // A text without entities could be NER data, unless it has other kinds of Label Studio results.
   if (entities.length === 0 && (resultOf(object)?.length ?? 0) > 0) return false;
   return entities.every((one) => nameOf(one) !== null);
 }
 
-/** Words are a list of texts; programs also write tokens with their places beside the names. */
+/**
+ * Extracts the NER fields. Tokens count as words only if they are scalars: some tools also write token objects with
+ * offsets.
+ */
 function fieldsIn(object: Fields) {
   const tokens = object.tokens ?? object.words;
   const isOfWords = Array.isArray(tokens) && tokens.every((one) => typeof one !== 'object');
@@ -37,7 +40,7 @@ function fieldsIn(object: Fields) {
 }
 
 /**
- * Reads an object of a list. Returns null for a text that nobody has labelled, or that was skipped. Throws DataInvalid.
+ * Parses one object. Returns null for a text that is unlabeled or was skipped during annotation. Throws DataInvalid.
  */
 export function ofObject(
   object: Fields,
@@ -51,7 +54,7 @@ export function ofObject(
   if (tokens) {
     if (!Array.isArray(tags) || tags.length !== tokens.length)
       return refuse(`${tokens.length} tokens without a tag for each`);
-    if (tags.some((tag) => typeof tag !== 'string')) return refuse('tags that are numbers, whose names nobody knows');
+    if (tags.some((tag) => typeof tag !== 'string')) return refuse('numeric tags without class names');
     return { line, words: tokens.map(String), tags: tags as string[] };
   }
   if (typeof text !== 'string') return refuse('an object without a text');
@@ -60,14 +63,14 @@ export function ofObject(
   return { line, text, names, counting: countingIn(object) };
 }
 
-/** Doccano counts units unless it is told otherwise, and is known by its names of fields. */
+/** Doccano, which is recognized by its field names, counts UTF-16 code units by default. */
 function countingIn({ label, entities }: Fields): Counting {
   const [first] = [label, entities].flatMap((one) => (Array.isArray(one) ? one : []));
   const isOfDoccano = Array.isArray(first) ? Array.isArray(label) : 'start_offset' in Object(first);
   return isOfDoccano ? 'units' : 'characters';
 }
 
-/** Whether a text was put aside in Prodigy, or has no annotation in Label Studio that was not cancelled. */
+/** Whether a text was rejected or ignored in Prodigy, or has only canceled annotations in Label Studio. */
 function isSkipped(object: Fields): boolean {
   if (object.answer === 'reject' || object.answer === 'ignore') return true;
   const given = annotationsOf(object);
@@ -82,8 +85,8 @@ function annotationsOf({ annotations, completions }: Fields): Fields[] | undefin
 const isGiven = ({ was_cancelled: wasCancelled }: Fields): boolean => wasCancelled !== true;
 
 /**
- * Names in an export of Label Studio, from the first person who has labelled the text. What people have answered beside
- * that, such as relations, remarks and choices, is passed over.
+ * Returns the entities of the first annotation in a Label Studio export. Ignores other results, such as relations,
+ * comments and choices.
  */
 function answeredNames(object: Fields): unknown[] | undefined {
   return resultOf(object)
@@ -96,21 +99,17 @@ function resultOf(object: Fields): Fields[] | undefined {
   return Array.isArray(result) ? result : undefined;
 }
 
-/**
- * Names in the short form of that export, which has a field for each control, called as people like, if it was used.
- */
+/** Returns the entities of a JSON-MIN export, which has one user-named field for each control that was used. */
 function namesOfControls(object: Fields): unknown[] {
   return Object.values(object).flat().filter(hasLabels);
 }
 
-/**
- * Whether an answer is a labelled region. Those of pages and dialogues have other places, and are refused as no names.
- */
+/** Whether a result is a labeled region. HTML and dialogue regions have no plain offsets, and are rejected later. */
 function hasLabels(answer: unknown): boolean {
   return Object.keys(Object(answer)).some((key) => /labels$/i.test(key));
 }
 
-/** A name from any of the known notations; null for something else. */
+/** Parses an entity in any supported notation; null for anything else. */
 function nameOf(one: unknown): ListedName | null {
   const fields = Object(one) as Fields;
   const [start, end, classes] = Array.isArray(one)

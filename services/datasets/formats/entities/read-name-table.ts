@@ -1,5 +1,5 @@
-// Reads texts with names from tables: a row for each word, as Kaggle has them, or a row for each text, whose lists
-// pandas has written as Python or numpy show them.
+// Reads NER samples from tables: one row per word, as on Kaggle, or one row per text with lists that pandas wrote in
+// Python or NumPy notation.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
@@ -19,8 +19,8 @@ const columns = {
 type Column = keyof typeof columns;
 
 const expected =
-  'expected columns for the sentence, the word and its tag, such as Sentence #,Word,Tag with a row for each word, or tokens ' +
-  'and tags with a list in each cell, or JSON lines with "text" and "entities"';
+  'expected one row per word with columns such as Sentence #,Word,Tag, or the columns tokens and tags with a ' +
+  'list in each cell, or JSONL with "text" and "entities"';
 
 function columnOf(header: readonly string[], column: Column): number {
   const keys = header.map((name) =>
@@ -35,14 +35,14 @@ function fits(header: readonly string[], ...wanted: readonly Column[]): boolean 
   return wanted.every((column) => columnOf(header, column) >= 0);
 }
 
-/** The column of whole texts, which is not the one that numbers sentences. */
+/** Returns the column that contains whole texts, as opposed to sentence numbers. */
 function textColumn(header: readonly string[]): number {
   return header.findIndex((name) => ['text', 'sentence'].includes(nameKey(name).toLowerCase()));
 }
 
 /**
- * What stands below a header that names columns of words and tags, or of texts and names: rows, or lines of words with
- * an empty line between sentences. Null for a list without such a header.
+ * Returns the layout below a header with word and tag columns, or text and entity columns: table rows, or CoNLL-style
+ * lines with blank lines between sentences. Returns null without such a header.
  */
 export function nameTableIn(text: string): 'rows' | 'lines' | null {
   const header = headerOf(text);
@@ -53,7 +53,7 @@ export function nameTableIn(text: string): 'rows' | 'lines' | null {
   return /\n[^\S\n]*\n\s*\S/.test(text) ? 'lines' : 'rows';
 }
 
-/** Whether a table has columns of words and their tags, which no other list has. */
+/** Whether a table has word and tag columns, which only NER data has. */
 export function hasWordColumns(text: string): boolean {
   return fits(headerOf(text), 'word', 'tag');
 }
@@ -81,13 +81,14 @@ export function* readNameTable({ header, rows }: CsvRows, file: string): Generat
     }
     const fields = header.map((name, i) => fieldOf(nameKey(name).toLowerCase(), values[i] ?? ''));
     const read = ofObject(Object.fromEntries(fields), place);
-    // A table has \n in its cells however their lines ended when places were counted, and the words tell which it was.
+    // The CSV reader normalizes line endings to \n, but the offsets may count \r\n. Alignment decides by word
+    // boundaries.
     const isText = read && 'names' in read;
     yield isText ? { ...read, text: read.text.replaceAll('\n', '\r\n'), counting: 'plainCharacters' } : read;
   }
 }
 
-/** Rows that tell whether a cell has one tag or a list of them; a text of one word may have one tag too. */
+/** Number of rows checked for lists of tags. One row is not enough, because a one-word text has a single tag. */
 const tellingRows = 100;
 
 function hasLists(rows: Iterable<Row>, column: number): boolean {
@@ -100,7 +101,7 @@ function hasLists(rows: Iterable<Row>, column: number): boolean {
   return false;
 }
 
-/** Sentences of rows that have a word each. Some lists name the sentence in the first of its rows alone. */
+/** Groups one-word rows into sentences. Some files have the sentence id only in a sentence's first row. */
 function* sentencesOf(
   rows: Iterable<Row>,
   { word, tag, sentence }: Readonly<Record<'word' | 'tag' | 'sentence', number>>,
@@ -111,7 +112,7 @@ function* sentencesOf(
   for (const { values, line } of rows) {
     const own = values[sentence] ?? '';
     if (own === '' && name === '') {
-      const remedy = 'expected its number or name, at least in the first of its rows';
+      const remedy = 'expected a sentence id, at least in the first row of each sentence';
       throw new ThawError('DataInvalid', `${file}:${line}: found a word without a sentence; ${remedy}`);
     }
     if (own !== '' && own !== name) {
@@ -133,9 +134,7 @@ function fieldOf(name: string, cell: string): readonly [string, unknown] {
   return [name, name === 'text' ? cell : cellOf(cell)];
 }
 
-/**
- * The words or tags that a cell lists, also with nothing but blanks between tags; null for a cell with something else.
- */
+/** Parses a cell as a list of words or tags, including space-separated tags; null for any other cell. */
 function listIn(cell = ''): readonly unknown[] | null {
   const value = cellOf(cell);
   if (Array.isArray(value)) return value.every((one) => typeof one !== 'object') ? value : null;
@@ -143,16 +142,16 @@ function listIn(cell = ''): readonly unknown[] | null {
   return parts.length > 1 && parts.every(isPlainlyTag) ? parts : null;
 }
 
-/** Texts, brackets, signs between values, and values of other kinds, in JSON and as Python shows them. */
+/** Tokenizes JSON and Python literals into strings, brackets, separators and other values. */
 const parts = /'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|[[\](){}:,]|[^\s'"[\](){}:,]+/g;
 const inJson: Readonly<Record<string, string>> = { '(': '[', ')': ']', None: 'null', True: 'true', False: 'false' };
 
-/** The list in a cell, or its text. */
+/** Returns the parsed literal in a cell, or else the cell's text. */
 function cellOf(cell: string): unknown {
   if (!/^\s*[[({]/.test(cell)) return cell;
   let json = '';
   for (const [part] of cell.matchAll(parts)) {
-    // numpy puts nothing but a space between two values.
+    // NumPy separates values with only a space.
     const goesOn = /[^[{:,]$/.test(json) && !/^[\])}:,]/.test(part);
     const isEnd = /^[\])}]/.test(part);
     json = `${isEnd ? json.replace(/,$/, '') : json}${goesOn ? ',' : ''}${inJson[part] ?? quotedAgain(part)}`;
@@ -164,7 +163,7 @@ function cellOf(cell: string): unknown {
   }
 }
 
-/** A text in the quotation marks of JSON. */
+/** Converts a single-quoted string to a JSON string. */
 function quotedAgain(part: string): string {
   if (!part.startsWith("'")) return part;
   return `"${part.slice(1, -1).replace(/\\'|"/g, (sign) => (sign === '"' ? '\\"' : "'"))}"`;

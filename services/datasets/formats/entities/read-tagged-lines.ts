@@ -1,16 +1,15 @@
-// Reads files with a word and its tag in each line, and an empty line between sentences, as CoNLL's tasks and programs
-// of Stanford have them.
+// Reads the CoNLL and Stanford NER formats: one word and its tag per line, with a blank line between sentences.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { linesOf, type TextLine } from '../tables/text-lines.ts';
 import { isPlainlyTag, type TaggedWords } from './read-tags.ts';
 
 const expectedForms =
-  'expected a word and its tag in each line, such as "Paris B-LOC", with an empty line between sentences, JSON lines with ' +
-  '"text" and "entities", or a table with columns for the sentence, the word and its tag';
+  'expected one word and tag per line (such as "Paris B-LOC") with an empty line between sentences, JSONL with ' +
+  '"text" and "entities", or a table with sentence, word and tag columns';
 const documentStart = '-DOCSTART-';
 
-/** Whether a file begins with a word and a tag; a file whose tags are the classes alone may still be such a list. */
+/** Whether a file starts with a word and a BIO-style tag. Files whose tags are bare class names may not be detected. */
 export function isTagged(text: string): boolean {
   for (const { content } of linesOf(text)) {
     if (content.startsWith(documentStart) || isComment(content)) continue;
@@ -24,7 +23,7 @@ export function isTagged(text: string): boolean {
 export function* readTaggedLines(text: string, file: string): Generator<TaggedWords> {
   const { cellsOf, word, tag: tagAt } = columnsIn(text);
   if (!isTagged(text) && !/[ \t]O[^\S\n]*$/m.test(text)) {
-    const found = 'found no word with the tag O, which those outside of names have';
+    const found = 'found no word with the tag O, which marks words outside entities';
     throw new ThawError('DataInvalid', `${file}: ${found}; ${expectedForms}`);
   }
   let words: string[] = [];
@@ -50,7 +49,7 @@ export function* readTaggedLines(text: string, file: string): Generator<TaggedWo
   }
 }
 
-/** Comments stand before a sentence. The sign itself may be a word. */
+/** Whether a line before a sentence is a comment. "#" can also be a tagged word. */
 function isComment(content: string): boolean {
   return (
     /^#\s/.test(content) &&
@@ -69,12 +68,12 @@ interface TagColumns {
   readonly tag: number;
 }
 
-/** Lines that tell which columns a list has. */
+/** Number of lines used to detect the columns. */
 const tellingLines = 100;
 
 /**
- * Finds out what stands between columns, and which of them have words and tags: the first and the last. Lists that
- * number the words of a sentence have the word after its number, and names that lie within others behind the tag.
+ * Detects the delimiter and the word and tag columns, which are normally the first and the last. In files with numbered
+ * words, the word follows its number, and tags of nested entities follow the main tag.
  */
 function columnsIn(text: string): TagColumns {
   const begun: TextLine[] = [];
@@ -82,7 +81,7 @@ function columnsIn(text: string): TagColumns {
     if (!line.content.startsWith(documentStart) && !isComment(line.content)) begun.push(line);
     if (begun.length === tellingLines) break;
   }
-  // A cell between tabs may have blanks, unless all of the first cells do.
+  // Tab-separated cells may contain spaces, unless every first cell does.
   const hasTabs =
     begun.every(({ content }) => content.includes('\t')) && begun.some(({ content }) => /^\S+\t/.test(content));
   const cellsOf = (line: string): string[] => line.split(hasTabs && line.includes('\t') ? '\t' : /[ \t]+/);

@@ -1,32 +1,32 @@
-// Turns words with tags into a text with names. Tags are B-PER and I-PER, also with the letters that others use for the
-// middle, the end and a name of one word, or the class alone, as Stanford's programs write it.
+// Converts tagged words to a text with entities. Tags follow the BIO, BIOES, BILOU or BMES scheme, or are bare class
+// names as in Stanford NER.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isUnspaced } from '@thaw/common/modalities/texts/words-in.ts';
 import type { ListedName, ListedText } from './listed-text.ts';
 
 export interface TaggedWords {
-  /** Line in which the words begin, counted from 1. */
+  /** The 1-based line of the first word. */
   readonly line: number;
   readonly words: readonly string[];
   readonly tags: readonly string[];
 }
 
-/** Tags of words that belong to no name. */
+/** Tags of words outside any entity. */
 const outside = /^(?:[Oo0_-]|)$/;
-/** Tags that say where in its name a word stands: BIO, BIOES, BILOU or BMES. */
+/** Tags with a position prefix: BIO, BIOES, BILOU or BMES. */
 const placed = /^[BIESLUM](?:-(.+))?$/s;
-/** Tags with which a name begins, and those with which it ends. */
+/** The prefixes that start an entity, and those that end one. */
 const [first, last] = ['BSU', 'ELSU'];
-/** The class of names whose tags say none. */
+/** The class of entities whose tags consist of a prefix only. */
 const unnamed = 'NAME';
 
-/** Whether a tag alone tells that it is one. */
+/** Whether a string is unmistakably a tag. */
 export function isPlainlyTag(tag: string): boolean {
   return tag === 'O' || /^[BIESLUM]-./.test(tag);
 }
 
-/** Joins the tagged words of a list into texts. Throws DataInvalid. */
+/** Joins tagged words into texts. Throws DataInvalid. */
 export function* textsOfTags(all: readonly TaggedWords[], file: string): Generator<ListedText> {
   const arePlaced = requireOneForm(all, file);
   for (const { line, words, tags } of all) {
@@ -48,18 +48,18 @@ export function* textsOfTags(all: readonly TaggedWords[], file: string): Generat
   }
 }
 
-/** Returns whether tags say where in its name a word stands. Throws DataInvalid where only some do. */
+/** Returns whether the tags have position prefixes. Throws DataInvalid if only some do. */
 function requireOneForm(all: readonly TaggedWords[], file: string): boolean {
-  let known: { readonly tag: string; readonly isPlaced: boolean } | null = null;
+  let known: { readonly tag: string; readonly isPrefixed: boolean } | null = null;
   for (const { line, tags } of all) {
     for (const tag of tags) {
       if (outside.test(tag)) continue;
-      const isPlaced = placed.test(tag);
-      known ??= { tag, isPlaced };
-      if (known.isPlaced === isPlaced) continue;
+      const isPrefixed = placed.test(tag);
+      known ??= { tag, isPrefixed };
+      if (known.isPrefixed === isPrefixed) continue;
       const expected = 'expected B- or I- before the class in all tags, or in none';
       throw new ThawError('DataInvalid', `${file}:${line}: found the tags ${known.tag} and ${tag}; ${expected}`);
     }
   }
-  return known?.isPlaced ?? true;
+  return known?.isPrefixed ?? true;
 }

@@ -1,4 +1,4 @@
-// Writes texts with the names that a model has found in them: as Doccano's JSON lines, and as words with tags.
+// Writes texts with predicted entities, as Doccano JSONL or in CoNLL format.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { wordsIn } from '@thaw/common/modalities/texts/words-in.ts';
@@ -25,15 +25,15 @@ export const tagLines: LabelWriter = {
   write(samples, { classes }) {
     const blank = classes.find((name) => /\s/.test(name));
     if (blank !== undefined) {
-      const expected = 'expected names without blanks: --as doccano writes any name';
-      throw new ThawError('NotSupported', `--as conll: found the class "${blank}", which no tag can have; ${expected}`);
+      const expected = 'expected a name without whitespace, or use --as doccano';
+      throw new ThawError('NotSupported', `--as conll: the class "${blank}" is not a valid tag; ${expected}`);
     }
     const texts = samples.map((sample) => `${taggedWords(sample).join('')}\n`);
     return [{ path: 'labels.conll', content: texts.join('') }];
   },
 };
 
-/** A line for each word. A tag says whether a name begins with the word or goes on. */
+/** Returns one line per word, with its BIO tag. */
 function taggedWords(sample: SuggestedSample): string[] {
   const { text, names } = namesIn(sample);
   return wordsIn(text).map(({ start, end }) => {
@@ -45,7 +45,7 @@ function taggedWords(sample: SuggestedSample): string[] {
 
 interface NamedText {
   readonly text: string;
-  /** Places are indices of JavaScript, as Doccano counts too. */
+  /** Offsets count UTF-16 code units, as in Doccano. */
   readonly names: readonly { readonly name: string; readonly start: number; readonly end: number }[];
 }
 

@@ -1,5 +1,5 @@
-// Reads a folder of classes: ROOT/CLASS/…/FILE, on a disk or in a bucket. A folder without classes, or a class without
-// samples, is refused with what was found.
+// Reads the ImageFolder layout, ROOT/CLASS/…/FILE, on disk or in a bucket. Rejects a folder without classes and a class
+// without samples.
 
 import path from 'node:path';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
@@ -13,7 +13,7 @@ import { requireNoSets, setNameWarnings, setsAmong, setsBeside, takenAsSets } fr
 import { folderWriter } from './write-folders.ts';
 
 export const classFolder: SampleFormat = {
-  title: 'a folder for each class',
+  title: 'one folder per class',
   writers: [folderWriter],
   async find(place, { of, dataRules }) {
     if (place.isFile) return null;
@@ -27,7 +27,7 @@ const sourceField = 'spec.data.source';
 
 interface Classes {
   readonly root: string;
-  /** The job's field, which error messages name. */
+  /** The job field to name in errors. */
   readonly field: string;
   readonly of: SampleFiles;
   readonly dataRules: EarlierRules | undefined;
@@ -37,7 +37,7 @@ interface Classes {
 export function readClasses(listing: FolderListing, { root, field, of, dataRules }: Classes): Listed {
   const classes = listing.folders.filter((folder) => !folder.includes('/'));
   const samples = new SampleList(root);
-  /** Files of each class that are no samples. */
+  /** The files of each class that are not samples. */
   const left = new Map(classes.map((label) => [label, [] as string[]]));
   const filled = new Set<string>();
   const beside: string[] = [];
@@ -61,7 +61,7 @@ export function readClasses(listing: FolderListing, { root, field, of, dataRules
     const lone = beside.filter((file) => isFileOf(of, file));
     const others = [...left.values()].flat();
     const warnings = passedOverWarnings({ root, of, read: samples.length, others, beside: lone });
-    // In a run that the last release began, sets among the classes are classes too.
+    // Under data rules 3 and earlier, split folders next to the class folders count as classes.
     const setsThere = field === sourceField && !isReadBy(3, dataRules) ? setsBeside(classes, samples.ids) : new Map();
     if (setsThere.size > 0) return withSets(samples, { warnings, sets: setsThere, root });
     return { samples, warnings: [...warnings, ...setNameWarnings(classes)] };
@@ -73,12 +73,12 @@ export function readClasses(listing: FolderListing, { root, field, of, dataRules
 
 interface SetsBeside {
   readonly root: string;
-  /** Sets by their folders. */
+  /** Splits by folder name. */
   readonly sets: ReadonlyMap<string, SplitName>;
   readonly warnings: readonly string[];
 }
 
-/** Gives the samples in folders of sets their classes. All others are for training. */
+/** Labels the samples in split folders by their subfolder, and assigns all other samples to the training set. */
 function withSets(samples: SampleList, { root, sets, warnings }: SetsBeside): Listed {
   const divided = new SampleList(root);
   for (const sample of samples) {
@@ -86,7 +86,7 @@ function withSets(samples: SampleList, { root, sets, warnings }: SetsBeside): Li
     const label = set ? (sample.id.split('/')[1] as string) : sample.label;
     divided.push({ ...sample, label, set: set ?? 'train' });
   }
-  const taken = `folders taken as sets, because they have the classes that lie beside them: ${[...sets.keys()].join(', ')}`;
+  const taken = `using folders as splits because their subfolders match the classes: ${[...sets.keys()].join(', ')}`;
   return { samples: divided, warnings: [...warnings, taken] };
 }
 
@@ -95,7 +95,7 @@ interface SetFolders extends Classes {
   readonly folders: readonly string[];
 }
 
-/** Reads a source that has a folder for each set, with folders of classes in it. */
+/** Reads the layout ROOT/SPLIT/CLASS/…/FILE. */
 function readSets(
   sets: ReadonlyMap<SplitName, string>,
   listing: FolderListing,
@@ -112,7 +112,7 @@ function readSets(
   return { samples, warnings };
 }
 
-/** The root as the paths below it begin. path.join() would take a slash out of `s3://`. */
+/** Returns the root with a trailing separator. path.join() would collapse the slashes of `s3://`. */
 function withSeparator(root: string): string {
   return root.startsWith('s3:') ? `${root}/` : path.join(root, path.sep);
 }

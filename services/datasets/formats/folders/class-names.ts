@@ -1,4 +1,4 @@
-// Warns of class names that are hardly meant as they are written. Each still counts as it is.
+// Warns about class names that are probably mistakes. The names are still used as written.
 
 import { isUtf8 } from 'node:buffer';
 import { nameKey } from '@thaw/common/text/same-name.ts';
@@ -7,7 +7,7 @@ import { isPossibleGap } from '../tables/gap-words.ts';
 
 const namedMax = 3;
 
-/** Warnings for the user. `classes` are in their order. */
+/** Returns the warnings, in the order of `classes`. */
 export function nameWarnings(column: Pick<LabelColumn, 'placeOf'>, classes: readonly string[]): string[] {
   const warnings: string[] = [];
   const say = (names: readonly string[], what: string): void => {
@@ -16,24 +16,25 @@ export function nameWarnings(column: Pick<LabelColumn, 'placeOf'>, classes: read
   };
   say(
     twins(classes),
-    'classes that differ only in letter case, a full stop or the width of letters, or as 1 and 1.0 do, and are learnt as two',
+    'treated as two classes, but differing only in case, a final period, character width, or like 1 and 1.0',
   );
   const gaps = classes.filter(isPossibleGap).map((name) => `"${name}" (${column.placeOf(name)})`);
-  say(gaps, 'learnt as a class, and what programs write for a missing label; where it is missing, delete the row');
+  say(gaps, 'treated as a class, but often means a missing label; if so, delete the row');
   const lost = classes.filter((name) => name.includes('\uFFFD')).map((name) => `"${name}"`);
-  say(lost, 'a class whose name has lost letters, when something read its text in the wrong encoding');
+  say(lost, 'the class name lost characters when it was decoded with the wrong encoding');
   const garbled = classes.filter((name) => misread(name) !== null).map((name) => `"${name}" for "${misread(name)}"`);
-  say(garbled, 'a class whose text was saved in one encoding and read in another');
+  say(garbled, 'the class name was saved in one encoding and read in another');
   const known = new Set(classes);
   const joined = classes.filter((name) => isJoined(name, known)).map((name) => `"${name}" (${column.placeOf(name)})`);
   say(
     joined,
-    'a class of its own, though it looks like several labels in one, which imageTagging, videoTagging and textTagging learn',
+    'treated as one class, but looks like several labels; for multi-label data, use imageTagging, ' +
+      'videoTagging or textTagging',
   );
   return warnings;
 }
 
-/** Whether a name is made of several, one of which is a class too, as "weather#urgent" beside "weather". */
+/** Whether a name joins several labels, one of which is also a class: "weather#urgent" and "weather". */
 function isJoined(name: string, classes: ReadonlySet<string>): boolean {
   const parts = name.replace(/^\[|\]$/g, '').split(/[#|;,]/);
   const labels = parts.map((part) => part.replace(/^[\s'"]+|[\s'"]+$/g, ''));
@@ -43,9 +44,9 @@ function isJoined(name: string, classes: ReadonlySet<string>): boolean {
 function twins(classes: readonly string[]): string[] {
   const firsts = new Map<string, string>();
   return classes.flatMap((name) => {
-    // Letters of an alphabet are both meant, as in "a" and "A".
+    // Single letters such as "a" and "A" are intentionally distinct.
     if (/^\D$/u.test(name)) return [];
-    // pandas writes whole numbers with .0 where one of their column is missing.
+    // pandas writes integers with .0 if their column has a missing value.
     const key = nameKey(name.normalize('NFKC'))
       .toLowerCase()
       .replace(/^(-?\d+)\.0+$/, '$1')
@@ -56,10 +57,7 @@ function twins(classes: readonly string[]): string[] {
   });
 }
 
-/**
- * The name as it was probably meant, if it is UTF-8 that was read in the code page of Western Europe, as "CafÃ©" is;
- * else null.
- */
+/** Repairs mojibake such as "CafÃ©", which is UTF-8 decoded as Latin-1. Returns null for other names. */
 function misread(name: string): string | null {
   const bytes = Buffer.from(name, 'latin1');
   const isGarbled = /[\u0080-\u00FF]/.test(name) && bytes.toString('latin1') === name && isUtf8(bytes);

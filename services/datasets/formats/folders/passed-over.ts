@@ -1,5 +1,4 @@
-// Warns of what a folder of classes holds besides the samples that are read, so that nobody unknowingly trains on half
-// of the data.
+// Warns about skipped files in a class folder dataset, so that users do not unknowingly train on part of their data.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -11,17 +10,17 @@ export interface PassedOver {
   readonly of: SampleFiles;
   /** Number of samples that are read. */
   readonly read: number;
-  /** Paths of files in the classes' folders that are no samples. */
+  /** Paths of the files in class folders that are not samples. */
   readonly others: readonly string[];
-  /** Samples that lie beside the classes' folders. */
+  /** Sample files outside any class folder. */
   readonly beside: readonly string[];
 }
 
-/** Files that accompany samples or belong to the desktop. */
+/** Sidecar and desktop metadata files, which are skipped silently. */
 const companions = /(^|\/)(thumbs\.db|desktop\.ini|[^/]*\.(txt|md|json|jsonl|csv|tsv|xml|ya?ml|html?|log|py|ipynb))$/i;
 /**
- * Files that belong to the desktop. Where samples are texts, other forms of text may be samples that somebody counts
- * on.
+ * Desktop metadata files. In a text dataset, files in other text formats may be intended as samples, so they get a
+ * warning.
  */
 const companionsOfTexts = /(^|\/)(thumbs\.db|desktop\.ini)$/i;
 const kindsShownMax = 5;
@@ -33,14 +32,11 @@ export function passedOverWarnings({ root, of, read, others, beside }: PassedOve
   const warnings: string[] = [];
   if (left.length > 0) {
     const all = plural(read + left.length, 'file');
-    warnings.push(
-      `${left.length} of ${all} in ${name} are left out, because Thaw does not read them: ${fileKinds(left)}`,
-    );
+    warnings.push(`skipped ${left.length} of ${all} in ${name} because of their file type: ${fileKinds(left)}`);
   }
   if (beside.length > 0) {
-    const which = beside.length === 1 ? `1 ${of.noun} lies` : `${beside.length} ${of.noun}s lie`;
-    const left = beside.length === 1 ? 'is left out:' : 'are left out, such as';
-    warnings.push(`${which} in ${name} itself, in no folder of a class, and ${left} ${beside[0]}`);
+    const lead = beside.length === 1 ? ':' : ', such as';
+    warnings.push(`skipped ${plural(beside.length, of.noun)} in ${name} outside any class folder${lead} ${beside[0]}`);
   }
   return warnings;
 }
@@ -56,10 +52,10 @@ export function fileKinds(files: Iterable<string>): string {
   }
   const shown = [...kinds.values()].sort((a, b) => b.count - a.count).map(({ shown, count }) => `${count} ${shown}`);
   const more = shown.length - kindsShownMax;
-  return more > 0 ? `${shown.slice(0, kindsShownMax).join(', ')} and ${more} other kinds` : shown.join(', ');
+  return more > 0 ? `${shown.slice(0, kindsShownMax).join(', ')} and ${more} other types` : shown.join(', ');
 }
 
-/** The error for a folder of classes that has no samples, or a class without any. */
+/** Returns the error for a dataset or class folder without samples. */
 export function noClasses(
   found: string,
   { root, field, of }: Pick<PassedOver, 'root' | 'of'> & { readonly field: string },

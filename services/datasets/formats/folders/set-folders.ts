@@ -1,5 +1,5 @@
-// Tells a data set in parts (train/cat, test/cat) from a folder of classes. Taken for classes, the parts would be what
-// the model learns to distinguish.
+// Distinguishes split folders (train/cat, test/cat) from class folders. Otherwise the model would learn to classify
+// "train" versus "test".
 
 import path from 'node:path';
 import type { Column } from '@thaw/common/data/columns.ts';
@@ -9,14 +9,11 @@ import { setNamed } from './set-words.ts';
 
 interface Place {
   readonly root: string;
-  /** The job's field, which error messages name. */
+  /** The job field to name in errors. */
   readonly field: string;
 }
 
-/**
- * Throws DataInvalid, with what to write instead, when the folders are sets. `folders`: those that would be classes;
- * `ids`: their samples.
- */
+/** Throws DataInvalid with a remedy if the would-be class `folders` are splits. `ids` are their samples. */
 export function requireNoSets(folders: readonly string[], ids: Column<string>, place: Place): void {
   const sets = setsAmong(folders, ids);
   if (!sets) return;
@@ -24,11 +21,11 @@ export function requireNoSets(folders: readonly string[], ids: Column<string>, p
   const sourceOf = (folder: string) =>
     root.startsWith('s3:') ? `${root}/${folder}` : `file:${path.join(root, folder)}`;
   const paths = new Map([...sets].map(([set, folder]) => [set, sourceOf(folder)]));
-  const found = `found the folders ${folders.join(', ')}, which are sets and no classes`;
+  const found = `the folders ${folders.join(', ')} are splits, not classes`;
   throw new ThawError('DataInvalid', `${place.field}: ${place.root}: ${found}; expected ${remedy(paths, place)}`);
 }
 
-/** The folder of classes for each set; null where the folders are classes themselves. */
+/** Returns the folder of each split; null if the folders are classes. */
 export function setsAmong(folders: readonly string[], ids: Column<string>): ReadonlyMap<SplitName, string> | null {
   const sets = new Map<SplitName, string>();
   for (const folder of folders) {
@@ -44,16 +41,16 @@ export function setsAmong(folders: readonly string[], ids: Column<string>): Read
   return new Map([...sets.keys()].map((set, i) => [set, inner[i]?.folder ?? '']));
 }
 
-/** Says which folders are the sets. `folders`: all that lie in the source. */
+/** Returns the notice that names the split folders. `folders` are all top-level folders of the source. */
 export function takenAsSets(sets: ReadonlyMap<SplitName, string>, folders: readonly string[]): string {
   const taken = [...sets.values()];
   const left = folders.filter((folder) => !taken.some((one) => one.split('/')[0] === folder));
-  return `the folders ${taken.join(', ')} are taken as sets${left.length > 0 ? `, and ${left.join(', ')} passed over` : ''}`;
+  return `using the folders ${taken.join(', ')} as splits${left.length > 0 ? `, and skipping ${left.join(', ')}` : ''}`;
 }
 
 /**
- * Sets that lie beside the folders of the classes and have the same classes, as test/cat does beside cat and dog. By
- * folder.
+ * Finds split folders that are siblings of the class folders and contain the same classes, such as test/cat next to cat
+ * and dog. Returns the splits by folder name.
  */
 export function setsBeside(folders: readonly string[], ids: Column<string>): ReadonlyMap<string, SplitName> {
   const classes = new Set(folders);
@@ -69,27 +66,27 @@ export function setsBeside(folders: readonly string[], ids: Column<string>): Rea
   return found;
 }
 
-/** Warns of classes that are probably sets without labels, because their folders are called so. */
+/** Warns about class folders whose names suggest an unlabeled split. */
 export function setNameWarnings(classes: readonly string[]): string[] {
   return classes.filter(otherSetNamed).map((name) => {
-    const what = `the folder ${name} is learnt as a class, and has the name of a set`;
-    return `${what}: if its samples are of several classes, move it elsewhere`;
+    const what = `the folder ${name} is treated as a class, but is named like a split`;
+    return `${what}; if it contains several classes, move it out of the dataset`;
   });
 }
 
-/** The set other than for training that a folder is called after, as test or test_images. A train may be a class. */
+/** Returns the held-out split that a folder is named after, as in test or test_images. "train" can be a real class. */
 function otherSetNamed(folder: string): SplitName | undefined {
   const set = setNamed(folder.replace(/[ _-]?(set|data|images?|imgs?|pictures|photos)$/i, ''));
   return set === 'train' ? undefined : set;
 }
 
-/** The set that one of the words in a name means, as in seg_train or TestImages. */
+/** Returns the split that any word of a name refers to, as in seg_train or TestImages. */
 export function setWithin(name: string): SplitName | undefined {
   const words = name.replace(/([a-z])([A-Z])/g, '$1 $2').split(/[^A-Za-z]+/);
   return words.map(setNamed).find((set) => set !== undefined);
 }
 
-/** The folders in which a set's samples lie. If there is only one that holds further folders, those are taken. */
+/** Returns the class folders of a split, descending through a single wrapper folder. */
 function classesWithin(
   folder: string,
   ids: Column<string>,
@@ -104,8 +101,8 @@ function classesWithin(
 
 function remedy(paths: ReadonlyMap<SplitName, string>, { field }: Place): string {
   const [first, second] = [...paths.values()];
-  if (field !== 'spec.data.source') return `the folder of one set, such as ${second}`;
+  if (field !== 'spec.data.source') return `the folder of one split, such as ${second}`;
   const folders = splitNames.map((set) => `${set}: "${paths.get(set)}"`).join(', ');
   if (paths.size === splitNames.length) return `spec.data.split: {folders: {${folders}}}`;
-  return `one of them as source, which is then divided, such as "${paths.get('train') ?? first}"; \`thaw evaluate\` takes the other`;
+  return `one of them as the source to split, such as "${paths.get('train') ?? first}"; pass the other to \`thaw evaluate\``;
 }

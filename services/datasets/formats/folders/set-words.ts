@@ -1,4 +1,4 @@
-// The names that people give a data set's parts.
+// Common names of dataset splits.
 
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
@@ -13,7 +13,7 @@ const sets: ReadonlyMap<string, SplitName> = new Map([
   ['testing', 'test'],
 ]);
 
-/** The set that a name means, such as "Train" or "val". */
+/** Returns the split that a name such as "Train" or "val" refers to. */
 export function setNamed(name: string): SplitName | undefined {
   return sets.get(nameKey(name).toLowerCase());
 }

@@ -1,4 +1,4 @@
-// Writes classes as folders with the files in them, so that people correct a class by moving its file.
+// Writes predictions as one folder per class, so that users can correct a label by moving the file.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { type LabelWriter, labelOf } from '../label-writer.ts';
@@ -10,12 +10,9 @@ export const folderWriter: LabelWriter = {
   write: () => [],
 };
 
-/** Throws NotSupported for a class whose name cannot be that of a folder. */
+/** Throws NotSupported if the class name is not a valid folder name. */
 function folderNamed(name: string): string {
   if (!/[/\\\0]|^\.{0,2}$/.test(name)) return name;
-  const expected = 'expected names without / and \\: --as csv writes any name';
-  throw new ThawError(
-    'NotSupported',
-    `--as folders: found the class "${name}", which no folder can be called; ${expected}`,
-  );
+  const expected = 'expected a name without / or \\, or use --as csv';
+  throw new ThawError('NotSupported', `--as folders: the class "${name}" is not a valid folder name; ${expected}`);
 }

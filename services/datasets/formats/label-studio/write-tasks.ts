@@ -1,12 +1,11 @@
-// Writes tasks of Label Studio with predictions, which it shows to people as labels that a model has made. The least
-// sure ones have the lowest score, by which its list of tasks can be sorted. A project takes its controls from
-// label_config.xml, whose names the predictions refer to.
+// Writes Label Studio tasks with predictions (pre-annotations). The least confident tasks have the lowest score, which
+// Label Studio can sort by. label_config.xml defines the project's controls, whose names the predictions refer to.
 
 import { escaped } from '@thaw/common/text/escaped.ts';
 import type { KnownOfModel, LabelWriter, SuggestedSample, WrittenFile } from '../label-writer.ts';
 import { labelOf } from '../label-writer.ts';
 
-/** What a label is in Label Studio: the part of a result that depends on the kind of control. */
+/** The control-specific part of a Label Studio result. */
 interface Answer {
   readonly value: Readonly<Record<string, unknown>>;
   readonly score: number;
@@ -18,7 +17,7 @@ interface Answer {
 interface Controls {
   /** The element that shows a sample, and its name: `Text`, `text`. */
   readonly shows: readonly [tag: string, name: string];
-  /** The element that takes labels, the one for a class in it, and the type of its results. */
+  /** The control tag, its child tag for a class, and its result type. */
   readonly takes: readonly [tag: string, label: string, type: string];
   readonly answersOf: (sample: SuggestedSample) => readonly Answer[];
   readonly dataOf: (sample: SuggestedSample) => Readonly<Record<string, string>>;
@@ -65,7 +64,7 @@ export const boxTasks: LabelWriter = {
         return { value, score, original_width: width, original_height: height, image_rotation: 0 };
       });
     },
-    // The address of a file below the folder from which Label Studio serves local files.
+    // The URL of a file under Label Studio's local files root.
     dataOf: ({ name }) => ({
       image: `/data/local-files/?d=images/${name.split('/').map(encodeURIComponent).join('/')}`,
     }),

@@ -1,6 +1,6 @@
-// Lists questions with their texts as samples. Each sample is a question with its text, and its answers are boxes of
-// one line over the characters, as names in texts are. Questions about the same text form a group, so that no text is
-// in two sets.
+// Lists question-answering samples. A sample is a question with its context; its answers are stored like entities, as
+// boxes of height 1 over character offsets. Questions about the same context form a group, so no context is in two
+// splits.
 
 import { digestOf } from '@thaw/common/data/digest.ts';
 import { packRegions } from '@thaw/common/data/regions.ts';
@@ -15,7 +15,7 @@ import { type TextList, textListFormat } from '../texts/text-lists.ts';
 import { type ListedQuestion, questionOf, type Reading, readQuestions } from './read-answers.ts';
 
 export const answers: SampleFormat = textListFormat({
-  title: 'a list of questions: a JSON of SQuAD, or JSON lines with question, context and answers',
+  title: 'questions: SQuAD JSON, or JSONL with question, context and answers',
   names: /\.(jsonl?|ndjson|csv|tsv)$/i,
   begins: ({ question, data }) => typeof question === 'string' || Array.isArray(data),
   async read(lists, { location, field }, { encoding, of, written, dataRules, isAsked = false }) {
@@ -32,7 +32,7 @@ export const answers: SampleFormat = textListFormat({
   },
 });
 
-/** Questions of a spreadsheet that has columns for them. */
+/** Reads questions from the rows of a table. */
 function* questionRows({ header, rows }: CsvRows, file: string, reading: Reading): Generator<ListedQuestion> {
   const names = header.map((name) => nameKey(name).toLowerCase());
   for (const { values, line } of rows) {
@@ -51,7 +51,7 @@ function add(samples: SampleList, { place, text, context, answers, misplaced }: 
   const id = `${name}:${place}`;
   const [reason] = misplaced;
   if (reason !== undefined) samples.misplaced.push({ id, reason });
-  // A misplaced answer is a mistake in the list, not a question without an answer.
+  // An answer with a wrong offset is a data error, and does not make the question unanswerable.
   if (reason !== undefined && answers.length === 0) return;
   const boxes = answers.map(
     ({ start, end }): LabelledBox => ({ label: 0, edges: [start, 0, end, 1], isIgnored: false }),

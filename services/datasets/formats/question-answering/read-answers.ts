@@ -1,5 +1,5 @@
-// Reads questions about texts from files of SQuAD, or one at a time as the datasets library and spreadsheets have them.
-// An answer is a piece of the text, and counts only if it is at the given place.
+// Reads questions from SQuAD files, or one per record as in Hugging Face datasets and spreadsheets. An answer is a span
+// of the context, and is valid only if it occurs at the given offset.
 
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -9,14 +9,14 @@ import { countings, placeReader } from '@thaw/common/text/characters.ts';
 import { objectsOf } from '../tables/json-objects.ts';
 
 export interface ListedQuestion {
-  /** Place of the question in its file: its line, or its own name. */
+  /** The question's line number or id in its file. */
   readonly place: string;
   readonly context: string;
-  /** The question with its context, as the sample is written. */
+  /** The stored sample: the question joined with its context. */
   readonly text: string;
-  /** Places of the answers in `text`; none where the context has no answer. */
+  /** Answer spans in `text`; empty for an unanswerable question. */
   readonly answers: readonly { readonly start: number; readonly end: number }[];
-  /** Reasons why answers were left out. */
+  /** The reason for each skipped answer. */
   readonly misplaced: readonly string[];
 }
 
@@ -28,17 +28,17 @@ interface Place {
 }
 
 const expected =
-  'expected "question", "context" and "answers", such as {"text": ["Rome"], "answer_start": [13]}, or a file of SQuAD; ' +
-  'in a CSV the columns question, context, answer and answer_start';
+  'expected "question", "context" and "answers", such as {"text": ["Rome"], "answer_start": [13]}, a SQuAD file, ' +
+  'or a CSV file with the columns question, context, answer and answer_start';
 
 export interface Reading {
-  /** False for questions whose answers are not known. */
+  /** False for inference, where questions have no answers. */
   readonly needsAnswers: boolean;
-  /** The rules by which a run was begun that is resumed. */
+  /** The data rules that a resumed run started with. */
   readonly dataRules?: EarlierRules | undefined;
 }
 
-/** Reads the questions of a list. Throws DataInvalid. */
+/** Reads the questions of a JSON or JSONL file. Throws DataInvalid. */
 export function* readQuestions(text: string, file: string, reading: Reading): Generator<ListedQuestion> {
   const squad = squadIn(text);
   if (squad) {
@@ -52,7 +52,7 @@ export function* readQuestions(text: string, file: string, reading: Reading): Ge
   }
 }
 
-/** All questions with their paragraphs; null for a list of another form. */
+/** Flattens a SQuAD file to questions with their contexts; null for another format. */
 function squadIn(text: string): Fields[] | null {
   if (!/^\s*\{[^{]*"data"\s*:|"paragraphs"\s*:/.test(text.slice(0, headCharacters))) return null;
   try {
@@ -68,7 +68,7 @@ function squadIn(text: string): Fields[] | null {
 
 const headCharacters = 1000;
 
-/** Reads a question from an object of a list, or from a row whose columns have these names. Throws DataInvalid. */
+/** Parses a question from a JSON object or a table row. Throws DataInvalid. */
 export function questionOf(fields: Fields, { file, place }: Place, reading: Reading): ListedQuestion {
   const { needsAnswers, dataRules } = reading;
   const { question, context = fields.text } = fields;
@@ -79,7 +79,7 @@ export function questionOf(fields: Fields, { file, place }: Place, reading: Read
   if (typeof context !== 'string' || context.trim() === '') return refuse('a question without a context');
   const listed = fields.is_impossible === true ? [] : answersIn(fields);
   if (needsAnswers && listed === null) return refuse('a question without answers');
-  // Whoever asks has the context as it was given, and is told places in that; a data set has \n as its only line end.
+  // Datasets normalize line endings to \n. Inference does not, because returned offsets refer to the caller's context.
   const linesOf = needsAnswers ? plainLines : (given: string): string => given;
   const shown = linesOf(context);
   const text = joinQuestion(question, shown);
@@ -100,11 +100,11 @@ export function questionOf(fields: Fields, { file, place }: Place, reading: Read
 
 interface Answer {
   readonly text: string;
-  /** First character of the answer in its text; absent where the list does not say. */
+  /** Offset of the answer in the context; absent if the file has none. */
   readonly start?: number;
 }
 
-/** The answers of a question; null where it does not mention any. */
+/** Returns a question's answers; null if it has no answer field. */
 function answersIn({ answers, answer, answer_start: start }: Fields): Answer[] | null {
   if (typeof answer === 'string') return answer.trim() === '' ? [] : [answerOf(answer, start)];
   if (Array.isArray(answers)) {
@@ -116,19 +116,19 @@ function answersIn({ answers, answer, answer_start: start }: Fields): Answer[] |
 }
 
 function answerOf(text: unknown, start?: unknown): Answer {
-  const place = typeof start === 'string' && start.trim() !== '' ? Number(start) : start;
-  return { text: String(text ?? ''), ...(typeof place === 'number' && { start: place }) };
+  const offset = typeof start === 'string' && start.trim() !== '' ? Number(start) : start;
+  return { text: String(text ?? ''), ...(typeof offset === 'number' && { start: offset }) };
 }
 
 const shownMax = 40;
 
 interface Finding {
   readonly linesOf: (text: string) => string;
-  /** The indices at which an answer may begin, by the ways in which programs count. */
+  /** Returns the candidate string indices for an offset, one per offset unit. */
   readonly startsOf: (start: number) => readonly number[];
 }
 
-/** Place of an answer without spaces around it, or why it has none, as the end of a sentence about the question. */
+/** Returns the span of the trimmed answer, or the problem as a predicate to follow the question's id. */
 function findAnswer(
   { text, start }: Answer,
   context: string,
@@ -139,8 +139,11 @@ function findAnswer(
   const starts = start === undefined ? occurrences(text, context) : startsOf(start);
   const found = starts.find((one) => context.startsWith(text, one));
   if (found === undefined || (start === undefined && starts.length > 1)) {
-    if (start === undefined) return `has the answer ${shown}, which stands ${starts.length} times in the text`;
-    return `has the answer ${shown} at ${start}, where ${JSON.stringify(context.slice(start, start + text.length))} stands`;
+    if (start === undefined) return `has the answer ${shown}, which occurs ${starts.length} times in the context`;
+    return (
+      `has the answer ${shown} at offset ${start}, ` +
+      `but the text there is ${JSON.stringify(context.slice(start, start + text.length))}`
+    );
   }
   const before = linesOf(context.slice(0, found)).length + text.length - text.trimStart().length;
   return { start: before, end: before + linesOf(text.trim()).length };

@@ -1,16 +1,16 @@
-// Reads a task of Label Studio as a row with its data and what people chose, which its own CSV has as columns too.
+// Flattens a Label Studio task to a row of its data and annotations, like Label Studio's own CSV export.
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The controls of Label Studio whose answer is a label of the whole sample. */
+/** The Label Studio controls that label a whole sample. */
 const controls = ['choices', 'rating', 'number'];
 
-/** The label of a task that nobody has answered yet; an answer without a label is another empty list. */
+/** Sentinel label of an unannotated task. An annotation without labels is a different empty array. */
 export const unanswered: readonly never[] = [];
 
 /**
- * The columns of a task: those of its data, one for each question, and "label" for the only answer. A task that nobody
- * has answered has an empty list there. Other objects stay what they are.
+ * Returns a task's columns: its data fields, one column per control, and "label" for the only result (an empty array if
+ * the task is unannotated). Other objects are returned unchanged.
  */
 export function taskColumns(task: Fields): Fields {
   const { data, annotations } = task;

@@ -1,5 +1,4 @@
-// The names that people give the columns of a list. Letter case, spaces and punctuation do not count: "File Name" is
-// file_name.
+// Common column names. Matching ignores case, spaces and punctuation: "File Name" equals file_name.
 
 import type { NamedColumn } from '@thaw/common/job/resolved-job.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
@@ -9,15 +8,15 @@ export interface ListColumns {
   /** Column of the file's path, or of the sample itself. */
   readonly path: number;
   readonly holdsSamples: boolean;
-  /** Column of a second text, which is judged together with the sample; absent where texts come alone. */
+  /** Column of the second text of a pair; absent for single texts. */
   readonly textPair?: number | undefined;
-  /** Column of the label; absent where nothing is learned of labels. */
+  /** Column of the label; absent for tasks without labels. */
   readonly label: number | undefined;
   readonly id?: number | undefined;
   readonly split?: number | undefined;
-  /** Column of the group, as the job names it. */
+  /** The group column that the job specifies. */
   readonly group?: number | undefined;
-  /** Column with a usual name for groups, where the job names none. */
+  /** A column with a common group name, if the job specifies none. */
   readonly likelyGroup?: number | undefined;
   readonly stretch?: StretchColumns | undefined;
   /** Warnings for the user, as sentences. */
@@ -27,17 +26,14 @@ export interface ListColumns {
 export interface StretchColumns {
   readonly start: number;
   readonly end: number;
-  /** False when these may be times in a longer video that the files were cut out of. */
+  /** False if the times may refer to a longer video from which the files were already trimmed. */
   readonly isCertain: boolean;
 }
 
-/** Columns that have usual names of their own. Those of two texts are known together, by text-pairs.ts. */
+/** Columns that are recognized individually by name. text-pairs.ts recognizes pairs of text columns. */
 export type UsualColumn = Exclude<NamedColumn, 'textPair'> | 'group';
 
-/**
- * Usual names of each column, the most usual first: a later line counts only where no column has a name of an earlier
- * one.
- */
+/** Common names of each column, by priority: a line applies only if no column matches an earlier line. */
 const names: Readonly<Record<UsualColumn, readonly string[]>> = {
   path: [
     'path',
@@ -68,7 +64,7 @@ export function usualNames(column: UsualColumn): readonly (readonly string[])[] 
   return names[column].map((line) => line.split(' '));
 }
 
-/** Columns that say what samples have in common, however few values they have. */
+/** Column names that identify a group, however few distinct values they have. */
 export const commonThings: ReadonlySet<string> = new Set(
   (
     'patient patientid subject subjectid person personid participant participantid speaker speakerid session sessionid ' +
@@ -86,7 +82,7 @@ export function columnKey(name: string): string {
     .replace(/[^\p{L}\p{N}]+/gu, '');
 }
 
-/** The name of a column of times without its unit: "start (s)" and start_seconds both become start. */
+/** Strips the unit from a time column's name: "start (s)" and start_seconds both become start. */
 export function timeKey(name: string): string {
   return columnKey(name).replace(/(in)?(s|secs?|seconds?)$/, '');
 }

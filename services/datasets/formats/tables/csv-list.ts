@@ -1,5 +1,5 @@
-// Reads a list of samples row by row, with the columns that list-columns.ts has found. Paths start at the list's
-// folder. A row that lacks something is refused with its line.
+// Reads a table of samples (CSV, TSV or JSONL) row by row, using the columns that list-columns.ts finds. Paths are
+// relative to the table's folder. Invalid rows are reported with their line number.
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
@@ -34,7 +34,7 @@ import { classLines, listWriter } from './write-list.ts';
 const rowsAtOnce = 10_000;
 
 export const sampleList: SampleFormat = {
-  title: 'a list of samples',
+  title: 'a CSV/JSONL file of samples',
   writers: [listWriter, classLines, textClassTasks],
   async find({ location, field, isFile }, wishes) {
     if (!isFile) return null;
@@ -44,14 +44,14 @@ export const sampleList: SampleFormat = {
 };
 
 export interface CsvReading extends SampleWishes {
-  /** A list that lies on no disk of this machine: its bytes, and the folder that its paths start from. */
+  /** For a remote table: its content, and the base URL of its paths. */
   readonly remote?: { readonly bytes: Uint8Array; readonly root: string };
 }
 
-/** Reads a list. Throws SourceNotFound or DataInvalid. */
+/** Reads a table of samples. Throws SourceNotFound or DataInvalid. */
 export async function readCsvList(file: string, field: string, reading: CsvReading): Promise<Listed> {
   const { of, group, mayMiss, remote, written: writing, dataRules, labels } = reading;
-  const { list, known, tags, said } = await openList(file, field, reading);
+  const { list, known, tags, notices } = await openList(file, field, reading);
   const { header, rows } = list;
   const isByEarlierRules = isReadBy(3, dataRules);
   const onDisk = new FilesOnDisk(isByEarlierRules ? undefined : of.extensions);
@@ -64,8 +64,8 @@ export async function readCsvList(file: string, field: string, reading: CsvReadi
     return remote ? null : ((await of.secondsOf?.(onDisk.find(place) ?? place)) ?? null);
   });
   if (remote && columns.holdsSamples) {
-    const found = `${file} holds its ${of.noun}s itself`;
-    throw new ThawError('NotSupported', `${field}: ${found}, which is read on this machine only; expected file:PATH`);
+    const found = `${file} contains inline ${of.noun}s`;
+    throw new ThawError('NotSupported', `${field}: ${found}, which only local files support; expected file:PATH`);
   }
   const root = remote?.root ?? path.dirname(file);
   const read = new SampleList(root);
@@ -100,7 +100,7 @@ export async function readCsvList(file: string, field: string, reading: CsvReadi
       lines.push(row.line);
       if (columns.id !== undefined) places.push(row.place ?? '');
     }
-    // This lets other work take its turn, such as handling a signal.
+    // Yield to the event loop, so that signals are handled.
     if (lines.length % rowsAtOnce === 0) await turn();
   }
   if (tags) read.regionNames = tags.names;
@@ -112,15 +112,15 @@ export async function readCsvList(file: string, field: string, reading: CsvReadi
   if (group !== undefined && columns.split !== undefined) requireWholeGroups(samples, { file, lines });
   samples.labelForm = list.labelForm;
   samples.lists.push({ file, lines, separator: list.separator });
-  const warnings = [...said, ...ofTimes];
-  if (unlabelled > 0) warnings.push(`${file}: ${plural(unlabelled, 'row')} without a label yet, left out`);
+  const warnings = [...notices, ...ofTimes];
+  if (unlabelled > 0) warnings.push(`${file}: skipped ${plural(unlabelled, 'unlabeled row')}`);
   const arePairs = columns.textPair === undefined ? undefined : true;
   if (samples.length + samples.missing.length + samples.lacking.length > 0) return { samples, warnings, arePairs };
   const held = unlabelled > 0 ? 'no row with a label' : 'no row below its header';
-  throw new ThawError('DataInvalid', `${field}: ${file} holds ${held}`);
+  throw new ThawError('DataInvalid', `${field}: ${file} has ${held}`);
 }
 
-/** Reads the rows and finds their columns. Where samples may have several labels, each row has all of its sample. */
+/** Reads the rows and finds their columns. For multi-label tasks, merges all labels of a sample into one row. */
 async function openList(file: string, field: string, reading: CsvReading) {
   const { of, group, encoding, remote, columns: named, mayLackNamed, dataRules, labels, hasPairs } = reading;
   const given = await readRows({ file, field, of, encoding, bytes: remote?.bytes, dataRules });
@@ -128,28 +128,25 @@ async function openList(file: string, field: string, reading: CsvReading) {
   const wishes = { mayLackNamed, dataRules, hasPairs, areConversations, hasLabels: labels !== 'none' };
   const find = (list: CsvRows, columns = named) =>
     findColumns(list, { file, field, of, group, named: columns, ...wishes });
-  if (labels !== 'tags') return { list: given, known: find(given), tags: null, said: warnings };
-  const { columns, said = [], ...list } = withLabelColumn(given, { file, columns: named, group, mayLackNamed });
+  if (labels !== 'tags') return { list: given, known: find(given), tags: null, notices: warnings };
+  const { columns, notices = [], ...list } = withLabelColumn(given, { file, columns: named, group, mayLackNamed });
   const known = find(list, columns);
-  const { rows, said: ofRows } = taggedRows(list, known, { file, separator: named?.separator });
-  return { list: { ...list, rows }, known, tags: new TagNumbers(), said: [...warnings, ...said, ...ofRows] };
+  const { rows, notices: ofRows } = taggedRows(list, known, { file, separator: named?.separator });
+  return { list: { ...list, rows }, known, tags: new TagNumbers(), notices: [...warnings, ...notices, ...ofRows] };
 }
 
-/** What a row is known by where it has no name of its own. */
+/** Returns the fallback id of a row: its file name and line. */
 function placeOf({ place, line }: Row, file: string): string {
   return `${path.basename(file)}:${place ?? line}`;
 }
 
-/** The text of a row, or two that are judged together. */
+/** Returns the row's text or text pair. */
 function textOf({ values }: Row, { path: first, textPair }: ListColumns): string {
   const text = values[first] ?? '';
   return textPair === undefined ? text : joinQuestion(text, values[textPair] ?? '');
 }
 
-/**
- * Ignores columns of times if they are times in a longer video that the files were cut out of, and no stretches of the
- * files.
- */
+/** Ignores the time columns if they refer to a longer video from which the files were already trimmed. */
 async function withoutOtherTimes(
   columns: ListColumns,
   { header, rows }: CsvRows,
@@ -159,39 +156,40 @@ async function withoutOtherTimes(
   if (!stretch || stretch.isCertain) return { columns, warnings };
   const are = await areStretches(rows, { ...columns, stretch }, secondsOf);
   const [start, end] = [header[stretch.start], header[stretch.end]];
-  const remedy = `data.columns: {start: "${start}", end: "${end}"} makes them stretches`;
+  const remedy = `to use them as time ranges, set data.columns: {start: "${start}", end: "${end}"}`;
   if (are === true) return { columns, warnings };
-  const why =
-    are === false ? 'the files are shorter than that, and seem to be cut already' : 'no file tells its length';
-  const said = `samples are whole files, in spite of the times in "${start}" and "${end}", because ${why}; ${remedy}`;
-  return { columns: { ...columns, stretch: undefined }, warnings: [...warnings, said] };
+  const why = are === false ? 'the files are shorter and seem to be trimmed already' : 'no file reports its duration';
+  const warning = `using whole files and ignoring the times in "${start}" and "${end}", because ${why}; ${remedy}`;
+  return { columns: { ...columns, stretch: undefined }, warnings: [...warnings, warning] };
 }
 
 interface Csv {
   readonly file: string;
   readonly header: readonly string[];
-  /** True when paths are left as they are written, because the list is remote. */
+  /** True for a remote table, whose paths are left unresolved. */
   readonly isRemote: boolean;
 }
 
-/** Makes a sample of a row that lacks nothing. Throws DataInvalid where it has several values in one place. */
+/** Converts a complete row to a sample. Throws DataInvalid if a cell contains several values. */
 function sampleOf(row: Row, columns: ListColumns, { file, header, isRemote }: Csv): ListedSample {
   const { values, line, structures } = row;
   const value = (place: number): string => {
     const structure = structures?.get(place);
     if (!structure) return values[place] ?? '';
-    const found = `column "${header[place]}" holds ${structureText(structure)}`;
+    const found = `column "${header[place]}" contains ${structureText(structure)}`;
     const holdsText = columns.holdsSamples && place === columns.path;
     const several = place === columns.label && Array.isArray(structure);
-    const ofLabels = several ? '; imageTagging, videoTagging and textTagging learn several labels' : '';
-    const expected = holdsText ? 'expected one text; task: chat learns conversations' : `expected one value${ofLabels}`;
+    const ofLabels = several ? '; for multi-label data, use imageTagging, videoTagging or textTagging' : '';
+    const expected = holdsText
+      ? 'expected one string; for conversations, use task: chat'
+      : `expected one value${ofLabels}`;
     throw new ThawError('DataInvalid', `${file}:${line}: ${found}; ${expected}`);
   };
   const optional = (place: number | undefined): string | undefined => (place === undefined ? undefined : value(place));
-  // An empty text is a bad sample, as an empty file is; its place in the list is its name.
+  // An inline text is identified by its line. An empty text is a bad sample, like an empty file.
   const isText = columns.holdsSamples && !structures?.has(columns.path);
   const location = isText ? placeOf(row, file) : value(columns.path);
-  // Nothing but a text may be judged together with another one.
+  // Throws if the second text of a pair is an array or object.
   optional(columns.textPair);
   const [label = '', split] = [optional(columns.label), optional(columns.split)];
   const set = split === undefined ? undefined : setNamed(split);
@@ -199,7 +197,7 @@ function sampleOf(row: Row, columns: ListColumns, { file, header, isRemote }: Cs
     throw new ThawError('DataInvalid', `${file}:${line}: split: found "${split}"; expected ${splitNames.join(', ')}`);
   }
   const stretch = columns.stretch && stretchIn(values, columns.stretch, { place: `${file}:${line}`, header });
-  // Stretches of one video show similar things, so they belong into one set.
+  // Time ranges of one video are correlated, so they belong in the same split.
   const ownGroup = optional(columns.group) ?? (stretch && location);
   const likelyGroup = columns.likelyGroup === undefined ? '' : (values[columns.likelyGroup] ?? '');
   return {
@@ -222,8 +220,8 @@ function stretchIn(
   const stretch = stretchFrom(start, end);
   if (stretch) return stretch;
   const [first, last] = [`"${header[columns.start]}"`, `"${header[columns.end]}"`];
-  const expected = `expected seconds from the start of the file in ${first} and ${last}, such as 12.5, the smaller first`;
-  throw new ThawError('DataInvalid', `${place}: found a stretch from "${start}" to "${end}"; ${expected}`);
+  const expected = `expected seconds from the start of the file, such as 12.5, with ${first} before ${last}`;
+  throw new ThawError('DataInvalid', `${place}: invalid time range from "${start}" to "${end}"; ${expected}`);
 }
 
 interface Place {
@@ -232,27 +230,27 @@ interface Place {
 }
 
 /**
- * The address of a file in a remote list, which must be below the list's folder: its author may not make this machine
- * open others.
+ * Returns the URL of a file in a remote table. The file must be inside the table's folder, so that the table's author
+ * cannot make this machine request other URLs.
  */
 function fileBelow(root: string, location: string, { file, row }: Place): string {
   const normal = path.posix.normalize(location);
   if (!/^(\/|\.\.(\/|$)|[a-z][a-z0-9+.-]*:)/i.test(normal)) return `${root}/${normal}`;
-  const expected = "expected a path below the list's folder, such as pictures/1.png";
+  const expected = "expected a path inside the table's folder, such as images/1.png";
   throw new ThawError('DataInvalid', `${file}:${row.line}: found ${location}; ${expected}`);
 }
 
 /**
- * The sample with the name that its file has on this disk. A list from Windows has backslashes; the sample then gets
- * the same id as in a list from elsewhere.
+ * Resolves the sample's path to its spelling on disk. Windows backslashes are converted, so the sample gets the same id
+ * on every platform.
  */
 function asOnDisk(sample: ListedSample, onDisk: FilesOnDisk, { file, row }: Place): ListedSample {
   const found = onDisk.find(sample.file);
   if (found !== null) return found === sample.file ? sample : { ...sample, file: found };
   const location = path.relative(path.dirname(file), sample.file);
   if (/^[a-z]:[\\/]/i.test(location)) {
-    const expected = "expected a path that starts at the list's folder, such as pictures/1.png";
-    throw new ThawError('DataInvalid', `${file}:${row.line}: found ${location}, a path of Windows; ${expected}`);
+    const expected = "expected a path relative to the table's folder, such as images/1.png";
+    throw new ThawError('DataInvalid', `${file}:${row.line}: found ${location}, an absolute Windows path; ${expected}`);
   }
   if (!location.includes('\\')) return sample;
   const posix = location.replaceAll('\\', '/');
@@ -266,21 +264,18 @@ function asOnDisk(sample: ListedSample, onDisk: FilesOnDisk, { file, row }: Plac
 
 interface Lines {
   readonly file: string;
-  /** Line of each sample in the list. */
+  /** Line number of each sample. */
   readonly lines: CountList;
 }
 
 interface Told extends Lines {
-  /**
-   * Warnings about columns, for example times that cannot be read as stretches, which would explain why a file is
-   * listed twice.
-   */
+  /** Column warnings that may explain a duplicate, such as time columns that were ignored. */
   readonly warnings: readonly string[];
 }
 
-/** Refuses repeated samples, because a file that is listed twice could be in two sets. */
+/** Rejects duplicate rows, because a file that is listed twice could end up in two splits. */
 function requireUnique(samples: SampleList, { file, lines, warnings }: Told): void {
-  // A file may have several stretches, or samples written in it, which differ by their ids.
+  // A file may contain several time ranges or inline samples, which have distinct ids.
   const areInFiles = samples.stretches !== undefined || samples.files.at(0) === file || samples.offsets.length > 0;
   const files = areInFiles ? [] : [['file', samples.files] as const];
   for (const [what, values] of [['id', samples.ids] as const, ...files]) {
@@ -307,8 +302,8 @@ function requireWholeGroups(samples: SampleList, { file, lines }: Lines): void {
   for (const { group = '', set = '' } of samples) {
     const other = sets.get(nameKey(group)) ?? set;
     if (other !== set) {
-      const found = `group "${group}" is in ${set} here and in ${other} above`;
-      throw new ThawError('DataInvalid', `${file}:${lines.at(place)}: ${found}; expected one set`);
+      const found = `group "${group}" is in ${set} here but in ${other} above`;
+      throw new ThawError('DataInvalid', `${file}:${lines.at(place)}: ${found}; expected one split per group`);
     }
     sets.set(nameKey(group), set);
     place += 1;

@@ -1,6 +1,6 @@
-// Reads the rows of a list as spreadsheets and editors save it: with commas, semicolons or tabs, in the encodings that
-// decode-text.ts knows, with any line endings, and with empty rows and columns. Lists of other forms are converted to
-// rows too.
+// Reads table rows as spreadsheets and editors save them: separated by commas, semicolons or tabs, in any encoding that
+// decode-text.ts supports, with any line endings, and with empty rows and columns. JSON and `PATH LABEL` files are
+// converted to rows too.
 
 import { constants } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
@@ -19,19 +19,19 @@ import { separatedRows } from './separated-rows.ts';
 
 interface CsvSource {
   readonly file: string;
-  /** The job's field, which error messages name. */
+  /** The job field to name in errors. */
   readonly field: string;
   readonly encoding: string | undefined;
   readonly of: SampleFiles;
-  /** Content of a list that lies on no disk of this machine. */
+  /** Content of a remote file. */
   readonly bytes?: Uint8Array | undefined;
-  /** The rules by which a run was begun that is resumed. */
+  /** The data rules that a resumed run started with. */
   readonly dataRules?: EarlierRules | undefined;
 }
 
 const separators = [',', ';', '\t', '|'];
 
-/** Reads the rows of a list. Throws SourceNotFound or DataInvalid, the latter also while rows are iterated. */
+/** Reads the rows of a table. Throws SourceNotFound or DataInvalid; iterating the rows can also throw DataInvalid. */
 export async function readRows(source: CsvSource): Promise<CsvRows> {
   const { file, field, encoding } = source;
   const isByEarlierRules = isReadBy(3, source.dataRules);
@@ -42,8 +42,8 @@ export async function readRows(source: CsvSource): Promise<CsvRows> {
   const bytes = source.bytes ?? (await read());
   requireList(bytes, file);
   if (bytes.length > constants.MAX_STRING_LENGTH) {
-    const expected = `expected at most ${bytesText(constants.MAX_STRING_LENGTH)}: divide it, or put the samples into files`;
-    throw new ThawError('DataInvalid', `${file}: found a list of ${bytesText(bytes.length)}; ${expected}`);
+    const expected = `expected at most ${bytesText(constants.MAX_STRING_LENGTH)}: split it, or store samples as files`;
+    throw new ThawError('DataInvalid', `${file}: the file has ${bytesText(bytes.length)}; ${expected}`);
   }
   const warnings: string[] = [];
   const warn = (warning: string) => warnings.push(`${file}: ${warning}`);
@@ -64,13 +64,13 @@ export async function readRows(source: CsvSource): Promise<CsvRows> {
 
 interface Fitting {
   readonly file: string;
-  /** Whether a row may say what the header says, and is a sample all the same. */
+  /** Whether a row that equals the header counts as a sample. */
   readonly mayRepeat: boolean;
-  /** Whether texts may have an apostrophe before them that keeps spreadsheets from computing them. */
+  /** Whether cells may start with an apostrophe that escapes a spreadsheet formula. */
   readonly hasEscapes: boolean;
 }
 
-/** The rows below the header. Lists that were written one behind the other have their headers among the rows. */
+/** Yields the data rows. Skips repeated headers, which occur in concatenated files. */
 function* fittedRows(all: Iterable<Row>, { file, mayRepeat, hasEscapes }: Fitting): Generator<Row> {
   let header: Row | null = null;
   for (const row of all) {
@@ -86,18 +86,18 @@ function isHeader({ values }: Row, { values: header }: Row): boolean {
   return header.length > 1 && header.every((name, place) => name === values[place]);
 }
 
-/** Throws DataInvalid for a file that is no list. */
+/** Throws DataInvalid for an empty file or a known binary format. */
 function requireList(bytes: Uint8Array, file: string): void {
   const other = knownFile(bytes);
-  const expected = other?.remedy ?? 'expected a list of samples, as a CSV in UTF-8 ("CSV UTF-8" in Excel)';
+  const expected = other?.remedy ?? 'expected a CSV in UTF-8 ("CSV UTF-8" in Excel)';
   if (other) throw new ThawError('DataInvalid', `${file}: found ${other.what}; ${expected}`);
   if (!bytes.some((byte) => byte > blankMax)) {
-    const found = bytes.length === 0 ? 'the file is empty' : 'the file holds nothing but blanks';
-    throw new ThawError('DataInvalid', `${file}: ${found}; expected a list of samples, with columns path and label`);
+    const found = bytes.length === 0 ? 'the file is empty' : 'the file contains only whitespace';
+    throw new ThawError('DataInvalid', `${file}: ${found}; expected a table with the columns path and label`);
   }
 }
 
-/** Highest code of blanks: spaces, line endings and the zeros of UTF-16. */
+/** Highest byte that counts as blank: spaces, line endings and the zero bytes of UTF-16. */
 const blankMax = 0x20;
 
 function noList({ line, found }: NoText, { file, field, encoding }: CsvSource): string {
@@ -105,18 +105,18 @@ function noList({ line, found }: NoText, { file, field, encoding }: CsvSource): 
   const saved = 'expected a CSV in UTF-8 ("CSV UTF-8" in Excel)';
   if (!field.startsWith('spec.')) return `${place}: found ${found}; ${saved}`;
   const other = encoding
-    ? `, or another spec.data.encoding than ${encoding}`
-    : ', or its code page as spec.data.encoding, such as windows-1252 for Western Europe or windows-1251 for Cyrillic';
+    ? `, or a spec.data.encoding other than ${encoding}`
+    : ', or set spec.data.encoding, for example to windows-1252 (Western Europe) or windows-1251 (Cyrillic)';
   return `${place}: found ${found}; ${saved}${other}`;
 }
 
 interface Table {
-  /** The text from the header on. Lines above it are empty, so that the others keep their numbers. */
+  /** The text from the header on. Earlier lines are blanked to preserve line numbers. */
   readonly body: string;
   readonly separator: string;
 }
 
-/** Finds the header of a table and what separates its columns: Excel may say it in a line of its own. */
+/** Finds the header and the delimiter, which Excel may declare in a `sep=` line. */
 function tableIn(text: string, mayHaveTitle: boolean): Table {
   const [sepLine, named] = /^sep=(.)(?=\n)/i.exec(text) ?? [];
   const body = text.slice(sepLine?.length ?? 0);
@@ -124,10 +124,10 @@ function tableIn(text: string, mayHaveTitle: boolean): Table {
   return (mayHaveTitle && belowTitle(body)) || { body, separator: separatorOf(body) };
 }
 
-/** Number of first lines among which the header is looked for. */
+/** Number of leading lines to search for the header. */
 const headLinesMax = 20;
 
-/** The table below a title or notes, where the names of its columns are found there; else null. */
+/** Returns the table below a title or notes, if a header is found there; otherwise null. */
 function belowTitle(text: string): Table | null {
   const lines = text.split('\n', headLinesMax);
   const first = lines.findIndex((line) => line.trim() !== '');
@@ -145,10 +145,10 @@ function belowTitle(text: string): Table | null {
   return null;
 }
 
-/** Documented names of the column with the samples. */
+/** The documented names of the sample column. */
 const samplesNames = ['path', 'text'];
 
-/** The separator with which the first line has the columns path and label; otherwise the most frequent one in it. */
+/** Returns the delimiter that yields the columns path and label, or else the most frequent one in the first line. */
 function separatorOf(text: string): string {
   const [first = ''] = text.trimStart().split('\n', 1);
   const columns = (separator: string): string[] => namesIn(first, separator);
@@ -160,12 +160,12 @@ function namesIn(line: string, separator: string): string[] {
   return line.split(separator).map((name) => nameKey(name.replaceAll('"', '')).toLowerCase());
 }
 
-/** A row with as many values as the header. Another number means that a value was forgotten, or divided by a comma. */
+/** Requires as many values as the header has. A mismatch means a missing value or an unquoted delimiter. */
 function fitted({ values, line }: Row, { values: header }: Row, file: string): Row {
   const extra = values.slice(header.length);
   if (values.length >= header.length && extra.every((value) => value === ''))
     return { values: values.slice(0, header.length), line };
-  const remedy = 'as many as the first line has, with quotes around a value that holds the separator';
+  const remedy = 'as in the header; quote values that contain the delimiter';
   throw new ThawError(
     'DataInvalid',
     `${file}:${line}: found ${values.length} values; expected ${header.length}, ${remedy}`,

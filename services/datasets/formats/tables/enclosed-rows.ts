@@ -1,12 +1,12 @@
-// Finds whole rows between two quotation marks. In a list that is written without quoting, a speech of several rows has
-// one mark at its start and one at its end; a reader of CSV takes all of it for a single value.
+// Recovers rows that stray quotation marks have merged. In a file written without quoting, a quotation can open in one
+// row and close in a later one, and a CSV parser reads everything between as a single value.
 
 import type { Row } from './list-rows.ts';
 
-/** Largest number of different values in a column of classes. */
+/** Maximum number of distinct values in a class column. */
 const classesMax = 1000;
 
-/** The rows, in which those between two marks stand for themselves. */
+/** Returns the rows, with wrongly merged rows separated again. */
 export function withEnclosedRows(rows: Iterable<Row>, separator: string): Iterable<Row> {
   let known: readonly ReadonlySet<string>[] | undefined;
   const classes = (): readonly ReadonlySet<string>[] => {
@@ -29,7 +29,7 @@ export function withEnclosedRows(rows: Iterable<Row>, separator: string): Iterab
 
 interface Enclosed {
   readonly rows: readonly Row[];
-  /** The column that the marks stand in. */
+  /** The column that contains the quotation marks. */
   readonly column: number;
 }
 
@@ -44,12 +44,12 @@ function enclosedIn({ values, line }: Row, separator: string, columns: number): 
   return { rows: lines.map((one, i) => ({ values: one, line: line + i })), column };
 }
 
-/** Whether there is another column in which all these rows have a class of the list. */
+/** Whether another column contains a known class in each of these rows. */
 function haveClasses({ rows, column }: Enclosed, classes: readonly ReadonlySet<string>[]): boolean {
   return classes.some((known, place) => place !== column && rows.every(({ values }) => known.has(values[place] ?? '')));
 }
 
-/** The classes in each column, from rows of one line; none where a column has too many values for classes. */
+/** Returns the distinct values of each column in single-line rows; empty for a column with too many to be classes. */
 function classesOf(rows: Iterable<Row>): readonly ReadonlySet<string>[] {
   const known: Set<string>[] = [];
   const others = new Set<number>();

@@ -1,15 +1,15 @@
-// Finds numbers far outside of the others: typing errors, or codes for a missing value such as 9999 or -1.
+// Finds outliers among regression targets: typos, or missing-value codes such as 9999 or -1.
 
-/** Fewest different numbers; fewer have no middle that one of them could be far from. */
+/** Minimum number of distinct values for a meaningful median. */
 const valuesMin = 10;
-/** Most numbers that count as far; more would be a part of the data. */
+/** Maximum number of outliers; more than that are part of the distribution. */
 const farMax = 3;
-/** How many times further from the middle a number must be than the next one. */
+/** An outlier is at least this many times as far from the median as the next value. */
 const distanceMin = 10;
 /** How many times larger than the next number a code of nines must be. */
 const codeRatioMin = 2;
 
-/** Numbers far from the others, each once. */
+/** Returns the distinct outliers. */
 export function farNumbers(labels: Float64Array): number[] {
   const values = labels.toSorted().filter((value, i, sorted) => i === 0 || value !== sorted[i - 1]);
   if (values.length < valuesMin) return [];
@@ -25,8 +25,8 @@ export function farNumbers(labels: Float64Array): number[] {
 }
 
 /**
- * Codes for missing values: the largest number if it is a row of nines, and the only negative one if it is -1 or a row
- * of nines. `values` are sorted.
+ * Finds missing-value codes in sorted `values`: the maximum if it is all nines, and the only negative value if it is -1
+ * or all nines.
  */
 function codesIn(values: Float64Array): number[] {
   const [smallest = 0, above = 0] = values;

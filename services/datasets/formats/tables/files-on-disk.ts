@@ -1,5 +1,5 @@
-// Finds a listed file under the name that it has on disk: a list written on Windows or a Mac has other separators,
-// letter case or accents, or leaves the extension out. A file with exactly the listed name is always taken.
+// Resolves a listed path to its spelling on disk. Tables written on Windows or macOS may differ in separators, case or
+// Unicode normalization, or omit the extension. An exact match always wins.
 
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
@@ -7,26 +7,25 @@ import { nameKey } from '@thaw/common/text/same-name.ts';
 
 interface Folder {
   readonly names: ReadonlySet<string>;
-  /** Names on disk by what they have in common with other spellings; null where two names share it. */
+  /** File names by normalized key; null if the key is ambiguous. */
   alike(): ReadonlyMap<string, string | null>;
-  /** The same for names without their extension. */
+  /** File names by normalized key without the extension. */
   unended(): ReadonlyMap<string, string | null>;
 }
 
 /**
- * Finds files and remembers the folders that it has listed. It works synchronously, because a long list would otherwise
- * wait for each of its rows.
+ * Finds files and caches folder listings. It is synchronous, because one await per row would slow down large tables.
  */
 export class FilesOnDisk {
   readonly #folders = new Map<string, Folder | null>();
   readonly #extensions: ReadonlySet<string>;
 
-  /** `extensions`: those that a listed name may lack. */
+  /** `extensions` are tried if a listed name has none. */
   constructor(extensions: ReadonlySet<string> = new Set()) {
     this.#extensions = extensions;
   }
 
-  /** The file's path on disk; null where there is none, or where two may be meant. */
+  /** Returns the path on disk; null if the file is missing or the name is ambiguous. */
   find(file: string): string | null {
     const above = path.dirname(file);
     if (above === file) return file;
@@ -51,7 +50,7 @@ export class FilesOnDisk {
   }
 }
 
-/** The entries of a folder; null where there is none. */
+/** Lists a folder; null if it cannot be read. */
 function listed(place: string, extensions: ReadonlySet<string>): Folder | null {
   try {
     const names = readdirSync(place);

@@ -1,30 +1,30 @@
-// Recognises what spreadsheets, programs and databases write where a value is missing or a formula went wrong.
+// Recognizes the markers that spreadsheets, libraries and databases write for missing values and formula errors.
 
-/**
- * Forms of errors in spreadsheets: #REF!, #¡VALOR!, #NOM? and so on in every language, #N/A and its like, and cells
- * that were too narrow.
- */
+/** Spreadsheet errors in any language (#REF!, #¡VALOR!, #NOM?, #N/A), and the ### of cells that are too narrow. */
 const errorForms = [/^#[¡¿]?\p{Lu}[\p{Lu}\d/_ ]*[!?]$/u, /^#\p{Lu}\/\p{Lu}$/u, /^Err:\d{3}$/, /^#{3,}$/];
 
-/** Spreadsheets' words for "not available" in languages that write it without a slash. */
+/** Localized forms of #N/A that the patterns above miss. */
 const errorWords = new Set(['#NV', '#NA', '#N/A N/A', '#YOK', '#HIÁNYZIK', '#PUUTTUU', '#PUUDUB', '#NENÍ_K_DISPOZICI']);
 
-/** Missing values as pandas and dumps of databases write them; they mean nothing else. */
+/** Unambiguous missing-value markers of pandas and database dumps. */
 const gaps = new Set(['<NA>', 'NaT', '\\N']);
 
-/** Words that may stand for a missing value, but also for a class: nothing found, a grandmother, Namibia. */
+/**
+ * Words that may mark a missing value but may also be a class: "None" (nothing found), "nan" (grandmother), "NA"
+ * (Namibia).
+ */
 const possibleGaps = new Set([
   ...['nan', 'NaN', 'NAN', '-nan', 'None', 'null', 'Null', 'NULL', '(null)', 'nil', 'undefined'],
   ...['NA', 'N/A', 'n/a', 'N.A.', 'n.a.'],
 ]);
 
-/** Why a text is no value, as the end of a sentence; null for a text that may be meant. */
+/** Describes an invalid value, as an apposition for a message; null if the string may be a real value. */
 export function whyNoValue(text: string): string | null {
-  if (errorWords.has(text) || errorForms.some((form) => form.test(text))) return 'an error of a spreadsheet';
-  return gaps.has(text) ? 'what programs write for a missing value' : null;
+  if (errorWords.has(text) || errorForms.some((form) => form.test(text))) return 'a spreadsheet error';
+  return gaps.has(text) ? 'a missing-value marker' : null;
 }
 
-/** Whether a text may stand for a missing value. */
+/** Whether a string may mark a missing value. */
 export function isPossibleGap(text: string): boolean {
   return possibleGaps.has(text) || whyNoValue(text) !== null;
 }

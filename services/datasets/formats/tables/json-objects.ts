@@ -1,24 +1,23 @@
-// Reads the objects of a JSON list one at a time, with their lines: one object in each line, or all in an array,
-// however it is laid out.
+// Iterates over the objects of a JSONL file or a JSON array in any layout, with their line numbers.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { linesOf, type TextLine } from './text-lines.ts';
 
-/** Names of files that are such lists. */
+/** Matches JSON and JSONL file names. */
 export const objectLists = /\.(jsonl?|ndjson)$/i;
 
 export interface ListedObject {
   readonly object: Readonly<Record<string, unknown>>;
-  /** Line in which the object begins, counted from 1. */
+  /** The 1-based line on which the object starts. */
   readonly line: number;
-  /** What the object is known by where others begin in its line before it: "1.2" is the second one of line 1. */
+  /** The object's location if it is not the first on its line: "1.2" is the second object on line 1. */
   readonly place?: string;
 }
 
-const usual = 'expected an array of objects, or an object in each line, such as {"path": "a.mp4", "label": "run"}';
+const usual = 'expected an array of objects, or one object per line, such as {"path": "a.mp4", "label": "run"}';
 const shownMax = 40;
 
-/** The objects of a list. `expected`: what errors say would be right. Throws DataInvalid. */
+/** Yields the objects of a file. `expected` is the remedy to show in errors. Throws DataInvalid. */
 export function* objectsOf(text: string, file: string, expected = usual): Generator<ListedObject> {
   let [last, count] = [0, 0];
   for (const { content, line } of hasObjectInLine(text) ? linesOf(text) : valuesOf(text, file)) {
@@ -39,12 +38,12 @@ function objectIn(content: string, place: string, expected: string): ListedObjec
   }
   const shown = content.replace(/\s+/g, ' ');
   const found = shown.length > shownMax ? `${shown.slice(0, shownMax)}…` : shown;
-  throw new ThawError('DataInvalid', `${place}: found ${found}, which is no sample${why}; ${expected}`);
+  throw new ThawError('DataInvalid', `${place}: found ${found}, which is not a sample${why}; ${expected}`);
 }
 
 /**
- * Whether an object holds only further objects, for example by the name of each sample, as some people write lists.
- * Arrays may be all that a sample has: its words and their tags.
+ * Whether an object contains only other objects, as a map from sample names to samples does. An object of only arrays
+ * can be a sample: words and their tags.
  */
 function holdsObjects(value: ListedObject['object']): boolean {
   const inner = Object.values(value);
@@ -55,13 +54,10 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null;
 }
 
-/** Tokens that matter for finding objects: texts, brackets, line endings, and numbers or words. */
+/** The tokens needed to find objects: strings, brackets, line endings, and numbers or keywords. */
 const signs = /"(?:[^"\\\n]|\\.)*"|[{}[\]\n]|[^\s{}[\]",:]+/g;
 
-/**
- * The values in the array that the text is, or values one below the other. Whether each is well-formed is left to the
- * parser.
- */
+/** Yields the elements of a top-level array, or consecutive top-level values, without validating them. */
 function* valuesOf(text: string, file: string): Generator<TextLine> {
   const outside = text.trimStart().startsWith('[') ? 1 : 0;
   let [depth, line] = [0, 1];
@@ -79,11 +75,11 @@ function* valuesOf(text: string, file: string): Generator<TextLine> {
     begun = null;
   }
   if (depth === 0) return;
-  const found = 'the file ends within an object or an array, so that a part of it is missing';
+  const found = 'the file is truncated: it ends inside an object or array';
   throw new ThawError('DataInvalid', `${file}:${begun?.line ?? line}: ${found}`);
 }
 
-/** Whether a file has an object in each line, which can be read without looking at every character. */
+/** Whether the file has one object per line, and so can be split without tokenizing. */
 function hasObjectInLine(text: string): boolean {
   const [first = ''] = text.trimStart().split('\n', 1);
   try {

@@ -1,4 +1,4 @@
-// Makes rows of the objects of a JSON list, whose first object names the columns.
+// Converts the objects of a JSON or JSONL file to rows. The first object defines the columns.
 
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
 import { isConversation } from '@thaw/common/modalities/texts/conversation.ts';
@@ -8,7 +8,7 @@ import type { CsvRows, Row } from './list-rows.ts';
 
 interface JsonList {
   readonly file: string;
-  /** The rules by which a run was begun that is resumed. */
+  /** The data rules that a resumed run started with. */
   readonly dataRules?: EarlierRules | undefined;
 }
 
@@ -35,12 +35,12 @@ export function objectRows(text: string, { file, dataRules }: JsonList): CsvRows
   return { header, rows: { [Symbol.iterator]: rows }, labelForm, ...(areConversations && { areConversations }) };
 }
 
-/** A row in which a list is an empty value, as earlier rules had it. */
+/** Builds a row under legacy data rules, where an array counts as an empty value. */
 function plainRow(fields: Fields, header: readonly string[], line: number): Row {
   return { values: header.map((name) => textOf(fields[name])), line };
 }
 
-/** A row in which a list of one value stands for that value, as annotation tools write a class. */
+/** Builds a row and unwraps single-element arrays, which annotation tools write for a class. */
 function rowWithLists(fields: Fields, header: readonly string[], line: number): Row {
   let structures: Map<number, object> | undefined;
   const values = header.map((name, place) => {
@@ -62,7 +62,7 @@ function textOf(value: unknown): string {
 
 const namedMax = 3;
 
-/** Says what a list or an object of JSON is, in words that follow "holds". */
+/** Describes a JSON array or object, as a phrase to follow "contains". */
 export function structureText(value: object): string {
   if (!Array.isArray(value)) return `an object with ${Object.keys(value).slice(0, namedMax).join(', ')}`;
   if (value.length === 0) return 'an empty list';

@@ -1,5 +1,5 @@
-// Finds which column of a list holds what: the one that the job names, the one with the documented name, or one with
-// another usual name. Two candidates are an error; a column that is recognised but not used is named in a warning.
+// Identifies a table's columns. For each role, the name in the job file wins, then the documented name, then other
+// common names. Two candidates are an error, and a recognized but unused column causes a warning.
 
 import path from 'node:path';
 import { type EarlierRules, isReadBy } from '@thaw/common/data/earlier-rules.ts';
@@ -23,36 +23,36 @@ import { notSeconds, otherSets, setsPlace, unusedTimes } from './unused-columns.
 
 export interface ColumnWishes {
   readonly file: string;
-  /** The job's field, which error messages name. */
+  /** The job field to name in errors. */
   readonly field: string;
   readonly of: SampleFiles;
-  /** Whether the list has labels; it does by default. */
+  /** Whether the table has labels. Default: true. */
   readonly hasLabels?: boolean | undefined;
   /** Name of the group column, from `spec.data.split.group`. */
   readonly group?: string | undefined;
-  /** Names of further columns, from `spec.data.columns`. */
+  /** Column names from `spec.data.columns`. */
   readonly named?: ColumnNames | undefined;
-  /** Whether a list may lack those further columns, because the names are those of another list. */
+  /** Whether those columns may be missing, because the names were specified for another table. */
   readonly mayLackNamed?: boolean | undefined;
-  /** Whether samples are two texts that are judged together; where it is absent, the list tells. */
+  /** Whether samples are text pairs; inferred from the table if absent. */
   readonly hasPairs?: boolean | undefined;
-  /** The rules by which a run was begun that is resumed. */
+  /** The data rules that a resumed run started with. */
   readonly dataRules?: EarlierRules | undefined;
-  /** Whether the rows are conversations, which have no column with a text. */
+  /** Whether the rows are conversations, which have no text column. */
   readonly areConversations?: boolean | undefined;
 }
 
 const namesShownMax = 20;
-/** Number of letters that no name of a column has. */
+/** A longer header cell is probably a sample instead of a column name. */
 const nameLettersMax = 60;
 
-/** Finds the columns of a list. Throws DataInvalid. */
+/** Finds the columns of a table. Throws DataInvalid. */
 export function findColumns({ header, rows }: CsvRows, wishes: ColumnWishes): ListColumns {
   const { file, field, group, dataRules } = wishes;
   const hasOwnNamesOnly = isReadBy(2, dataRules);
   const twice = header.find((name, place) => name !== '' && header.indexOf(name) !== place);
   if (twice !== undefined)
-    throw new ThawError('DataInvalid', `${file}: found the column "${twice}" twice; names are unique`);
+    throw new ThawError('DataInvalid', `${file}: found the column "${twice}" twice; expected unique names`);
   const list = { header, rows };
   const required = (column: 'path' | 'label'): number =>
     namedPlace(column, header, wishes) ??
@@ -68,7 +68,7 @@ export function findColumns({ header, rows }: CsvRows, wishes: ColumnWishes): Li
     label: wishes.hasLabels === false ? undefined : required('label'),
   };
   const whole = { header, rows: wholeRows(rows, places) };
-  // In lists with path and label, a column "ID" has always been one of the user's own.
+  // If the header has exactly "path" and "label", case matters: a column "ID" is the user's own data.
   const isLoose = !header.includes('path') || !header.includes('label');
   const own = (column: string): number | undefined =>
     isLoose || header.includes(column) ? columnOf(column, header) : undefined;
@@ -98,8 +98,8 @@ export function findColumns({ header, rows }: CsvRows, wishes: ColumnWishes): Li
 }
 
 /**
- * The columns of two texts that are judged together; undefined where samples are one text, or files. A job that names
- * one text alone means that one.
+ * Returns the columns of a text pair; undefined for single texts or files. A job that names only `text` uses single
+ * texts.
  */
 function pairPlaces(list: CsvRows, wishes: ColumnWishes): PairPlaces | undefined {
   const { header, rows } = list;
@@ -123,7 +123,7 @@ interface TextPlaces extends Pick<ListColumns, 'path' | 'textPair' | 'label'> {
   readonly others: readonly (number | undefined)[];
 }
 
-/** Says which two texts are judged together, where the job does not, and which texts do not count. */
+/** Warns about an inferred text pair, or about an ignored text column. */
 function textWarnings(
   list: CsvRows,
   { path: first, textPair, label, others }: TextPlaces,
@@ -136,17 +136,18 @@ function textWarnings(
   if (textPair !== undefined) {
     if (named?.textPair !== undefined) return [];
     return [
-      `the columns ${name} and "${header[textPair]}" are judged together; data.columns: {text: ${name}} takes one text alone`,
+      `using the columns ${name} and "${header[textPair]}" as a text pair; ` +
+        `for a single text, set data.columns: {text: ${name}}`,
     ];
   }
   const [other] = otherTexts(list, new Set([first, label, ...others]));
   if (other === undefined) return [];
   return [
-    `the column "${other}" holds texts and does not count; data.columns: {text: ${name}, textPair: "${other}"} judges both together`,
+    `ignoring the text column "${other}"; for text pairs, set data.columns: {text: ${name}, textPair: "${other}"}`,
   ];
 }
 
-/** Column with the samples themselves; undefined where files are listed. */
+/** Returns the column of inline texts; undefined if the table lists files. */
 function samplePlace(list: CsvRows, wishes: ColumnWishes): number | undefined {
   const { header, rows } = list;
   const { of } = wishes;
@@ -162,31 +163,30 @@ function samplePlace(list: CsvRows, wishes: ColumnWishes): number | undefined {
 function refuse(column: string, header: readonly string[], wishes: ColumnWishes): never {
   const { file, field, named, of, areConversations } = wishes;
   const [near] = nearest(column, header);
-  const hint = near ? `; is "${near}" meant?` : '';
+  const hint = near ? `; did you mean "${near}"?` : '';
   const shown = header.slice(0, namesShownMax).map((name) => (/[,;]/.test(name) ? `"${name}"` : name));
   const more = header.length > namesShownMax ? ` and ${header.length - namesShownMax} more` : '';
   const isSample = (name: string): boolean =>
     name.length > nameLettersMax || of.extensions.has(path.extname(name).toLowerCase());
   const remark = areConversations
-    ? ', as conversations have them, which task: chat learns'
+    ? ', which look like conversations (use task: chat)'
     : header.some(isSample)
-      ? ' in the first line, which looks like a sample and not like names'
+      ? ' in the first line, which looks like a sample instead of a header'
       : '';
   const found = `found columns ${shown.join(', ')}${more}${remark}`;
   const isOfJob = field.startsWith('spec.') && (column === 'text' || column === 'path' || column === 'label') && !near;
-  const remedy =
-    isOfJob && named?.[column] === undefined ? `, or data.columns with its name here: {${column}: NAME}` : '';
+  const remedy = isOfJob && named?.[column] === undefined ? `, or its name in data.columns: {${column}: NAME}` : '';
   throw new ThawError('DataInvalid', `${file}: ${found}; expected a column "${column}"${hint}${remedy}`);
 }
 
-/** The column that the job names. Throws where the list must have it and does not. */
+/** Returns the column that the job names. Throws if it is required and missing. */
 function namedPlace(column: NamedColumn, header: readonly string[], wishes: ColumnWishes): number | undefined {
   const name = wishes.named?.[column];
   if (name === undefined) return undefined;
   return columnOf(name, header) ?? (wishes.mayLackNamed ? undefined : refuse(name, header, wishes));
 }
 
-/** The column with exactly this name, or the only one with the name in another letter case. */
+/** Returns the column with exactly this name, or the only case-insensitive match. */
 function columnOf(column: string, header: readonly string[]): number | undefined {
   const exact = header.indexOf(column);
   if (exact >= 0) return exact;
@@ -195,7 +195,7 @@ function columnOf(column: string, header: readonly string[]): number | undefined
   return places.length === 1 ? places[0] : undefined;
 }
 
-/** A column with another usual name. Throws where two may be meant. */
+/** Returns a column with another common name. Throws if two columns match. */
 function usualPlace(
   column: UsualColumn,
   { header, rows }: CsvRows,
@@ -212,7 +212,7 @@ function usualPlace(
     if (other === undefined) return place;
     const isOfJob = field.startsWith('spec.');
     const jobField = column === 'group' ? 'spec.data.split.group' : `spec.data.columns.${column}`;
-    const remedy = isOfJob ? `expected ${jobField} to name the right one` : `expected one column called "${column}"`;
+    const remedy = isOfJob ? `set ${jobField} to choose one` : `expected one column called "${column}"`;
     const found = `found the columns "${header[place as number]}" and "${header[other]}", either of which may be the ${column}`;
     throw new ThawError('DataInvalid', `${file}: ${found}; ${remedy}`);
   }
@@ -224,7 +224,7 @@ function holdsFiles(rows: Iterable<Row>, place: number, { extensions }: SampleFi
   return false;
 }
 
-/** The columns with the times of stretches. In a list without them, each file is one sample. */
+/** Returns the time range columns. Without them, each file is one sample. */
 function stretchPlaces(list: CsvRows, wishes: ColumnWishes): StretchColumns | undefined {
   const { header } = list;
   const { file, dataRules } = wishes;

@@ -1,4 +1,4 @@
-// Reads lists with `PATH LABEL` in each line, as data sets of videos and pictures have them.
+// The row types of tables, and a reader for the headerless `PATH LABEL` files of many video and image datasets.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -9,26 +9,26 @@ export interface Row {
   readonly values: readonly string[];
   /** Line of the row in its file, counted from 1. */
   readonly line: number;
-  /** What the row is known by in its file, where several may stand in one line. */
+  /** The row's location in its file, if several rows share a line. */
   readonly place?: string;
-  /** Lists and objects in place of values, by their columns, as JSON may have them. */
+  /** JSON arrays and objects in cells, by column index. */
   readonly structures?: ReadonlyMap<number, object>;
 }
 
 export interface CsvRows {
-  /** The character between columns, where a single one separates them. */
+  /** The delimiter, if the format has a single one. */
   readonly separator?: string;
   readonly header: readonly string[];
   /**
-   * Rows with as many values as the header. They are made again each time they are iterated, because a million would
-   * fill the memory.
+   * Rows with as many values as the header. Each iteration parses them again, because a million rows would use too much
+   * memory.
    */
   readonly rows: Iterable<Row>;
-  /** What the user should know about how the list was read, one sentence each. */
+  /** Warnings about how the table was read, one sentence each. */
   readonly warnings?: readonly string[];
-  /** What writes labels in the form of this list, by its name; absent for tables. */
+  /** Name of the label writer for this file's format; absent for CSV. */
   readonly labelForm?: string;
-  /** Whether the rows are turns of people and their assistants, which a language model learns in another way. */
+  /** Whether the rows are conversations, which need the chat task. */
   readonly areConversations?: boolean;
 }
 
@@ -37,7 +37,7 @@ interface ListSource {
   readonly of: SampleFiles;
 }
 
-/** The rows of such a list; null for a list with a header. Iterating the rows throws DataInvalid. */
+/** Returns the rows of a `PATH LABEL` file; null if the file has a header. Iterating the rows can throw DataInvalid. */
 export function listedRows(text: string, source: ListSource): CsvRows | null {
   const [first = ''] = text.trimStart().split('\n', 1);
   const [location = ''] = labelled(first) ?? [];
@@ -48,7 +48,7 @@ export function listedRows(text: string, source: ListSource): CsvRows | null {
   return { header: ['path', 'label'], rows: { [Symbol.iterator]: () => labelledRows(text, source.file) } };
 }
 
-/** Refuses lists of other frameworks that look like `PATH LABEL`. Throws DataInvalid. */
+/** Rejects formats of other frameworks that resemble `PATH LABEL`. Throws DataInvalid. */
 function refuseOther(first: string, { file, of }: ListSource): void {
   const words = first.trim().split(/\s+/);
   const isFile = (word: string): boolean => of.extensions.has(path.extname(word).toLowerCase());
@@ -61,13 +61,10 @@ function refuseOther(first: string, { file, of }: ListSource): void {
   if (place >= 0 && labels.length > 1 && labels.every((word) => /^\d+$/.test(word)))
     refuse(`a path with ${labels.length} labels; ${expected}`);
   if (of.hasStretches && /^[^,;\t|]*[^\d\s,;\t|][^,;\t|]*(\s+\d+){2,3}$/.test(first.trim()))
-    refuse(`as lists of folders with frames have it; ${expected}: ffmpeg makes a video of such a folder`);
+    refuse(`which looks like a folder of frames; ${expected}; convert frame folders to videos with ffmpeg`);
 }
 
-/**
- * Divides a line into path and label. Paths may have spaces and commas but labels of such lists have none, so the last
- * one divides them.
- */
+/** Splits a line into path and label at the last separator. Paths may contain spaces and commas, but labels may not. */
 function labelled(line: string): readonly [location: string, label: string] | null {
   const [, location, label] = /^\s*(.*\S)(?:\s+|\s*[,;]\s*)([^\s,;]+)\s*$/.exec(line) ?? [];
   return location === undefined || label === undefined ? null : [location.replace(/[,;]$/, ''), label];

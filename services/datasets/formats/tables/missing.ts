@@ -1,6 +1,5 @@
-// Handles lists with mistakes. Some name files that are missing: 5 to 10 % in Kinetics, because videos vanish from the
-// web. Others have rows without a label, or answers that are not where the list says. A few of these are left out with
-// a warning.
+// Handles bad rows: missing files (5 to 10% in Kinetics, because videos disappear from the web), missing labels, and
+// wrong label offsets. Up to data.maxBadSamples of them are skipped with a warning.
 
 import { allowedText, badSamplesAllowed } from '@thaw/common/data/bad-sample-limit.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -14,7 +13,7 @@ import type { Row } from './list-rows.ts';
 const namedMax = 3;
 
 interface Limit {
-  /** Largest part of the listed samples that may be left out; where it is absent, none may. */
+  /** Maximum fraction of the listed samples that may be skipped. Default: 0. */
   readonly missingMax?: number | undefined;
 }
 
@@ -22,16 +21,16 @@ type LeftOut = Pick<SampleList, 'length' | 'missing' | 'lacking'>;
 type SampleColumns = Pick<ListColumns, 'path' | 'label' | 'holdsSamples'>;
 
 /**
- * Whether a row names neither a file nor a label. Spreadsheets save such rows below a table where another column was
- * filled in further down, and people write headings and remarks into them.
+ * Whether a row has neither a file nor a label. Spreadsheets save such rows below a table if another column is longer,
+ * and users put headings and notes in them.
  */
 export function isNothing(row: Row, { path, label, holdsSamples }: ListColumns): boolean {
   return isEmpty(row, path) && (label === undefined ? !holdsSamples : isEmpty(row, label));
 }
 
 /**
- * The first column that every sample needs and this row lacks; undefined for a whole row. No sample may fall back to
- * another rule than the others. An empty text is a bad sample, as an empty file is.
+ * Returns the first required column that is empty in this row; undefined for a complete row. A row cannot fall back to
+ * a default that the other rows do not use. An empty text is reported later as a bad sample, like an empty file.
  */
 export function lackingColumn(row: Row, columns: SampleColumns & Partial<ListColumns>): number | undefined {
   const { path, label, id, split, group, stretch, holdsSamples } = columns;
@@ -39,13 +38,13 @@ export function lackingColumn(row: Row, columns: SampleColumns & Partial<ListCol
   return needed.find((place) => place !== undefined && isEmpty(row, place));
 }
 
-/** Whether a row is one that nobody has labelled yet, for which annotation tools write an empty list. */
+/** Whether a row is not labeled yet, for which annotation tools write an empty array. */
 export function isUnlabelled({ structures }: Row, { label }: Pick<ListColumns, 'label'>): boolean {
   const found = label === undefined ? undefined : structures?.get(label);
   return Array.isArray(found) && found.length === 0;
 }
 
-/** The rows with a sample and a label. Rows that are left out must not decide what a column is for. */
+/** Returns the rows with a sample and a label. Skipped rows must not influence column detection. */
 export function wholeRows(rows: Iterable<Row>, { path, label, holdsSamples }: SampleColumns): Iterable<Row> {
   const columns = { path, label, holdsSamples };
   const whole = function* (): Generator<Row> {
@@ -59,23 +58,22 @@ function isEmpty({ values, structures }: Row, place: number): boolean {
 }
 
 function isBlank(value = ''): boolean {
-  // Most values begin with a character that everybody sees, which is the quickest to look at.
+  // Fast path: most values start with a printable ASCII character.
   const first = value.charCodeAt(0);
   return !(first > 0x20 && first < 0x7f) && nameKey(value) === '';
 }
 
-/** Refuses rows that lack a value, where none may be left out. Throws DataInvalid. */
+/** Rejects incomplete rows, for callers that may not skip any. Throws DataInvalid. */
 export function requireNoGaps({ lacking }: Pick<SampleList, 'lacking'>, file: string): void {
   const [first, ...others] = lacking;
   if (!first) return;
-  const lines = others.length > 0 ? `, also in line ${firstOf(others.map(({ line }) => String(line)))}` : '';
+  const lines = others.length > 0 ? ` (also empty in line ${firstOf(others.map(({ line }) => String(line)))})` : '';
   const found = `column "${first.column}" is empty`;
   throw new ThawError('DataInvalid', `${file}:${first.line}: ${found}; expected a value in every row${lines}`);
 }
 
 /**
- * Requires that no more files are missing and rows lack a value, both together, than the job allows. Throws
- * SourceNotFound or DataInvalid.
+ * Checks the total of missing files and incomplete rows against the job's limit. Throws SourceNotFound or DataInvalid.
  */
 export function requireFewMissing(samples: LeftOut, { missingMax = 0 }: Limit): void {
   const left = samples.missing.length + samples.lacking.length;
@@ -88,37 +86,38 @@ export function requireFewMissing(samples: LeftOut, { missingMax = 0 }: Limit): 
 /** Warnings about missing files and rows that lack a value. */
 export function missingWarnings(samples: LeftOut): string[] {
   const left = samples.missing.length + samples.lacking.length;
-  return left === 0 ? [] : [`${missingText(samples)}; ${left === 1 ? 'it is' : 'they are'} left out`];
+  return left === 0 ? [] : [`${missingText(samples)}; skipping ${left === 1 ? 'it' : 'them'}`];
 }
 
-/** What is wrong with a row that lacks a value, as the end of a sentence. */
+/** Describes an incomplete row, as a predicate to follow its id. */
 export function lackText({ column, line, why }: LackingRow): string {
   return `has no "${column}"${line === undefined ? '' : ` in line ${line}`}${why === undefined ? '' : `, ${why}`}`;
 }
 
-/** What to write into the job, or behind a command, so that this part of the samples may be bad. */
+/** Returns the `--set` argument that allows this fraction of bad samples. */
 export function allowing(part: number): string {
-  // Two digits say enough, rounded up, so that the limit is never below the part.
+  // Round up to two significant digits, so that the limit is never below the fraction.
   const digit = 10 ** (Math.floor(Math.log10(part)) - 1);
   const limit = Math.min(1, Number((Math.ceil(part / digit - 1e-9) * digit).toPrecision(2)));
   return `data.maxBadSamples=${limit}`;
 }
 
 function atMost(part: number, found: number): string {
-  const limit = `expected at most ${allowedText(part)} of them, which is data.maxBadSamples`;
-  return `${limit}; \`--set ${allowing(found)}\` leaves them out, and \`thaw data check\` names all`;
+  const limit = `data.maxBadSamples allows at most ${allowedText(part)}`;
+  return `${limit}; skip them with \`--set ${allowing(found)}\`, or list them with \`thaw data check\``;
 }
 
-/** What may be misplaced, and what is wrong then: words behind "3 of 40", for one and for several. */
+/** Message parts per label type: the noun after "3 of 40", the problem, and the items that are skipped. */
 const misplacedWords = {
-  entities: ['text', 'has a name that does not stand where the list says', 'texts'],
-  moments: ['moment', 'cannot be used', 'moments'],
-  answers: ['question', 'has an answer that does not stand where the list says', 'answers'],
+  entities: ['text', 'has an entity with wrong offsets', 'texts'],
+  moments: ['segment', 'cannot be used', 'segments'],
+  answers: ['question', 'has an answer with a wrong offset', 'answers'],
   replies: ['conversation', 'has no answer', 'conversations'],
 } as const;
 
 /**
- * Warnings about misplaced answers, names or moments, and conversations without an answer. Throws DataInvalid where there are more than the job allows.
+ * Warns about misaligned answers, entities or action segments, and conversations without an answer. Throws DataInvalid
+ * if there are more than the job allows.
  */
 export function misplacedWarnings(
   samples: Pick<SampleList, 'length' | 'misplaced'> & Partial<Pick<SampleList, 'momentCount'>>,
@@ -128,7 +127,7 @@ export function misplacedWarnings(
   if (misplaced.length === 0) return [];
   const kind = labels === 'entities' || labels === 'moments' || labels === 'replies' ? labels : 'answers';
   const [noun, what, left] = misplacedWords[kind];
-  // A question without its answers may stay in the list, and a text without its names does not.
+  // A question with a bad answer may still be among the samples; a text with a bad entity never is.
   const all = {
     entities: length + misplaced.length,
     replies: length + misplaced.length,
@@ -139,16 +138,16 @@ export function misplacedWarnings(
   const wrong = misplaced.length === 1 ? what : what.replace(/^has/, 'have');
   const found = `${misplaced.length} of ${plural(all[kind], noun)} ${wrong}`;
   if (misplaced.length <= badSamplesAllowed(missingMax, all[kind]))
-    return [`${found}, and such ${left} are left out: ${named}`];
+    return [`${found}; skipping these ${left}: ${named}`];
   const part = misplaced.length / all[kind];
   throw new ThawError('DataInvalid', `spec.data.source: ${found}: ${named}; ${atMost(missingMax, part)}`);
 }
 
-/** Counts samples that are left out and names the first ones, in a part of a sentence. */
+/** Returns a clause that counts the unusable samples and names the first few. */
 export function missingText({ length, missing, lacking }: LeftOut): string {
   const left = missing.length + lacking.length;
   const are = missing.length === 1 ? 'is' : 'are';
-  const absent = missing.length === 0 ? [] : [`${missing.length} ${are} not there (${firstOf(missing)})`];
+  const absent = missing.length === 0 ? [] : [`${missing.length} ${are} missing (${firstOf(missing)})`];
   const have = lacking.length === 1 ? 'lacks' : 'lack';
   const rows = lacking.map((row) => `${row.id} ${lackText(row)}`);
   const gaps = lacking.length === 0 ? [] : [`${lacking.length} ${have} a value (${firstOf(rows)})`];

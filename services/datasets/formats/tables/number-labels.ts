@@ -1,5 +1,5 @@
-// Reads the labels of a list, or the names of folders, as numbers. All labels together show in which notation they are
-// written. What can be read in two ways causes a warning with what to write instead, or is refused.
+// Parses labels or folder names as regression targets. The decimal notation is inferred from all labels together. An
+// ambiguous label causes a warning or an error that suggests an unambiguous spelling.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { LabelColumn } from '../../sample-list.ts';
@@ -10,13 +10,13 @@ import { type Notation, type WrittenNumber, writtenNumber } from './written-numb
 
 export interface NumberLabels {
   readonly numberOf: (label: string) => number;
-  /** What the user must not overlook, one sentence each. */
+  /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];
 }
 
 /**
- * Reads labels as numbers. `field`: of the job, or of the command. Throws DataInvalid for a label that is no number, or
- * that could be two different ones.
+ * Parses labels as numbers. `field` is the job field or command to name in errors. Throws DataInvalid for a non-numeric
+ * or ambiguous label.
  */
 export function readNumbers(column: LabelColumn, field: string): NumberLabels {
   const { labels, separator } = column;
@@ -27,13 +27,14 @@ export function readNumbers(column: LabelColumn, field: string): NumberLabels {
   if (survey.wrong !== undefined) refuse(survey.wrong, noNumber(survey.wrong));
   requireOneUnit(survey.units, refuse);
   const { notation, doubt, ...found } = notationOf(survey, separator);
-  if (notation === null) return refuse(doubt.label, twoReadings(doubt, 'proofs' in found ? found.proofs : undefined));
+  if (notation === null)
+    return refuse(doubt.label, twoReadings(doubt, 'evidence' in found ? found.evidence : undefined));
   const numberOf = (label: string): number => valueIn(notation, writtenNumber(label));
   const warnings = doubt ? [`${column.placeOf(doubt.label)}: ${readAs(doubt, notation)}`] : [];
   return { numberOf, warnings: [...warnings, ...percentWarnings(labels, numberOf), ...farWarnings(column, numberOf)] };
 }
 
-/** Reads a label by itself, with a decimal point, as versions did that did not compare labels with each other. */
+/** Legacy data rules: parses each label independently, with a decimal point. */
 export function numberByItself(label: string): number {
   const value = label.trim() === '' ? Number.NaN : Number(label);
   if (Number.isFinite(value)) return value;
@@ -41,7 +42,7 @@ export function numberByItself(label: string): number {
 }
 
 /**
- * The value of a label. Where a column has both notations, a label that is a number in only one of them is that number.
+ * Returns a label's value. A label that is valid in only one notation uses that one, whatever the column's notation.
  */
 function valueIn(notation: Notation, written: WrittenNumber | null): number {
   const { english = null, european = null } = written ?? {};
@@ -51,49 +52,44 @@ function valueIn(notation: Notation, written: WrittenNumber | null): number {
 function noNumber(label: string): string {
   if (!isPossibleGap(label)) return '; expected a number';
   const why = whyNoValue(label) ?? 'a missing value';
-  return `, ${why}; expected a number in every row: mend it, or delete the row`;
+  return `, ${why}; expected a number in every row: fix or delete the row`;
 }
 
-function twoReadings({ label, english, european }: TwoReadings, proofs: readonly string[] = []): string {
-  const others = proofs.length > 0 ? `, beside "${proofs.join('" and "')}"` : '';
+function twoReadings({ label, english, european }: TwoReadings, evidence: readonly string[] = []): string {
+  const others = evidence.length > 0 ? `, in a column with "${evidence.join('" and "')}"` : '';
   const [less, more] = [english, european].sort((a, b) => Math.abs(a) - Math.abs(b));
-  return `, which is ${less} or ${more}${others}; expected ${more} without a separator, or ${less} as "${asDecimal(label)}"`;
+  return `, which could be ${less} or ${more}${others}; write ${more} without a separator, or ${less} as "${asDecimal(label)}"`;
 }
 
 function readAs({ label, ...readings }: TwoReadings, notation: Notation): string {
   const other = readings[notation === 'english' ? 'european' : 'english'];
   const isThousand = Math.abs(readings[notation]) > Math.abs(other);
   const remedy = isThousand ? `write "${asDecimal(label)}"` : 'write it without a separator';
-  const what = isThousand
-    ? 'its separator is taken for that of thousands'
-    : 'its separator is taken for the decimal one';
-  return `the label "${label}" is read as ${readings[notation]}, because ${what}; if ${other} is meant, ${remedy}`;
+  const what = isThousand ? 'a thousands separator' : 'a decimal separator';
+  return `the label "${label}" is read as ${readings[notation]}, assuming ${what}; if you mean ${other}, ${remedy}`;
 }
 
-/** The label with another digit after the separator, which leaves only one reading. */
+/** Appends a zero to the decimals, which makes the label unambiguous. */
 function asDecimal(label: string): string {
   return label.replace(/\d(?=\D*$)/, (digit) => `${digit}0`);
 }
 
 type Refuse = (label: string, problem: string) => never;
 
-/**
- * Requires one unit for all labels: an amount in another currency is another number, and a share is a hundredth of its
- * percentage.
- */
+/** Requires the same unit on all labels: different currencies, or fractions and percentages, are not comparable. */
 function requireOneUnit(units: ReadonlyMap<string, string>, refuse: Refuse): void {
   const bare = units.get('');
   const [one, other] = [...units].filter(([unit]) => unit !== '').map(([, label]) => label);
   if (one === undefined) return;
-  if (other !== undefined) refuse(other, ` beside "${one}"; expected one unit for all`);
+  if (other !== undefined) refuse(other, ` and also "${one}"; expected the same unit on all labels`);
   if (units.has('%') && bare !== undefined) {
-    refuse(bare, ` beside "${one}"; expected a percent sign behind every number, or none`);
+    refuse(bare, ` and also "${one}"; expected a percent sign on all labels or on none`);
   }
 }
 
 function percentWarnings([label = '']: readonly string[], numberOf: (label: string) => number): string[] {
   if (writtenNumber(label)?.unit !== '%') return [];
-  return [`labels in percent are read as they stand: "${label}" as ${numberOf(label)}`];
+  return [`percent labels are not divided by 100: "${label}" is read as ${numberOf(label)}`];
 }
 
 function farWarnings(column: LabelColumn, numberOf: (label: string) => number): string[] {
@@ -104,7 +100,6 @@ function farWarnings(column: LabelColumn, numberOf: (label: string) => number): 
     return `${label} (${column.placeOf(label)})`;
   });
   return [
-    `${named.join(', ')}: far outside of the other labels, and learnt like them; where it stands for a missing number, ` +
-      'delete the row',
+    `${named.join(', ')}: outlier among the labels, but used for training; if it marks a missing value, delete the row`,
   ];
 }

@@ -1,15 +1,15 @@
-// Divides a text with separators into rows, as RFC 4180 has them and as people write them without knowing it. A
-// quotation mark encloses a value only where it opens and closes it. Any other one is a letter, as in: 5" pipe
+// A lenient RFC 4180 CSV parser. Quotation marks quote a value only if they both open and close it. Any other quotation
+// mark is literal, as in: 5" pipe
 
 import type { Row } from './list-rows.ts';
 
 interface Piece<Content> {
   readonly content: Content;
-  /** Place of the separator or the line end behind it. */
+  /** Offset of the following delimiter or line ending. */
   readonly end: number;
 }
 
-/** The rows of a text whose only line end is \n. Rows of nothing but blanks are passed over. */
+/** Parses text with \n line endings into rows. Skips blank rows. */
 export function* separatedRows(text: string, separator: string): Generator<Row> {
   let line = 1;
   let mark = text.indexOf('"');
@@ -50,7 +50,7 @@ function valueAt(text: string, start: number, separator: string): Piece<string> 
   return { content: trimmed(text.slice(start, end)), end };
 }
 
-/** The first quotation mark behind `open` that is not doubled; -1 where there is none. */
+/** Returns the offset of the first undoubled quotation mark after `open`, or -1. */
 function closingMark(text: string, open: number): number {
   let at = text.indexOf('"', open + 1);
   while (at >= 0 && text[at + 1] === '"') at = text.indexOf('"', at + 2);

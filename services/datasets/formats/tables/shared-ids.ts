@@ -1,5 +1,5 @@
-// Handles ids and groups that several samples of a list share, such as the number of a customer beside each of his
-// letters. Such samples lie in one set, as those of a column "group" do.
+// Handles ids that several rows share, such as a customer number on each of the customer's letters. These samples stay
+// in one split, like samples with the same "group" value.
 
 import path from 'node:path';
 import type { CountList, TextList } from '@thaw/common/data/columns.ts';
@@ -8,18 +8,18 @@ import { SampleList } from '../../sample-list.ts';
 
 interface From {
   readonly file: string;
-  /** Folder that paths start from. */
+  /** The folder that paths are relative to. */
   readonly root: string;
-  /** Line of each sample in the list. */
+  /** Line number of each sample. */
   readonly lines: CountList;
-  /** What each sample is known by in its list, where others begin in its line before it; else empty. */
+  /** Location of each sample that is not the first on its line; otherwise empty. */
   readonly places: TextList;
   /** Name of the column that the ids come from. */
   readonly column: string;
 }
 
 /**
- * The samples under names of their own, with their ids as groups, where ids come more than once; else the same samples.
+ * If ids repeat, returns the samples with unique ids and the original ids as groups. Otherwise returns them unchanged.
  */
 export function withOwnIds(samples: SampleList, { file, root, lines, places, column }: From): SampleList {
   if (!mayRepeat(samples.ids) || new Set(samples.ids).size === samples.length) return samples;
@@ -41,14 +41,16 @@ export function withOwnIds(samples: SampleList, { file, root, lines, places, col
   return named;
 }
 
-/** Tells the groups of texts that stand in the list itself, which no file of their own tells apart. */
+/**
+ * Records that inline texts are grouped by a column, if any value repeats. Such texts have no file names to group by.
+ */
 export function tellGroupsOfTexts(samples: SampleList): void {
   if (samples.groupColumn === undefined) return;
   const known = new Set<string>();
   for (const { likelyGroup } of samples) {
     if (likelyGroup === undefined) continue;
     if (known.has(likelyGroup)) {
-      samples.alike = `of the column "${samples.groupColumn}"`;
+      samples.alike = `from the column "${samples.groupColumn}"`;
       return;
     }
     known.add(likelyGroup);

@@ -1,5 +1,5 @@
-// Finds the columns that say what samples come from, such as one recording, session or patient, whatever they are
-// called: they have many values, and several files for each. Samples of one source are alike and belong into one set.
+// Detects columns that identify a sample's source, such as a recording, session or patient, whatever their names. Such
+// a column has many values and several files per value. Samples from one source are correlated and belong in one split.
 
 import path from 'node:path';
 import { CountList } from '@thaw/common/data/columns.ts';
@@ -8,17 +8,20 @@ import { textKey } from '@thaw/common/text/text-key.ts';
 import { columnKey, commonThings, type ListColumns, otherTimes, timeKey, usualNames } from './column-names.ts';
 import type { CsvRows } from './list-rows.ts';
 
-/** Fewest values of a column that groups samples: one for each set. */
+/** Minimum number of distinct values in a group column: one per split. */
 const valuesMin = 3;
-/** The same for a column with an unknown name, and how many values speak for sources. */
+/** The minimum for a column with an unknown name, and the count that is strong evidence of a source column. */
 const [unknownMin, manyValues] = [5, 10];
-/** Most times that rows of one source begin anew in a list that has them one after the other. */
+/** Maximum mean number of contiguous runs per value for a table to count as sorted by that column. */
 const runsMax = 1.5;
-/** Least part of the files that share an unknown thing with another file. */
+/** Minimum fraction of files that must share their value with another file, if the column name is unknown. */
 const sharedMin = 0.25;
-/** Least part of the samples whose class tells the value, or the other way round, where both say the same. */
+/** Minimum accuracy of predicting the value from the class, or the reverse, for the column to count as a label. */
 const toldMin = 0.95;
-/** A column whose values have one class each is a finer label if a class has fewer values, or a value more files. */
+/**
+ * A column can be a finer-grained label only if it has fewer values per class, or more files per value, than these
+ * limits.
+ */
 const [valuesOfClassMin, filesOfValueMax] = [5, 50];
 
 export interface SourceWishes {
@@ -28,8 +31,8 @@ export interface SourceWishes {
 }
 
 /**
- * Takes the best column of sources as the likely groups, and warns of another one whose samples may lie in several
- * sets. Texts that stand in the list often have traits in common, so that only a known name counts for them.
+ * Uses the best source column for the likely groups, and warns if another one could leak across splits. Inline texts
+ * often share attributes, so for them only a known column name counts.
  */
 export function withSources(columns: ListColumns, list: CsvRows, wishes: SourceWishes): ListColumns {
   const isDivided = columns.split !== undefined;
@@ -37,7 +40,7 @@ export function withSources(columns: ListColumns, list: CsvRows, wishes: SourceW
   const best = found.find(({ rank }) => rank >= (isDivided ? 2 : 1));
   const other = found.find((one) => one !== best && (!best || (one.rank >= 2 && !isWithin(one.keys, best.keys))));
   const name = other && list.header[other.place];
-  const said = `samples with the same "${name}" may lie in several sets; data.split.group: "${name}" keeps them together`;
+  const said = `samples with the same "${name}" may be in several splits; data.split.group: "${name}" keeps them together`;
   const warnings = other && !isDivided ? [...columns.warnings, said] : columns.warnings;
   return { ...columns, likelyGroup: best?.place, warnings };
 }
@@ -45,13 +48,11 @@ export function withSources(columns: ListColumns, list: CsvRows, wishes: SourceW
 interface SourceColumn {
   readonly place: number;
   readonly isKnown: boolean;
-  /**
-   * How much speaks for it. At 0 it may as well be a trait of the samples, which is no reason to keep them together.
-   */
+  /** Strength of the evidence. At 0 the column may be a mere attribute, which is no reason to group samples. */
   readonly rank: 0 | 1 | 2 | 3;
   /** Number of different values. */
   readonly values: number;
-  /** A number for the value of each file, 0 for an empty one. */
+  /** A hash of each file's value; 0 for an empty value. */
   readonly keys: Uint32Array;
 }
 
@@ -63,7 +64,7 @@ function sourceColumns({ header, rows }: CsvRows, known: ListColumns, { of, hasC
   const columns = places.map((place) => ({ place, keys: new CountList(), areNumbers: true, areFiles: true }));
   const [classes, files] = [new CountList(), new Set<number>()];
   for (const { values } of rows) {
-    // Several stretches of one file lie in one set in any case.
+    // Time ranges of one file are always in the same split.
     const before = files.size;
     if (known.stretch && files.add(textKey(values[known.path] ?? '')).size === before) continue;
     classes.push(label === undefined ? 0 : keyOf(values[label]));
@@ -86,7 +87,7 @@ function sourceColumns({ header, rows }: CsvRows, known: ListColumns, { of, hasC
   return widened(found.sort((a, b) => b.rank - a.rank || b.values - a.values));
 }
 
-/** Places of the columns that mean nothing else by their use or their name. */
+/** Returns the indices of the columns that have no other role, by use or by name. */
 function otherPlaces(header: readonly string[], { path: file, label, id, split, stretch }: ListColumns): number[] {
   const used = new Set([file, label, id, split, stretch?.start, stretch?.end]);
   const names = new Set([...usualNames('label'), ...usualNames('split')].flat());
@@ -107,7 +108,7 @@ function isWithin(inner: Uint32Array, outer: Uint32Array): boolean {
   });
 }
 
-/** Part of the samples whose value of `told` follows from that of `by`, if it is the most frequent one beside that. */
+/** Returns the accuracy of predicting the second column from `by`, using the most frequent value for each key. */
 function partTold(by: Uint32Array, told: Uint32Array): number {
   const counts = new Map<number, Map<number, number>>();
   let filled = 0;
@@ -123,7 +124,7 @@ function partTold(by: Uint32Array, told: Uint32Array): number {
   return right / Math.max(1, filled);
 }
 
-/** Takes a known thing that has several whole sources, such as a patient with sessions, in place of these. */
+/** Prefers a known column that contains the best one hierarchically, such as patients over their sessions. */
 function widened(sources: SourceColumn[]): SourceColumn[] {
   const [best] = sources;
   if (!best) return [];
@@ -139,7 +140,7 @@ interface Shape {
   readonly values: number;
   /** Number of files that share their value with another one. */
   readonly shared: number;
-  /** How often rows with the same value begin, on average of the values with several files. */
+  /** Mean number of contiguous runs per value, over the values with several files. */
   readonly runs: number;
 }
 
@@ -159,9 +160,9 @@ function shapeOf(keys: Uint32Array): Shape {
 
 interface Kind {
   readonly isKnown: boolean;
-  /** Whether all values are numbers, which may measure the sample. */
+  /** Whether all values are numbers, which may be measurements. */
   readonly areNumbers: boolean;
-  /** Whether all values are files, which the samples were cut out of. */
+  /** Whether all values name files, from which the samples were probably extracted. */
   readonly areFiles: boolean;
 }
 
@@ -176,13 +177,13 @@ function rankOf({ files, values, shared, runs }: Shape, kind: Kind): SourceColum
   return values >= manyValues ? 1 : 0;
 }
 
-/** Whether a column says the class in other words, or a part or a kind of it, but for a few mistakes. */
+/** Whether a column restates the class, a superclass or a subclass, allowing for a few errors. */
 function isLabel({ keys, isKnown }: Pick<SourceColumn, 'keys' | 'isKnown'>, values: number, classes: Uint32Array) {
   const isFiner = values < valuesOfClassMin * new Set(classes).size || keys.length > filesOfValueMax * values;
   return isFiner && (partTold(classes, keys) >= toldMin || (!isKnown && partTold(keys, classes) >= toldMin));
 }
 
 function keyOf(value = ''): number {
-  // The upper half of the key; 0 stands for no value.
+  // The upper 32 bits of the hash; 0 is reserved for an empty value.
   return value === '' ? 0 : Math.floor(textKey(value) / 2 ** 21) || 1;
 }

@@ -1,5 +1,4 @@
-// Reads the times of stretches from lists, and finds out whether a list of files with times means stretches of these
-// files.
+// Parses time ranges in tables, and decides whether they refer to the listed files.
 
 import type { Stretch } from '@thaw/common/data/manifest.ts';
 import { mayRepeat } from '@thaw/common/text/text-key.ts';
@@ -7,7 +6,8 @@ import type { ListColumns, StretchColumns } from './column-names.ts';
 import type { Row } from './list-rows.ts';
 
 /**
- * Seconds in a text such as 12.5 or 0:00:12.5; NaN for anything else. A time with one colon could be minutes or hours.
+ * Parses 12.5 or 0:00:12.5 as seconds; NaN for anything else. A time with one colon is ambiguous between minutes and
+ * hours.
  */
 export function secondsFrom(text: string): number {
   const [, hours, minutes, seconds] = /^(\d+):([0-5]\d):([0-5]\d(?:\.\d+)?)$/.exec(text) ?? [];
@@ -18,7 +18,7 @@ export function secondsFrom(text: string): number {
 /** Largest time in seconds, whose milliseconds fit into 32 bits. */
 const secondsMax = 4_000_000;
 
-/** A stretch from its two times; null where they are invalid. An empty end stands for the end of the file. */
+/** Parses a time range; null if it is invalid. An empty end means the end of the file. */
 export function stretchFrom(start: string, end: string): Stretch | null {
   const stretch = { start: secondsFrom(start), ...(end !== '' && { end: secondsFrom(end) }) };
   const { end: last = secondsMax - 1 } = stretch;
@@ -28,8 +28,8 @@ export function stretchFrom(start: string, end: string): Stretch | null {
 const filesLookedAt = 8;
 
 /**
- * Whether times are stretches of the listed files. Published lists often have the times at which clips were cut out of
- * longer videos: a file that ends before the middle of its stretch is such a clip. Null where no file tells.
+ * Whether the times are ranges within the listed files. Public datasets often list where each clip was trimmed from a
+ * longer video; a file that ends before the middle of its range is such a clip. Returns null if no duration is known.
  */
 export async function areStretches(
   rows: Iterable<Row>,
@@ -38,7 +38,7 @@ export async function areStretches(
 ): Promise<boolean | null> {
   const listed = Array.from(rows, ({ values }) => values);
   const locations = listed.map((values) => values[columns.path] ?? '');
-  // A file can only be listed twice for its parts.
+  // A file is listed twice only if the rows are different ranges of it.
   if (mayRepeat(locations) && new Set(locations).size < locations.length) return true;
   let known: boolean | null = null;
   const count = Math.min(filesLookedAt, listed.length);

@@ -1,5 +1,4 @@
-// Iterates over the lines of a text one at a time, because a list of a million lines would fill the memory with as many
-// texts.
+// Iterates over lines lazily, because splitting a million lines at once would use too much memory.
 
 export interface TextLine {
   readonly content: string;

@@ -1,9 +1,9 @@
-// Finds the two columns of texts that are judged together, such as a premise and a hypothesis, by their usual names.
+// Finds the columns of a text pair, such as premise and hypothesis, by their common names.
 
 import { columnKey } from './column-names.ts';
 import type { CsvRows } from './list-rows.ts';
 
-/** Names of the first and the second text, as GLUE, SNLI and transformers' scripts have them. */
+/** Names of the first and second text in GLUE, SNLI and the transformers example scripts. */
 const pairs: readonly (readonly [first: string, second: string])[] = [
   ['text', 'textpair'],
   ['texta', 'textb'],
@@ -21,20 +21,17 @@ const pairs: readonly (readonly [first: string, second: string])[] = [
 
 export type PairPlaces = readonly [first: number, second: number];
 
-/** The places of the two columns; undefined where there is no such pair. */
+/** Returns the indices of the two columns; undefined if there is no such pair. */
 export function usualPair(header: readonly string[]): PairPlaces | undefined {
   const keys = header.map(columnKey);
   const places = pairs.map(([first, second]): PairPlaces => [keys.indexOf(first), keys.indexOf(second)]);
   return places.find((pair) => !pair.includes(-1));
 }
 
-/** Rows in which a column is looked at, and words that most texts have at least. */
+/** Number of rows to inspect, and the minimum number of words in a typical text. */
 const [rowsMax, wordsMin] = [200, 3];
 
-/**
- * The names of columns that hold texts, beside those that are used: most of their values have several words, and most
- * of them come once.
- */
+/** Returns the names of unused text columns: those whose values mostly have several words and are mostly unique. */
 export function otherTexts({ header, rows }: CsvRows, used: ReadonlySet<number | undefined>): string[] {
   const some: (readonly string[])[] = [];
   for (const { values } of rows) {

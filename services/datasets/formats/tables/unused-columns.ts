@@ -1,12 +1,11 @@
-// Warns of columns that mean something to people but are not used: each is named in a sentence, with what makes it
-// count.
+// Warns about columns that look meaningful but are not used, and explains how to enable them.
 
 import { setNamed } from '../folders/set-words.ts';
 import { columnKey, otherTimes, timeKey, usualNames } from './column-names.ts';
 import type { CsvRows } from './list-rows.ts';
 import { secondsFrom } from './stretch-times.ts';
 
-/** Returns `place` if its column holds nothing but names of sets. */
+/** Returns the column index if the column contains only split names. */
 export function setsPlace({ rows }: CsvRows, place: number | undefined): number | undefined {
   if (place === undefined) return undefined;
   for (const { values } of rows) if (!setNamed(values[place] ?? '')) return undefined;
@@ -14,8 +13,8 @@ export function setsPlace({ rows }: CsvRows, place: number | undefined): number 
 }
 
 /**
- * Warning about a column of sets with another name. Such a column does not count, because jobs with fractions were
- * written for such lists.
+ * Warns about a split column with a non-standard name. It is not used automatically, because existing jobs split such
+ * tables by fractions.
  */
 export function otherSets(list: CsvRows): string[] {
   const [, names = []] = usualNames('split');
@@ -24,12 +23,10 @@ export function otherSets(list: CsvRows): string[] {
   );
   const name = list.header[place];
   if (name === undefined) return [];
-  return [
-    `the column "${name}" names sets and does not count; data.columns: {split: "${name}"} divides the samples by it`,
-  ];
+  return [`ignoring the split names in the column "${name}"; to use them, set data.columns: {split: "${name}"}`];
 }
 
-/** Warning about columns of times that cannot be used, with what is wrong with them. */
+/** Warns about time columns that cannot be used, and shows an invalid value. */
 export function unusedTimes(list: CsvRows): string[] {
   const times = [...usualNames('start'), ...usualNames('end')].flat();
   const found = list.header.flatMap((name, place) => {
@@ -39,11 +36,11 @@ export function unusedTimes(list: CsvRows): string[] {
     return [wrong === undefined ? `"${name}"` : `"${name}" (with "${wrong}")`];
   });
   if (found.length === 0) return [];
-  const expected = 'a stretch needs a start and an end in seconds, such as 12.5, or as 0:00:12.5';
-  return [`samples are whole files, because ${found.join(' and ')} cannot be read as stretches: ${expected}`];
+  const expected = 'expected a start and an end in seconds, such as 12.5 or 0:00:12.5';
+  return [`using whole files, because ${found.join(' and ')} cannot be read as time ranges: ${expected}`];
 }
 
-/** The first value of a column that is no time in seconds. An empty one may be an open end. */
+/** Returns a column's first value that is not a time in seconds. An empty value is a valid open end. */
 export function notSeconds({ rows }: CsvRows, place: number): string | undefined {
   for (const { values } of rows) {
     const value = values[place] ?? '';

@@ -1,10 +1,10 @@
-// Writes classes as lists: a spreadsheet with the file or the text, its class, and how probable that is for the model,
-// which a job reads as it reads the list on which the model was trained; or the texts as JSON lines.
+// Writes predicted classes as a CSV file (path or text, class and probability) that a job can read like the training
+// table, or writes texts as JSONL.
 
 import { csvText, unlikeFormula } from '@thaw/common/text/csv-text.ts';
 import { type LabelWriter, labelOf } from '../label-writer.ts';
 
-/** Decimals of a probability: more would only hide which is larger. */
+/** Decimals of a probability; more would be harder to compare by eye. */
 const decimals = 4;
 
 export const listWriter: LabelWriter = {
@@ -25,7 +25,7 @@ export const listWriter: LabelWriter = {
   },
 };
 
-/** JSON lines of Doccano, whose labels are lists because a text may have several. */
+/** Doccano JSONL. Labels are arrays, because Doccano allows several per text. */
 export const classLines: LabelWriter = {
   name: 'doccano',
   of: 'classes',

@@ -1,5 +1,5 @@
-// Reads one number as people and spreadsheets write it, in each of the two notations. In English, whatever JavaScript
-// reads as a number is that number.
+// Parses one number in both English and European notation. English notation accepts everything that JavaScript's
+// Number() does.
 
 /** How numbers are written: 1,234.5 is English, 1.234,5 is European. */
 export type Notation = 'english' | 'european';
@@ -15,10 +15,7 @@ const minus = /[\u2010-\u2013\u2212\uFE63\uFF0D]/g;
 const currency = String.raw`(?:[A-Z]{0,3}\p{Sc}|${Intl.supportedValuesOf('currency').join('|')}|kr\.?|zł|Kč|Ft|Fr\.)`;
 const around = new RegExp(String.raw`^(-?)(${currency}?)\s*(-?)([\d.,'’\s]*[\d.,])\s*(${currency}|%|)$`, 'u');
 
-/**
- * Forms of digits with groups of three, or as in India groups of two before a last one of three. A leading 0 begins no
- * thousands.
- */
+/** Digit grouping in threes, or Indian grouping (pairs before a final three). A grouped number cannot start with 0. */
 const forms = {
   english: /^(?:[1-9]\d{0,2}(?:([,'’\s])\d{3})(?:\1\d{3})*|[1-9]\d?(?:,\d{2})+,\d{3}|\d*)(?:\.\d*)?$/,
   european: /^(?:[1-9]\d{0,2}(?:([.'’\s])\d{3})(?:\1\d{3})*|\d*)(?:,\d*)?$/,
@@ -30,7 +27,7 @@ export function writtenNumber(label: string): WrittenNumber | null {
   if (plain !== null && !/^\s*[-+]?[1-9]\d{0,2}\.\d{3}\s*$/.test(label)) {
     return { english: plain, european: label.includes('.') ? null : plain, unit: '' };
   }
-  // This covers most labels of a column with decimal commas, and is fast, because there may be a million.
+  // Fast path for most labels with a decimal comma; there may be a million.
   if (/^-?\d*,(?:\d{1,2}|\d{4,})$/.test(label)) {
     return { english: null, european: Number(label.replace(',', '.')), unit: '' };
   }

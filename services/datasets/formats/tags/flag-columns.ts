@@ -1,5 +1,4 @@
-// Lists in which each label has a column of its own, with 1 and 0, yes and no, or a cross where it applies: makes one
-// column "label" of them.
+// Merges multi-hot columns (one per label, containing 1/0, yes/no or x) into a single "label" column.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ColumnNames } from '@thaw/common/job/resolved-job.ts';
@@ -9,26 +8,26 @@ import type { CsvRows, Row } from '../tables/list-rows.ts';
 export interface FlagWishes {
   readonly file: string;
   readonly columns?: ColumnNames | undefined;
-  /** Whether the list may lack the columns that the job names, because these are those of another list. */
+  /** Whether the job's columns may be missing, because the names were specified for another table. */
   readonly mayLackNamed?: boolean | undefined;
   /** Name of the group column. */
   readonly group?: string | undefined;
 }
 
 export interface LabelledList extends CsvRows {
-  /** What was found, one sentence each; absent where the list has its labels in one column, or the job says so. */
-  readonly said?: readonly string[];
-  /** Names of the list's columns, where the job leaves the label's open and the list has it in the plural. */
+  /** Notices about inferred label columns; absent if there is a single label column or the job names the columns. */
+  readonly notices?: readonly string[];
+  /** Updated column names, if the job names no label column and the table has one with a plural name. */
   readonly columns?: ColumnNames;
 }
 
-// Spreadsheets write true and false in the language of the machine.
+// Spreadsheets write localized words for true and false.
 const yes = new Set('1 1.0 true yes y x ✓ ✔ wahr ja vrai oui vero verdadero sí verdadeiro waar'.split(' '));
 const no = new Set(['', ...'0 0.0 false no n - falsch nein faux non falso não onwaar'.split(' ')]);
-/** Part of a column's filled cells that may hold something else, which is then taken for a mistake. */
+/** Maximum fraction of non-empty cells with other values. Those cells are then reported as errors. */
 const oddMax = 0.1;
 
-/** The list with a column "label"; as it is where no columns are labels. Throws DataInvalid. */
+/** Returns the table with a merged "label" column, or unchanged if it has no multi-hot columns. Throws DataInvalid. */
 export function withLabelColumn(list: CsvRows, wishes: FlagWishes): LabelledList {
   const { header, rows } = list;
   const { file, mayLackNamed, columns: { labels, ...columns } = {} } = wishes;
@@ -47,8 +46,8 @@ export function withLabelColumn(list: CsvRows, wishes: FlagWishes): LabelledList
   };
   const all = { *[Symbol.iterator]() { for (const row of rows) yield joined(row); } }; // biome-ignore format: one thing
   const others = kept.map((place) => header[place] as string);
-  const said = `the labels are the columns ${listed(names)}; data.columns: {labels: [NAME, …]} takes others`;
-  return { ...list, header: [...others, 'label'], rows: all, ...(!named && { said: [said] }) };
+  const notice = `using the columns ${listed(names)} as labels; to choose others, set data.columns: {labels: [NAME, …]}`;
+  return { ...list, header: [...others, 'label'], rows: all, ...(!named && { notices: [notice] }) };
 }
 
 export function hasUsualLabel(header: readonly string[]): boolean {
@@ -56,7 +55,7 @@ export function hasUsualLabel(header: readonly string[]): boolean {
   return header.some((name) => usual.includes(columnKey(name)));
 }
 
-/** The list with the name of its label's column, where that is a usual one in the plural, such as "tags". */
+/** Detects a label column with a common name in the plural, such as "tags". */
 function withPlural(list: CsvRows, columns: ColumnNames): LabelledList {
   if (columns.label !== undefined || hasUsualLabel(list.header)) return list;
   const usual = usualNames('label').flat();
@@ -74,7 +73,7 @@ function namedPlaces(header: readonly string[], named: readonly string[], file: 
     if (place >= 0) return place;
     throw new ThawError(
       'DataInvalid',
-      `${file}: found columns ${listed(header)}; expected "${name}" of data.columns.labels`,
+      `${file}: found columns ${listed(header)}; expected "${name}" from data.columns.labels`,
     );
   });
 }
@@ -89,14 +88,14 @@ function isTrue({ values, line }: Row, { place, header, file }: Cell): boolean {
   const value = (values[place] ?? '').trim().toLowerCase();
   if (yes.has(value)) return true;
   if (no.has(value)) return false;
-  const expected = `expected 1 where the label applies and 0 or nothing elsewhere, or data.columns: {labels: [NAME, …]} with the columns that are labels`;
+  const expected = 'expected 1, 0 or an empty cell; to choose the label columns, set data.columns: {labels: [NAME, …]}';
   throw new ThawError(
     'DataInvalid',
     `${file}:${line}: found "${values[place]}" in the column "${header[place]}"; ${expected}`,
   );
 }
 
-/** Columns that hold flags, where no other column holds the labels. */
+/** Returns the multi-hot columns, unless another column contains the labels. */
 function flagPlaces({ header, rows }: CsvRows, { columns = {}, group }: FlagWishes): number[] {
   if (columns.label !== undefined || header.some((name) => /^labels?$/i.test(name.trim()))) return [];
   const used = new Set([...Object.values(columns), group, 'id']);
@@ -111,7 +110,7 @@ function flagPlaces({ header, rows }: CsvRows, { columns = {}, group }: FlagWish
       if (value === '') continue;
       count.filled += 1;
       if (yes.has(value)) count.crosses += 1;
-      // Some lists mark with -1 what nobody is sure of.
+      // Some datasets mark uncertain labels with -1.
       else if (!no.has(value) && !/^-1(\.0)?$/.test(value)) count.odd += 1;
     }
   }

@@ -1,20 +1,19 @@
-// Reads the labels of a sample that may have several from one cell of a list: "run|jump", "run; jump", "run, jump", or a
-// list as JSON and pandas write it.
+// Parses a multi-label cell: "run|jump", "run; jump", "run, jump", or a list in JSON or Python notation.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Row } from '../tables/list-rows.ts';
 
-/** What people put between labels, beside spaces, which may belong to a name. */
+/** Common label separators. The space is excluded, because it can be part of a name. */
 const separators = ['|', ';', ',', '\n'];
 
 interface LabelCells {
   readonly rows: Iterable<Row>;
   readonly place: number;
-  /** Name of the column with its list, for messages. */
+  /** The file and column name, for messages. */
   readonly column: string;
 }
 
-/** Finds what stands between labels; null where no cell has several. Throws DataInvalid where two things may do it. */
+/** Detects the label separator; null if no cell has several labels. Throws DataInvalid if two separators occur. */
 export function findSeparator({ rows, place, column }: LabelCells): string | null {
   const found = new Map<string, string>();
   let [areNumbers, haveSpaces] = [true, false];
@@ -29,17 +28,17 @@ export function findSeparator({ rows, place, column }: LabelCells): string | nul
   if (first === undefined) return areNumbers && haveSpaces ? ' ' : null;
   if (second === undefined) return first;
   const said = [...found].map(([one, cell]) => `${JSON.stringify(one)} as in "${cell}"`).join(' and ');
-  const expected = `expected one thing between labels, or data.columns: {separator: ${JSON.stringify(first)}} to say which it is`;
+  const expected = `expected one label separator; choose it with data.columns: {separator: ${JSON.stringify(first)}}`;
   throw new ThawError('DataInvalid', `${column}: found ${said}; ${expected}`);
 }
 
-/** The labels in a cell, each once; none for an empty cell. */
+/** Returns the distinct labels in a cell. */
 export function readTags(cell: string, separator: string | null): readonly string[] {
   const text = cell.trim();
   return each(listIn(text) ?? (separator === null ? [text] : text.split(separator)));
 }
 
-/** The labels in a list of JSON, bare or as Label Studio has them; null for something else. */
+/** Returns the labels in a JSON array or a Label Studio `choices` object; null for anything else. */
 export function tagsInList(value: object): readonly string[] | null {
   const list: unknown = 'choices' in value ? value.choices : value;
   const isList = Array.isArray(list) && list.every((one) => ['string', 'number', 'boolean'].includes(typeof one));
@@ -51,8 +50,8 @@ function each(parts: readonly string[]): readonly string[] {
 }
 
 /**
- * The items of a list in brackets: ["run", "jump"] of JSON, ['run', 'jump'] of Python, {"choices": ["run", "jump"]} of
- * Label Studio; null for other text.
+ * Parses ["run", "jump"] (JSON), ['run', 'jump'] (Python) or {"choices": ["run", "jump"]} (Label Studio); null for
+ * other text.
  */
 function listIn(cell: string): readonly string[] | null {
   const text = /^\{"choices": *(\[.*\])\}$/s.exec(cell)?.[1] ?? cell;

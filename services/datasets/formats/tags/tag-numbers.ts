@@ -1,4 +1,4 @@
-// Numbers the labels of a list that may have several for a sample, and packs them for its manifest.
+// Assigns class indices to the labels of a multi-label table, and packs them for the manifest.
 
 import { packRegions } from '@thaw/common/data/regions.ts';
 import { tagSet } from '@thaw/common/objectives/label.ts';
@@ -13,7 +13,7 @@ export class TagNumbers {
     return [...this.#numbers.keys()];
   }
 
-  /** The sample with its labels, which stand in `label` as a JSON list of names. */
+  /** Returns the sample with packed labels. Its `label` must be a JSON array of names. */
   tagged(sample: ListedSample): ListedSample {
     const regions = this.#packed.get(sample.label) ?? this.#pack(sample.label);
     return { ...sample, label: '', regions };

@@ -1,5 +1,5 @@
-// Gives each row of a list all labels of its sample, as a JSON list of their names in the label's column. A row that
-// names a sample again adds its labels to the first one.
+// Normalizes multi-label rows: the label cell becomes a JSON array of names, and rows for the same sample are merged
+// into the first one.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { plural } from '@thaw/common/text/number-text.ts';
@@ -13,28 +13,32 @@ import { findSeparator, readTags, tagsInList } from './read-tags.ts';
 
 interface TaggedRows {
   readonly rows: Iterable<Row>;
-  /** What was found, one sentence each. */
-  readonly said: readonly string[];
+  /** Notices for the user, one sentence each. */
+  readonly notices: readonly string[];
 }
 
 interface ListSource {
   readonly file: string;
-  /** What stands between labels, where the job says it. */
+  /** The label separator, if the job specifies one. */
   readonly separator?: string | undefined;
 }
 
-/** Throws DataInvalid, also while rows are iterated. */
-export function taggedRows({ header, rows }: CsvRows, columns: ListColumns, { file, ...said }: ListSource): TaggedRows {
+/** Throws DataInvalid, as can iterating the rows. */
+export function taggedRows(
+  { header, rows }: CsvRows,
+  columns: ListColumns,
+  { file, ...given }: ListSource,
+): TaggedRows {
   const place = columns.label as number;
   const cells = { rows, place, column: `${file}, column "${header[place]}"` };
-  const separator = said.separator ?? findSeparator(cells);
+  const separator = given.separator ?? findSeparator(cells);
   const read = function* (): Generator<Row> {
     for (const row of rows) yield withTags(row, columns, { file, separator });
   };
   return joinedRows({ [Symbol.iterator]: read }, columns, file);
 }
 
-/** The row with the labels of its cell. An empty row stays empty, so that it is no sample. */
+/** Normalizes a row's label cell. An empty row stays empty, so that it does not become a sample. */
 function withTags(
   row: Row,
   { label, path }: ListColumns,
@@ -72,12 +76,12 @@ function joinedRows(rows: Iterable<Row>, columns: ListColumns, file: string): Ta
     if (name !== null) (seen.has(textKey(name)) ? again : seen).add(textKey(name));
     most = Math.max(most, tags.length);
     haveSpaces ||= tags.some((tag) => tag.includes(' '));
-    // Empty rows and tasks that nobody has answered have no list at all, and are not learned.
+    // Empty rows and unannotated tasks have no array at all, and are not trained on.
     if (row.values[columns.label as number] === '[]') unlabelled += 1;
   }
-  const said =
-    unlabelled > 0 ? [`${plural(unlabelled, 'row')} without a label, learned as samples that have none`] : [];
-  if (again.size === 0) return { rows, said: most > 1 ? said : [...said, oneEach(haveSpaces)] };
+  const notices =
+    unlabelled > 0 ? [`using ${plural(unlabelled, 'row')} without a label as negative for every class`] : [];
+  if (again.size === 0) return { rows, notices: most > 1 ? notices : [...notices, oneEach(haveSpaces)] };
   const firsts = new Map<string, First>();
   let [number, repeated] = [0, 0];
   for (const row of rows) {
@@ -91,7 +95,7 @@ function joinedRows(rows: Iterable<Row>, columns: ListColumns, file: string): Ta
     for (const tag of tagsOf(row)) first.tags.add(tag);
     if (first.set === set) continue;
     const found = `found "${set}" for a sample that is in "${first.set}" in line ${first.line}`;
-    throw new ThawError('DataInvalid', `${file}:${row.line}: ${found}; expected one set`);
+    throw new ThawError('DataInvalid', `${file}:${row.line}: ${found}; expected one split per sample`);
   }
   const joined = function* (): Generator<Row> {
     let own = 0;
@@ -103,14 +107,11 @@ function joinedRows(rows: Iterable<Row>, columns: ListColumns, file: string): Ta
         yield { ...row, values: row.values.with(columns.label as number, JSON.stringify([...first.tags])) };
     }
   };
-  const ofRows =
-    repeated === 1
-      ? '1 row that names a sample again adds its labels to it'
-      : `${repeated} rows that name a sample again add their labels to it`;
-  return { rows: { [Symbol.iterator]: joined }, said: [...said, ofRows] };
+  const ofRows = `merged the labels of ${plural(repeated, 'row')} into an earlier row for the same sample`;
+  return { rows: { [Symbol.iterator]: joined }, notices: [...notices, ofRows] };
 }
 
-/** What tells whether two rows are of one sample; null where rows cannot be: texts have to have an id. */
+/** Returns the key that identifies a row's sample; null if the row cannot be merged, such as a text without an id. */
 function nameOf({ values }: Row, { path, id, stretch, holdsSamples }: ListColumns): string | null {
   if (!values[path] || (holdsSamples && id === undefined)) return null;
   const places = holdsSamples ? [path, id] : [path, stretch?.start, stretch?.end];
@@ -118,6 +119,6 @@ function nameOf({ values }: Row, { path, id, stretch, holdsSamples }: ListColumn
 }
 
 function oneEach(haveSpaces: boolean): string {
-  const remedy = haveSpaces ? '; where spaces divide them, data.columns: {separator: " "} says so' : '';
+  const remedy = haveSpaces ? '; if spaces separate the labels, set data.columns: {separator: " "}' : '';
   return `no sample has more than one label${remedy}`;
 }

@@ -1,5 +1,5 @@
-// Keeps what was found in tars, so that the headers of each are read once: there may be a million, all over a disk or
-// behind a network. The cache folder has a file for each data set, with a line for each tar.
+// Caches tar indexes, so that each tar's headers are read only once: there may be a million, scattered over a disk or a
+// network. The cache has one file per dataset, with one line per tar.
 
 import path from 'node:path';
 import { digestOf } from '@thaw/common/data/digest.ts';
@@ -7,28 +7,28 @@ import { KeptLines } from '@thaw/common/data/kept-lines.ts';
 import type { OpenTar } from './tar-members.ts';
 import { readTarSamples, type TarSamples, type TarWishes } from './tar-samples.ts';
 
-/** Folder in the cache for these files. */
+/** Cache subfolder for tar indexes. */
 export const tarFolder = 'tars';
 
-/** Changes when other things are kept of a tar. */
+/** Version of the cached index format. */
 const version = 1;
 const lookDigits = 32;
 
 export interface TarPlace {
-  /** Text that changes with the tar; null for one that may have changed just now. */
+  /** The tar's file stamp; null if the tar changed too recently for the stamp to be reliable. */
   readonly look: string | null;
-  /** Runs `work` with the tar, which is open meanwhile. */
+  /** Opens the tar for the duration of `work`. */
   use<T>(work: (tar: OpenTar) => Promise<T>): Promise<T>;
 }
 
 interface KeptIn {
-  /** Folder or address of the data set. */
+  /** Folder or URL of the dataset. */
   readonly root: string;
-  /** Where it is absent, nothing is kept. */
+  /** If absent, nothing is cached. */
   readonly cacheDirectory: string | undefined;
 }
 
-/** Returns a function that finds the samples of a tar, or knows them. It throws DataInvalid. */
+/** Returns a function that indexes a tar or returns its cached index. That function throws DataInvalid. */
 export async function tarReader(
   wishes: TarWishes,
   { root, cacheDirectory }: KeptIn,
@@ -49,7 +49,7 @@ export async function tarReader(
   };
 }
 
-/** What a line holds; null for none, and for one that was cut off. */
+/** Parses a cache line; null if it is missing or truncated. */
 function samplesIn(line: string | undefined): TarSamples | null {
   try {
     return line === undefined ? null : JSON.parse(line.slice(lookDigits + 1));
@@ -58,7 +58,7 @@ function samplesIn(line: string | undefined): TarSamples | null {
   }
 }
 
-/** The value as JSON in ASCII, because kept lines have a byte for each character. */
+/** Serializes a value as ASCII-only JSON, because cache lines store one byte per character. */
 function asciiJson(value: unknown): string {
   return JSON.stringify(value).replace(
     /[\u0080-\uffff]/g,

@@ -1,16 +1,16 @@
-// Reads the headers of tar archives, which are blocks of 512 bytes: the old form, POSIX with pax records, and GNU.
+// Parses the 512-byte headers of tar archives, in the V7, POSIX (pax) and GNU formats.
 
 export const blockBytes = 512;
 
 export interface TarHeader {
   readonly name: string;
-  /** What the entry is, by its sign in the header. */
+  /** The entry's type flag. */
   readonly type: string;
-  /** Length of what follows the header, without the bytes that fill up its last block. */
+  /** Size of the entry's content, excluding block padding. */
   readonly bytes: number;
 }
 
-/** Signs of entries. A member is a file in the archive; the others say something of the member after them. */
+/** Type flags. A member is a regular file; long name and pax entries contain metadata for the next member. */
 export const entryTypes = {
   members: ['0', '\0', '7'],
   links: ['1', '2'],
@@ -19,7 +19,7 @@ export const entryTypes = {
   sparse: 'S',
 } as const;
 
-/** Places of the fields in a header, as first byte and end. */
+/** Byte ranges of the header fields. */
 const fields = {
   name: [0, 100],
   bytes: [124, 136],
@@ -29,7 +29,7 @@ const fields = {
   prefix: [345, 500],
 } as const;
 
-/** Reads a header; null where the block is none. */
+/** Parses a header; null if the block is not a valid header. */
 export function readHeader(block: Buffer): TarHeader | null {
   const sum = numberIn(block, 'sum');
   if (sum !== sumOf(block, (byte) => byte) && sum !== sumOf(block, (byte) => (byte << 24) >> 24)) return null;
@@ -38,7 +38,7 @@ export function readHeader(block: Buffer): TarHeader | null {
     block.toString('latin1', ...fields.type),
     numberIn(block, 'bytes'),
   ];
-  // GNU's own form has other things in the place of the prefix.
+  // The GNU format uses the prefix field for other data.
   const prefix = block.toString('latin1', ...fields.magic) === 'ustar\0' ? textIn(block, 'prefix') : '';
   return Number.isSafeInteger(bytes) ? { name: prefix === '' ? name : `${prefix}/${name}`, type, bytes } : null;
 }
@@ -57,7 +57,7 @@ export function readPaxRecords(bytes: Buffer): ReadonlyMap<string, string> {
   return records;
 }
 
-/** The text before the first zero. */
+/** Decodes a NUL-terminated string. */
 export function textUntilZero(bytes: Buffer): string {
   const end = bytes.indexOf(0);
   return bytes.toString('utf8', 0, end < 0 ? bytes.length : end);
@@ -67,7 +67,7 @@ function textIn(block: Buffer, field: keyof typeof fields): string {
   return textUntilZero(block.subarray(...fields[field]));
 }
 
-/** A number is written in octal digits; one that is too large for them in binary, with the first bit set. */
+/** Parses a numeric field: octal, or base-256 with the high bit set for large values. */
 function numberIn(block: Buffer, field: keyof typeof fields): number {
   const [start, end] = fields[field];
   if (((block[start] as number) & 0x80) === 0) {
@@ -80,7 +80,7 @@ function numberIn(block: Buffer, field: keyof typeof fields): number {
   return block.subarray(start + 1, end).reduce((number, byte) => number * 256 + byte, 0);
 }
 
-/** The sum of all bytes, with spaces in the place of the sum itself. Some old programs added signed bytes. */
+/** Computes the header checksum, counting the checksum field as spaces. Some old programs sum signed bytes. */
 function sumOf(block: Buffer, readAs: (byte: number) => number): number {
   const [start, end] = fields.sum;
   const space = 32;

@@ -1,46 +1,46 @@
-// Finds the members of a tar by its headers, and passes over what lies between them: a shard of videos has gigabytes, of
-// which a few kilobytes say where each video is.
+// Lists the members of a tar by reading only its headers: in a video shard of several gigabytes, they take a few
+// kilobytes.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { knownFile } from '@thaw/common/text/known-files.ts';
 import { blockBytes, entryTypes, readHeader, readPaxRecords, type TarHeader, textUntilZero } from './tar-header.ts';
 
-/** A tar on a disk or elsewhere. */
+/** A local or remote tar. */
 export interface OpenTar {
-  /** Path or address, for messages. */
+  /** Path or URL, for messages. */
   readonly shown: string;
   readonly bytes: number;
-  /** How many bytes are read at once, where members are so small that several come with them, and elsewhere. */
+  /** Read-ahead sizes in bytes: `long` if members are small enough for several to fit, otherwise `short`. */
   readonly steps: { readonly long: number; readonly short: number };
   /** Reads bytes; fewer at the end of the tar. */
   read(position: number, length: number): Promise<Buffer>;
 }
 
 export interface TarMember {
-  /** The name as the tar has it, without a slash or "./" before it. It is never used as a path. */
+  /** The name in the tar, without a leading "/" or "./". It is never used as a file system path. */
   readonly name: string;
   /** First byte of the member in the tar. */
   readonly offset: number;
   readonly bytes: number;
-  /** Whether the member stands for another file. Its own bytes are not there. */
+  /** Whether the member is a link, which has no content. */
   readonly isLink: boolean;
-  /** Reads the member, which is best done before the next one is asked for. */
+  /** Reads the member's content. This is fastest before the iterator advances. */
   read(): Promise<Buffer>;
 }
 
-/** How far zeros are looked through for another archive, since tars are also joined by writing one after the other. */
+/** Maximum run of zero bytes to scan for another archive, because tars can be concatenated. */
 const zerosMax = 2 ** 20;
 
-/** Yields the members in their order. Throws DataInvalid for a tar that is damaged, cut short or packed. */
+/** Yields the members in order. Throws DataInvalid for a corrupt, truncated or compressed tar. */
 export async function* tarMembers(tar: OpenTar): AsyncGenerator<TarMember> {
   const read = bufferedReader(tar);
   let [position, zeros] = [0, 0];
-  /** What an entry says of the one after it. */
+  /** Metadata from preceding long name and pax entries. */
   let said: Partial<TarHeader> = {};
   while (position < tar.bytes && zeros < zerosMax) {
     const block = await read(position, blockBytes);
     position += blockBytes;
-    // A tar begins with the name of its first member, which may begin as a file of another kind does.
+    // A tar starts with its first member's name, which could match the magic bytes of another format.
     const known = position === blockBytes && !readHeader(block) ? knownFile(block) : null;
     if (known) throw new ThawError('DataInvalid', `${tar.shown}: found ${known.what}; ${packedRemedy}`);
     if (block.length < blockBytes) throw cutShort(tar, `its last header, at byte ${position - blockBytes}`);
@@ -50,8 +50,8 @@ export async function* tarMembers(tar: OpenTar): AsyncGenerator<TarMember> {
     }
     const header = readHeader(block);
     if (!header) {
-      const found = `${tar.shown}: found no header of a file at byte ${position - blockBytes}`;
-      throw new ThawError('DataInvalid', `${found}; expected a tar: this is none, or it is damaged`);
+      const found = `${tar.shown}: no valid header at byte ${position - blockBytes}`;
+      throw new ThawError('DataInvalid', `${found}; the file is corrupt or not a tar`);
     }
     zeros = 0;
     const { name, type, bytes } = { ...header, ...said };
@@ -63,8 +63,8 @@ export async function* tarMembers(tar: OpenTar): AsyncGenerator<TarMember> {
     else {
       said = {};
       if (type === entryTypes.sparse) {
-        const found = `${tar.shown}: ${name} is stored without its zeros`;
-        throw new ThawError('DataInvalid', `${found}; expected a tar that was packed without --sparse`);
+        const found = `${tar.shown}: ${name} is a sparse file`;
+        throw new ThawError('DataInvalid', `${found}; expected a tar created without --sparse`);
       }
       const isLink = entryTypes.links.some((one) => one === type);
       if (!isLink && !entryTypes.members.some((one) => one === type)) continue;
@@ -85,7 +85,7 @@ function saidByPax(bytes: Buffer): Partial<TarHeader> {
 
 const severalMembers = 4;
 
-/** Reads more than it is asked for, so that small members come several at a time. */
+/** Reads ahead, so that one read covers several small members. */
 function bufferedReader({ steps, read }: OpenTar): OpenTar['read'] {
   let held: Buffer = Buffer.alloc(0);
   let [start, last] = [0, 0];
@@ -102,9 +102,9 @@ function bufferedReader({ steps, read }: OpenTar): OpenTar['read'] {
 }
 
 function cutShort({ shown, bytes }: OpenTar, what: string): ThawError {
-  return new ThawError('DataInvalid', `${shown} is cut short: it has ${bytes} bytes, and lacks ${what}; copy it again`);
+  return new ThawError('DataInvalid', `${shown} is truncated: it has ${bytes} bytes and lacks ${what}; copy it again`);
 }
 
-/** What to do about a tar that is packed as a whole, which has no beginning but its first byte. */
+/** The remedy for a compressed tar, which allows no random access. */
 export const packedRemedy =
-  'expected a .tar that is not compressed, of which parts can be read: unpack it with gunzip or its like';
+  'expected an uncompressed .tar, which allows random access; decompress it, for example with gunzip';

@@ -1,4 +1,4 @@
-// Tells tars by their names.
+// Recognizes tar files by name.
 
 import { existsSync } from 'node:fs';
 import { namedFiles } from '../named-files.ts';
@@ -7,12 +7,12 @@ export function isTar(file: string): boolean {
   return /\.tar$/i.test(file);
 }
 
-/** Whether a file is a tar that is compressed as a whole. */
+/** Whether a file is a compressed tar. */
 export function isPackedTar(file: string): boolean {
   return /\.(tar\.(gz|bz2|xz|zst|lz4?|z)|tgz|tbz2?|txz|tzst)$/i.test(file);
 }
 
-/** Whether an absolute path is that of a tar, or has braces for several (train-{000..099}.tar). */
+/** Whether an absolute path is an existing tar or a brace pattern of tars (train-{000..099}.tar). */
 export function namesTars(location: string): boolean {
   return isTar(location) && (existsSync(location) || namedFiles(location) !== null);
 }

@@ -1,5 +1,5 @@
-// Finds the samples of one tar in the form of WebDataset: files whose names are alike up to the first dot belong to one
-// sample, such as 0001.mp4 and 0001.cls. What was found is all that is kept of a tar, so it can be written as JSON.
+// Indexes one tar in WebDataset format: files with the same name up to the first dot form one sample, such as 0001.mp4
+// and 0001.cls. The index is cached, so it must be serializable as JSON.
 
 import path from 'node:path';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -11,37 +11,40 @@ import { type OpenTar, type TarMember, tarMembers } from './tar-members.ts';
 
 export interface TarWishes {
   readonly of: Pick<SampleFiles, 'noun' | 'extensions'>;
-  /** Endings of the files, or fields of their JSON, by which the job names samples and labels. */
+  /** The file extensions or JSON fields that the job specifies for samples and labels. */
   readonly columns?: ColumnNames | undefined;
-  /** Whether anything is learned of labels. */
+  /** Whether the task uses labels. */
   readonly hasLabels: boolean;
 }
 
 export interface TarSamples {
   readonly samples: readonly TarSample[];
-  /** Where the labels stand, such as ".cls" or "label" in .json; absent where there are none. */
+  /**
+   * The source of the labels, such as ".cls"; absent without labels. The wording is cached and compared between tars,
+   * so changing it requires a new cache version.
+   */
   readonly labelledBy?: string;
-  /** Files that are neither samples nor beside one, by their names. */
+  /** Names of the files that belong to no sample. */
   readonly others: readonly string[];
   /** Files that are stored as links to others. */
   readonly links: readonly string[];
 }
 
-/** The name of a sample's file, its first byte in the tar, its length, and its label, if it has one. */
+/** A sample's file name, offset in the tar, length and optional label. */
 export type TarSample = readonly [name: string, offset: number, bytes: number, label?: string];
 
-/** What is known so far of the files with one name before the first dot. */
+/** The files seen so far for one sample key (the name up to the first dot). */
 interface Group {
   readonly names: Set<string>;
   readonly found: TarMember[];
-  /** The label from the best place for it, and the rank of that place. */
+  /** The label from the highest-priority source, and that source's rank. */
   label?: readonly [rank: number, label: string];
 }
 
-/** Most bytes of a file that is read for a label. */
+/** Maximum size of a label file. */
 const labelBytesMax = 2 ** 24;
 
-/** Reads where the samples are, and their labels. Throws DataInvalid. */
+/** Reads the byte ranges and labels of the samples. Throws DataInvalid. */
 export async function readTarSamples(tar: OpenTar, wishes: TarWishes): Promise<TarSamples> {
   const groups = new Map<string, Group>();
   const places = new LabelPlaces(wishes);
@@ -56,7 +59,7 @@ export async function readTarSamples(tar: OpenTar, wishes: TarWishes): Promise<T
     const [key, ending] = partsOf(name);
     const group = groups.get(key) ?? { names: new Set(), found: [] };
     groups.set(key, group);
-    if (group.names.has(name)) throw invalid(tar, `${name} is there twice, the second time at byte ${member.offset}`);
+    if (group.names.has(name)) throw invalid(tar, `${name} occurs twice, the second time at byte ${member.offset}`);
     group.names.add(name);
     if (isSample(ending, wishes)) group.found.push(member);
     else if (wishes.hasLabels && member.bytes <= labelBytesMax) {
@@ -70,12 +73,12 @@ export async function readTarSamples(tar: OpenTar, wishes: TarWishes): Promise<T
   for (const { names, found, label } of groups.values()) {
     const [one, second] = chosen(found, wishes);
     if (second) {
-      const they = `${one?.name} and ${second.name} are one sample, because their names are alike up to the first dot`;
-      throw invalid(tar, `${they}; expected one ${wishes.of.noun} of each name, or data.columns: {path: ENDING}`);
+      const they = `${one?.name} and ${second.name} are one sample, because their names match up to the first dot`;
+      throw invalid(tar, `${they}; expected one ${wishes.of.noun} per name, or data.columns: {path: EXTENSION}`);
     }
     if (one) {
-      const place = [one.name, one.offset, one.bytes] as const;
-      samples.push(label && label[0] === best ? [...place, label[1]] : place);
+      const entry = [one.name, one.offset, one.bytes] as const;
+      samples.push(label && label[0] === best ? [...entry, label[1]] : entry);
     } else others.push(...names);
   }
   if (best !== undefined) return { samples, others, links, labelledBy: places.titleOf(best) };
@@ -87,7 +90,7 @@ export async function readTarSamples(tar: OpenTar, wishes: TarWishes): Promise<T
   return { samples: inFolders, others, links, labelledBy: 'names of folders' };
 }
 
-/** A name up to its first dot, with the folders before it, and what follows the dot in lower case. */
+/** Splits a member name at the first dot of its base name, into the sample key and the lowercase extension. */
 function partsOf(name: string): readonly [key: string, ending: string] {
   const dot = name.indexOf('.', name.lastIndexOf('/') + 1);
   return dot < 0 ? [name, ''] : [name.slice(0, dot), name.slice(dot + 1).toLowerCase()];
@@ -98,13 +101,13 @@ function isSample(ending: string, { of, columns }: TarWishes): boolean {
   return named === undefined ? of.extensions.has(path.posix.extname(`_.${ending}`)) : named === ending;
 }
 
-/** The files that are meant where a sample has several: 1.jpg is, and 1.mask.jpg beside it is not. */
+/** Prefers files with a plain extension if a sample has several: 1.jpg over 1.mask.jpg. */
 function chosen(found: readonly TarMember[], { of }: TarWishes): readonly TarMember[] {
   const plain = found.filter(({ name }) => of.extensions.has(`.${partsOf(name)[1]}`));
   return plain.length > 0 ? plain : found;
 }
 
-/** The places where labels may stand, the likeliest first, and the best one that was found. */
+/** The possible label sources in priority order, and the best one found so far. */
 class LabelPlaces {
   readonly #endings: readonly string[];
   readonly #fields: readonly string[];
@@ -122,7 +125,7 @@ class LabelPlaces {
     return field === undefined ? `.${this.#endings[rank]}` : `the field "${field}" of .json`;
   }
 
-  /** The label in a file, with the rank of its place; null where it has none, or others have theirs in a better place. */
+  /** Returns a file's label with the rank of its source; null if it has none, or if a better source has been found. */
   async labelIn(member: TarMember, ending: string, tar: OpenTar): Promise<readonly [number, string] | null> {
     const rank = this.#endings.indexOf(ending);
     if (rank >= 0) return this.#isWorse(rank) ? null : this.#taken(rank, textOf(await member.read(), member, tar));
@@ -162,7 +165,7 @@ function fieldsOf(text: string, { name }: TarMember, tar: OpenTar): object {
     const value: unknown = JSON.parse(text);
     return typeof value === 'object' && value !== null ? value : {};
   } catch (cause) {
-    throw invalid(tar, `${name} is no well-formed JSON: ${(cause as Error).message}`);
+    throw invalid(tar, `${name} is not valid JSON: ${(cause as Error).message}`);
   }
 }
 

@@ -1,5 +1,4 @@
-// Puts together what was found in the tars of a data set: each sample with its label, and with its set where names of
-// the tars tell sets.
+// Merges the indexes of a dataset's tars into one sample list with labels. Tar names can define the splits.
 
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -10,24 +9,24 @@ import { passedOverWarnings } from '../folders/passed-over.ts';
 import { setWithin } from '../folders/set-folders.ts';
 import type { TarSamples, TarWishes } from './tar-samples.ts';
 
-/** A tar of the data set, with its samples. */
+/** One tar of the dataset, with its samples. */
 export interface ReadTar extends TarSamples {
   /** Path below the root. */
   readonly name: string;
 }
 
 export interface TarSet extends Pick<TarWishes, 'of' | 'hasLabels'> {
-  /** The job's field, which error messages name. */
+  /** The job field to name in errors. */
   readonly field: string;
-  /** Folder or address that the tars lie below. */
+  /** The folder or URL that contains the tars. */
   readonly root: string;
-  /** Names of all tars, by which sets are known. */
+  /** Names of all tars, from which splits are inferred. */
   readonly names: readonly string[];
-  /** Names of classes by their numbers, where a file beside the tars has them. */
+  /** Class names by index, if a file next to the tars lists them. */
   readonly classes: ClassList | null;
 }
 
-/** Lists the samples of all tars, which come in the order of the names. Throws DataInvalid. */
+/** Lists the samples of all tars, which must arrive in name order. Throws DataInvalid. */
 export async function listTars(tars: AsyncIterable<ReadTar>, about: TarSet): Promise<Listed> {
   const { field, root, names, of, hasLabels } = about;
   const samples = new SampleList(root);
@@ -38,8 +37,8 @@ export async function listTars(tars: AsyncIterable<ReadTar>, about: TarSet): Pro
     const { name, labelledBy } = tar;
     if (tar.samples.length > 0 && labelledBy !== undefined) first ??= tar;
     if (first && labelledBy !== undefined && labelledBy !== first.labelledBy) {
-      const found = `${name} has its labels in ${labelledBy}, and ${first.name} in ${first.labelledBy}`;
-      throw new ThawError('DataInvalid', `${field}: ${root}: ${found}; data.columns: {label: ENDING} chooses`);
+      const found = `${name} has its labels in ${labelledBy}, but ${first.name} in ${first.labelledBy}`;
+      throw new ThawError('DataInvalid', `${field}: ${root}: ${found}; choose with data.columns: {label: EXTENSION}`);
     }
     const set = sets.get(name);
     const file = root.endsWith('/') ? root + name : `${root}/${name}`;
@@ -54,23 +53,25 @@ export async function listTars(tars: AsyncIterable<ReadTar>, about: TarSet): Pro
   if (samples.length === 0) throw nothingFound(samples, { ...about, others });
   const warnings = passedOverWarnings({ root, of, read: samples.length, others, beside: [] });
   if (links.length > 0) {
-    const left = `${plural(links.length, 'file')} in tars stored as links to others and left out, such as ${links[0]}`;
-    warnings.push(`${left}; tar packs the files themselves with --dereference --hard-dereference`);
+    const left = `skipped ${plural(links.length, 'link')} in the tars, such as ${links[0]}`;
+    warnings.push(`${left}; to store the files themselves, run tar with --dereference --hard-dereference`);
   }
   if (about.classes) nameClasses(samples, about.classes);
   return { samples, warnings };
 }
 
 function nothingFound({ lacking: [first] }: SampleList, { field, root, of, others }: TarSet & { others: string[] }) {
-  const found = first ? `no labels, as beside ${first.id}` : `no ${of.noun} in its tars`;
-  const beside = others.length > 0 ? `, but ${others[0]}` : '';
+  const found = first ? `no labels, for example for ${first.id}` : `no ${of.noun} in its tars`;
+  const beside = others.length > 0 ? `, only files such as ${others[0]}` : '';
   const expected = first
-    ? 'expected a .cls, .txt or .json of the same name beside each, or data.columns: {label: ENDING}'
+    ? 'expected a .cls, .txt or .json file with the name of each sample, or data.columns: {label: EXTENSION}'
     : `expected ${[...of.extensions].join(' ')} files`;
   return new ThawError('DataInvalid', `${field}: ${root}: found ${found}${beside}; ${expected}`);
 }
 
-/** The set of each tar by its name, such as train-000.tar or val/000.tar; none where names tell less than two sets. */
+/**
+ * Infers each tar's split from its name, such as train-000.tar or val/000.tar; empty if fewer than two splits occur.
+ */
 function setsOf(names: readonly string[], { field, root }: TarSet): ReadonlyMap<string, SplitName> {
   const sets = new Map<string, SplitName>();
   for (const name of names) {
@@ -83,11 +84,11 @@ function setsOf(names: readonly string[], { field, root }: TarSet): ReadonlyMap<
   if (new Set(sets.values()).size < 2) return new Map();
   const left = names.find((name) => !sets.has(name));
   if (left === undefined) return sets;
-  const found = `found ${left} beside tars of sets, such as ${[...sets.keys()][0]}`;
-  throw new ThawError('DataInvalid', `${field}: ${root}: ${found}; expected train, val or test in the name of each`);
+  const found = `${left} has no split in its name, unlike ${[...sets.keys()][0]}`;
+  throw new ThawError('DataInvalid', `${field}: ${root}: ${found}; expected train, val or test in every name`);
 }
 
-/** Gives classes that are numbers the names that a list has for them. */
+/** Replaces numeric labels with their names from the class list. */
 function nameClasses(samples: SampleList, { file, names }: ClassList): void {
   if (!samples.labels.every((label) => /^\d+$/.test(label))) return;
   samples.rename((label) => {

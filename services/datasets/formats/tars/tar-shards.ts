@@ -1,4 +1,4 @@
-// Reads samples out of tars on this machine without unpacking them: each sample is a piece of its tar.
+// Reads samples from local tar shards without extracting them: each sample is a byte range of its tar.
 
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -33,16 +33,16 @@ export interface FoundTars {
   readonly root: string;
   /** Paths below the root, in byte order. */
   readonly tars: readonly string[];
-  /** Other files there. */
+  /** The other files under the root. */
   readonly beside: readonly string[];
 }
 
-/** Whether a text accompanies samples, and is none. */
+/** Whether a text file is dataset metadata instead of a sample. */
 const isBeside = (file: string): boolean => isClassList(file) || /^(readme|license)\b/i.test(path.basename(file));
 
 /**
- * The tars of a place; null where there are none, or unpacked samples beside them. Throws DataInvalid for tars that are
- * packed.
+ * Returns the tars at a path; null if there are none, or if extracted samples are next to them. Throws DataInvalid for
+ * compressed tars.
  */
 export async function tarsAt(place: ListedPlace, of: Pick<SampleFiles, 'extensions'>): Promise<FoundTars | null> {
   const { location, isFile, field } = place;
@@ -60,7 +60,7 @@ export async function tarsAt(place: ListedPlace, of: Pick<SampleFiles, 'extensio
   return tars.length === 0 ? null : { root, tars, beside };
 }
 
-/** Names of the files in the first tar of a place; null where there is none. Throws DataInvalid. */
+/** Returns the member names of the first tar at a path; null if there is no tar. Throws DataInvalid. */
 export async function firstNames(place: ListedPlace, of: Pick<SampleFiles, 'extensions'>): Promise<string[] | null> {
   const found = await tarsAt(place, of);
   if (!found) return null;
@@ -91,9 +91,9 @@ async function readTars(
   return listTars(eachAhead(tars, read, atOnce), { field, root, names: tars, of, hasLabels, classes });
 }
 
-/** Steps for a disk, which reads a few kilobytes in the time of a few bytes. */
+/** Read-ahead sizes for a local disk, where a few kilobytes cost as much as a few bytes. */
 const steps = { long: 2 ** 16, short: 2 ** 12 };
-/** Time after a change from which a later one shows in a file's times. */
+/** Minimum age of a file for its timestamps to reveal a further change. */
 const settledMilliseconds = 2000;
 
 async function tarAt(file: string, field: string): Promise<TarPlace> {

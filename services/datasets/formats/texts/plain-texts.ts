@@ -1,4 +1,4 @@
-// Reads texts without labels: every file below a folder, or one large text in many parts.
+// Reads unlabeled text: every file in a folder, or one large file split into parts.
 
 import path from 'node:path';
 import { isReadBy } from '@thaw/common/data/earlier-rules.ts';
@@ -24,8 +24,8 @@ export const plainTexts: SampleFormat = {
 };
 
 /**
- * Reads the texts of a folder. A single one is divided, because one sample could not be in several sets, and so are a
- * few files with marks between texts.
+ * Reads the texts of a folder. A single file is split into parts, because one sample cannot fill three splits. A small
+ * number of files is split at their end-of-text tokens.
  */
 async function readFolder(place: ListedPlace, wishes: SampleWishes): Promise<Listed> {
   const found = await listFolder(place, wishes);

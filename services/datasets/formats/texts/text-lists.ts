@@ -1,4 +1,4 @@
-// Makes formats of lists of texts that have labels or turns in them: one file, or a folder with one for each set.
+// Builds dataset formats for files of annotated texts or conversations: one file, or a folder with one file per split.
 
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -14,13 +14,13 @@ import type { SampleFormat, SampleWishes } from '../sample-format.ts';
 export interface TextList {
   readonly file: string;
   readonly name: string;
-  /** The set of the list, where the files of a folder are named after sets. */
+  /** The file's split, if the files of a folder are named after splits. */
   readonly set?: SplitName | undefined;
   readonly text: string;
 }
 
 export interface TextListFormat extends Pick<SampleFormat, 'title' | 'begins'> {
-  /** Names of such lists in a folder. A single file may have any. */
+  /** Matches the format's files in a folder. A single file may have any name. */
   readonly names: RegExp;
   /** Lists the samples. Throws DataInvalid. */
   read(lists: AsyncIterable<TextList>, place: ListedPlace, wishes: SampleWishes): Promise<Listed>;
@@ -37,7 +37,7 @@ export function textListFormat({ names, read, ...format }: TextListFormat): Samp
   };
 }
 
-/** Absolute paths of the lists at a place, which lie in the folder itself. */
+/** Returns the absolute paths of the matching files at a path, without searching subfolders. */
 export async function listsAt({ isFile, location }: ListedPlace, names: RegExp): Promise<string[]> {
   if (isFile) return [location];
   const found = (await readdir(location)).filter((name) => names.test(name) && !isOfSystem(name)).sort();
@@ -53,20 +53,17 @@ async function* textsOf(files: readonly string[], wishes: SampleWishes): AsyncGe
   }
 }
 
-/** The text of a list, with \n as its only line end. Throws DataInvalid. */
+/** Reads a file and normalizes its line endings to \n. Throws DataInvalid. */
 export async function textOf(
   file: string,
   { encoding, dataRules }: Pick<SampleWishes, 'encoding' | 'dataRules'> = {},
 ): Promise<string> {
   const text = decodeText(await readFile(file), encoding, { areRows: !isReadBy(3, dataRules) });
   if (typeof text === 'string') return text.replace(/\r\n?/g, '\n');
-  throw new ThawError(
-    'DataInvalid',
-    `${file}: found ${text.found}; expected UTF-8, or its code page as spec.data.encoding`,
-  );
+  throw new ThawError('DataInvalid', `${file}: found ${text.found}; expected UTF-8, or set spec.data.encoding`);
 }
 
-/** The set that a file is named after. Publishers of texts often call a validation set `dev`. */
+/** Returns the split that a file is named after. NLP datasets often call the validation set `dev`. */
 function setOf(name: string): SplitName | undefined {
   const words = name.split(/[^A-Za-z]+/);
   return words.map((word) => (word === 'dev' ? 'validation' : setNamed(word))).find((one) => one !== undefined);

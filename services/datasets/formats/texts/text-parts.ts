@@ -1,4 +1,4 @@
-// Divides one large text into many samples of whole paragraphs, because a single sample could not be divided into sets.
+// Splits one large text into many samples at paragraph boundaries, because a single sample cannot fill three splits.
 
 import { open, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -9,30 +9,30 @@ import { bytesText } from '@thaw/common/text/number-text.ts';
 import { type Listed, SampleList } from '../../sample-list.ts';
 import type { SampleWishes } from '../sample-format.ts';
 
-/** Fewest parts, where the text is long enough for them. */
+/** Minimum number of parts, if the text is long enough. */
 const partsWanted = 128;
 const partCharactersMin = 2048;
-/** How many times longer than wanted a part may be before its paragraph is divided at the end of a line. */
+/** A part that would exceed this multiple of the target length ends at a line break instead of a paragraph break. */
 const longestPart = 4;
 /** Number of bytes that are decoded at a time. It has to be a multiple of UTF-16's two bytes. */
 const blockBytes = 2 ** 26;
 
-/** Longest text that stays whole, in characters, where marks divide the files of a folder. */
+/** Maximum length in characters of an unsplit text, when a folder's files are split at end-of-text tokens. */
 const wholeMax = 2 ** 28;
 
 interface Reading extends Pick<SampleWishes, 'written' | 'encoding'> {
-  /** Finds the marks between texts; null where they are not looked for. */
+  /** Matches end-of-text tokens; null to ignore them. */
   readonly marks: RegExp | null;
 }
 
 interface Large extends Reading {
   readonly file: string;
-  /** The job's field, which error messages name. */
+  /** The job field to name in errors. */
   readonly field: string;
 }
 
 /**
- * Reads the parts of a text as samples, or the texts of a file with marks between them, each with its mark. Throws
+ * Reads a file as parts. If the file contains end-of-text tokens, each text with its token is a part. Throws
  * DataInvalid.
  */
 export async function readTextParts({ file, field, ...reading }: Large): Promise<Listed> {
@@ -41,17 +41,17 @@ export async function readTextParts({ file, field, ...reading }: Large): Promise
   const samples = new SampleList(path.dirname(file));
   const wanted = partLength(size);
   const isMarked = await addParts(samples, { ...reading, file, name, size, wanted });
-  if (samples.length === 0) throw new ThawError('DataInvalid', `${field}: ${file}: found no text; expected one`);
+  if (samples.length === 0) throw new ThawError('DataInvalid', `${field}: ${file}: the file contains no text`);
   const what = samples.length === 1 ? '1 part' : `${samples.length} parts`;
   const said = isMarked
-    ? `${name} is divided at the marks between its texts into ${what}, and each part lies in one set`
-    : `${name} is divided into ${what} of whole paragraphs, about ${bytesText(wanted)} each, and each part lies in one set`;
+    ? `${name} is cut at its end-of-text tokens into ${what}; each part goes into one split`
+    : `${name} is cut at paragraph breaks into ${what} of about ${bytesText(wanted)}; each part goes into one split`;
   return { samples, warnings: [said] };
 }
 
 /**
- * Reads the texts of a folder's few files, where some have marks between them. Null where none has, where the files are
- * many enough to be divided into sets as they are, or where one cannot be read, which is told later.
+ * Splits a small number of files at their end-of-text tokens. Returns null if no file has any, if there are enough
+ * files to fill the splits, or if a file is unreadable, which is reported later.
  */
 export async function readMarkedFiles(files: SampleList, { marks, ...reading }: Reading): Promise<Listed | null> {
   if (!marks || files.length >= partsWanted) return null;
@@ -68,8 +68,8 @@ export async function readMarkedFiles(files: SampleList, { marks, ...reading }: 
   const samples = new SampleList(path.dirname(texts[0]?.file ?? ''));
   const wanted = wholeMax / longestPart;
   for (const text of texts) await addParts(samples, { ...reading, ...text, marks, wanted, isMarked: true });
-  const found = `${marked} of ${files.length} files ${marked === 1 ? 'is' : 'are'} divided at the marks between texts`;
-  return { samples, warnings: [`${found}, which makes ${samples.length} texts`] };
+  const found = `${marked} of ${files.length} files ${marked === 1 ? 'is' : 'are'} cut at end-of-text tokens`;
+  return { samples, warnings: [`${found}, giving ${samples.length} texts`] };
 }
 
 async function hasMarks({ file, size }: { readonly file: string; readonly size: number }, reading: Reading) {
@@ -80,16 +80,16 @@ async function hasMarks({ file, size }: { readonly file: string; readonly size: 
 
 interface Parts extends Reading {
   readonly file: string;
-  /** What the parts are called after. */
+  /** Prefix of the parts' ids. */
   readonly name: string;
   readonly size: number;
-  /** Length of a part, in characters, where there are no marks. */
+  /** Target length of a part in characters, if there are no end-of-text tokens. */
   readonly wanted: number;
-  /** Whether marks alone end a text, also in a file without any. */
+  /** Whether only end-of-text tokens end a text, even in a file without any. */
   readonly isMarked?: boolean;
 }
 
-/** Adds the parts of a file. Returns whether marks divide it. */
+/** Adds the parts of a file. Returns whether it was split at end-of-text tokens. */
 async function addParts(samples: SampleList, parts: Parts): Promise<boolean> {
   const { file, name, size, wanted, encoding, written, marks } = parts;
   let count = 0;
@@ -113,15 +113,15 @@ async function addParts(samples: SampleList, parts: Parts): Promise<boolean> {
     }
     left = text.slice(start);
   }
-  // The end of the file ends its last text, as it does where each text is a file.
+  // The end of the file ends its last text, just as with one text per file.
   add(found && left.search(found) < 0 ? `${left}${usualEndMark}` : left);
   return found !== null;
 }
 
-/** Number of digits in the parts' names, which keep them in the order of the text. */
+/** Part numbers are zero-padded to this width, so that ids sort in text order. */
 const partDigits = 6;
 
-/** Wanted length of a part: a power of two, so that a growing text keeps its parts for as long as possible. */
+/** Returns the target length of a part: a power of two, so that parts stay stable while the text grows. */
 function partLength(bytes: number): number {
   return Math.max(partCharactersMin, 2 ** Math.floor(Math.log2(Math.max(1, bytes / partsWanted))));
 }
@@ -133,8 +133,8 @@ interface Marked {
 }
 
 /**
- * End of the text that begins at `start`, behind its mark; -1 where it is not in `text`. A text that is a large part of
- * the file ends with a paragraph, as it could not be in several sets.
+ * Returns the end of the text that starts at `start`, after its end-of-text token; -1 if it is beyond `text`. A very
+ * long text is cut at a paragraph break, so that it does not dominate one split.
  */
 function textEnd(text: string, { start, wanted, marks }: Marked): number {
   marks.lastIndex = start;
@@ -145,7 +145,7 @@ function textEnd(text: string, { start, wanted, marks }: Marked): number {
   return part < 0 ? end : start + part;
 }
 
-/** End of the part that begins at `start`; -1 where it is not in this text. */
+/** Returns the end of the part that starts at `start`; -1 if it is beyond `text`. */
 function partEnd(text: string, start: number, wanted: number): number {
   const blank = /\n[^\S\n]*\n\s*/g;
   blank.lastIndex = start + wanted;
@@ -177,7 +177,7 @@ async function* blocksOf(file: string, size: number, encoding: string | undefine
 
 interface Block {
   readonly file: string;
-  /** Line in which the block begins. */
+  /** The line on which the block starts. */
   readonly line: number;
   readonly encoding: string | undefined;
 }
@@ -188,6 +188,6 @@ function decoded(bytes: Buffer, { file, line: first, encoding }: Block): string 
   if (typeof text === 'string') return text;
   const { found, line, remedy } = text;
   const place = line === undefined ? file : `${file}:${first + line - 1}`;
-  const usual = 'save it as UTF-8, or name its code page as spec.data.encoding, such as windows-1252';
+  const usual = 'save it as UTF-8, or set spec.data.encoding, for example to windows-1252';
   throw new ThawError('DataInvalid', `${place}: found ${found}; ${remedy ?? usual}`);
 }

@@ -1,8 +1,6 @@
-// A public bucket called `data` on loopback, for tests. It lists its objects on small pages, and gives them whole or in
-// parts.
-//
-// It starts at once, needs no Python, and can list other bytes than it gives. A test of signatures, permissions or
-// writing needs the real server of test/support/s3.
+// A fake public bucket named `data` on loopback, for tests. It paginates listings and supports range requests. It
+// starts instantly, needs no Python, and can serve content that differs from its listing. Tests of signatures,
+// permissions or writes need the real server in test/support/s3.
 
 import { createHash } from 'node:crypto';
 import { createServer } from 'node:http';
@@ -15,7 +13,7 @@ const pageKeys = 4;
 
 const etagOf = (content: string | Buffer): string => `"${createHash('md5').update(content).digest('hex')}"`;
 
-/** Returns the endpoint. `listed`: the objects as lists have them, where they have changed since. */
+/** Returns the endpoint. `listed` overrides the objects in listings, to simulate a later change. */
 export async function smallBucket(context: TestContext, objects: Objects, listed = objects): Promise<string> {
   const server = createServer(({ url = '', headers }, response) => {
     const { pathname, searchParams } = new URL(url, 'http://bucket');

@@ -1,4 +1,4 @@
-// Makes videos of a few pictures, and reads the moments that a list names in them, for tests.
+// Test support: writes tiny videos and reads their action segments from an annotation file.
 
 import path from 'node:path';
 import { unpackRegions } from '@thaw/common/data/regions.ts';
@@ -8,14 +8,17 @@ import { listPlace } from '../../../list-samples.ts';
 import type { ListedSample, SampleList } from '../../../sample-list.ts';
 import type { SampleWishes } from '../../sample-format.ts';
 
-/** Writes videos by their names and seconds. They have a picture a second. */
+/** Writes 1 fps videos with the given names and durations. */
 export async function writeVideos(folder: string, seconds: Readonly<Record<string, number>>): Promise<void> {
   for (const [name, lasting] of Object.entries(seconds))
     await writeVideo(folder, { name, seconds: lasting, rate: '1', size: '16x16' });
 }
 
 export interface TakenMoments {
-  /** A line for each moment, such as `a.mp4 run 1-2.5`, with a `~` for one that is ignored; the name alone for none. */
+  /**
+   * One line per segment, such as `a.mp4 run 1-2.5`, with `~` if it is ignored. A video without segments has only its
+   * name.
+   */
   readonly lines: readonly string[];
   readonly samples: readonly ListedSample[];
   readonly column: SampleList;

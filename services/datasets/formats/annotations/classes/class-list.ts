@@ -1,5 +1,4 @@
-// Finds the names of classes that a folder has beside its labels: in classes.txt, obj.names, data.yaml, _classes.csv or
-// _darknet.labels.
+// Finds a dataset's class names in classes.txt, obj.names, data.yaml, _classes.csv or _darknet.labels.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,9 +10,9 @@ import type { ListedSkeleton, RegionSource } from '../listed-picture.ts';
 
 export interface ClassList {
   readonly file: string;
-  /** Names by number; some numbers may have none. */
+  /** Class names by index; some indices may be unnamed. */
   readonly names: readonly (string | undefined)[];
-  /** The points that follow each box, and how many numbers each has; absent where none follow. */
+  /** The keypoints that follow each box, and the number of values per keypoint; absent without keypoints. */
   readonly points?: ListedSkeleton & { readonly numbers: number };
 }
 
@@ -23,7 +22,7 @@ const yamlSchema = z.object({
   kpt_shape: z.array(z.number()).optional(),
   flip_idx: z.array(z.number()).optional().catch(undefined),
   kpt_oks_sigmas: z.array(z.number()).optional().catch(undefined),
-  // Ultralytics has a list of names for each class.
+  // Ultralytics has one list of keypoint names per class.
   kpt_names: z
     .union([z.array(nameSchema), z.record(z.string(), z.array(nameSchema)).transform((all) => Object.values(all)[0])])
     .optional()
@@ -47,7 +46,7 @@ export function isClassList(file: string): boolean {
 type Folder = Pick<RegionSource, 'root' | 'files' | 'named'>;
 
 /**
- * The list of a folder; null where there is none. It may also lie above the folder, which may be one set of several.
+ * Returns a folder's class list, or null. Also searches the parent folder, because the folder may be a single split.
  * Throws DataInvalid.
  */
 export async function findClassList({ root, files, named }: Folder): Promise<ClassList | null> {
@@ -73,12 +72,12 @@ async function readClassList(file: string): Promise<ClassList | null> {
   return bytes && classListIn(bytes, file);
 }
 
-/** The list in the bytes of such a file; null where it has none. Throws DataInvalid. */
+/** Parses a class list file; null if it lists no classes. Throws DataInvalid. */
 export function classListIn(bytes: Uint8Array, file: string): ClassList | null {
   const text = decodeText(bytes);
   if (typeof text !== 'string') {
     const place = text.line === undefined ? file : `${file}:${text.line}`;
-    throw new ThawError('DataInvalid', `${place}: found ${text.found}; expected names of classes, in UTF-8`);
+    throw new ThawError('DataInvalid', `${place}: found ${text.found}; expected class names in UTF-8`);
   }
   if (/\.ya?ml$/.test(file)) return yamlList(text, file);
   const lines = text.split(/\r\n?|\n/).map((line) => line.trim());
@@ -93,7 +92,7 @@ function yamlList(text: string, file: string): ClassList | null {
     value = parse(text);
   } catch (cause) {
     const why = cause instanceof Error ? cause.message.split('\n')[0] : cause;
-    throw new ThawError('DataInvalid', `${file} is no well-formed YAML: ${why}`, { cause });
+    throw new ThawError('DataInvalid', `${file} is not valid YAML: ${why}`, { cause });
   }
   const { data } = yamlSchema.safeParse(value);
   if (!data) return null;
@@ -101,13 +100,13 @@ function yamlList(text: string, file: string): ClassList | null {
   for (const [number, name] of Object.entries(data.names)) names[Number(number)] = name;
   if (!data.kpt_shape) return { file, names };
   const [count = 1, numbers = 1] = data.kpt_shape;
-  // Roboflow writes an empty list where nobody has paired the points.
+  // Roboflow writes an empty list if no flip pairs are defined.
   const mirrored = data.flip_idx?.length ? data.flip_idx : undefined;
   const points = { place: file, count, numbers, names: data.kpt_names, mirrored, sigmas: data.kpt_oks_sigmas };
   return { file, names, ...(count * numbers > 0 && { points }) };
 }
 
-/** Names from Roboflow's list for masks, which has the heading "Pixel Value, Class" and a line for each class. */
+/** Parses Roboflow's class file for masks, which has the header "Pixel Value, Class" and one line per class. */
 function numberedNames(lines: readonly string[]): (string | undefined)[] {
   const names: (string | undefined)[] = [];
   for (const line of lines) {

@@ -1,17 +1,17 @@
-// Numbers classes that are known by name. Two spellings of one name are one class.
+// Assigns indices to class names. Two spellings of a name get the same index.
 
 import { nameKey, oneSpelling } from '@thaw/common/text/same-name.ts';
 
 export class ClassNumbers {
   readonly #numbers = new Map<string, number>();
-  /** All spellings of each name, by number. */
+  /** All spellings of each name, by class index. */
   readonly #spellings: Set<string>[] = [];
 
   get names(): readonly string[] {
     return this.#spellings.map((all) => oneSpelling([...all])[0] as string);
   }
 
-  /** Number of a class. Classes are numbered from 0 in the order in which they are first asked for. */
+  /** Returns the index of a class. Indices are assigned from 0 in order of first use. */
   of(name: string): number {
     const known = this.#numbers.get(name);
     if (known !== undefined) return known;
@@ -24,7 +24,7 @@ export class ClassNumbers {
     return number;
   }
 
-  /** Returns the names for which no number was ever asked. */
+  /** Returns the names that were never assigned an index. */
   unused(names: readonly string[]): string[] {
     return [...new Set(names)].filter((name) => !this.#numbers.has(nameKey(name)));
   }

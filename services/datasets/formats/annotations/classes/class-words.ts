@@ -1,12 +1,12 @@
-// Names that tools give to what is no class: the background, and places that nobody should judge.
+// Reserved class names that annotation tools use for the background and for ignore regions.
 
-/** Name of the places between objects. */
+/** Class name of the pixels that belong to no object. */
 export const background = 'background';
 
-/** Name of what is neither learned nor judged. */
+/** Class name of regions that training and evaluation ignore. */
 export const ignored = '__ignore__';
 
-/** The class that a name means; null for places that are neither learned nor judged. */
+/** Normalizes a class name; null for an ignore region. */
 export function meantName(name: string): string | null {
   if (/^_*background_*$/i.test(name.trim())) return background;
   return /^_+ignore_+$/i.test(name.trim()) ? null : name;

@@ -1,5 +1,4 @@
-// The classes of a data set whose labels have places: those that occur in its samples. Each of them must occur in
-// training.
+// Collects the classes that occur in a dataset's annotations, and checks that each occurs in the training set.
 
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { classesIn } from '@thaw/common/data/regions.ts';
@@ -11,13 +10,12 @@ import { background } from './class-words.ts';
 
 interface Asked {
   readonly labels: Objective['labels'];
-  /** The folder or the list, for messages. */
+  /** Path of the dataset, for messages. */
   readonly place: string;
 }
 
 /**
- * The classes in the order of the network's outputs, background first; none where labels have no places. Throws
- * DataInvalid.
+ * Returns the classes in model output order, background first; empty for tasks without annotations. Throws DataInvalid.
  */
 export function shownClasses(listed: SampleList, sets: readonly SplitName[], { labels, place }: Asked): string[] {
   if (['classes', 'numbers', 'replies', 'none'].includes(labels)) return [];
@@ -35,7 +33,7 @@ export function shownClasses(listed: SampleList, sets: readonly SplitName[], { l
   if (labels === 'answers') return [...shown].sort(compareNames);
   const missing = [...shown].filter((name) => !learned.has(name)).sort(compareNames);
   if (missing.length > 0) {
-    const found = `found no ${labels === 'moments' ? 'video' : 'picture'} with ${missing.slice(0, 5).join(', ')} in the training set`;
+    const found = `found no ${labels === 'moments' ? 'video' : 'image'} with ${missing.slice(0, 5).join(', ')} in the training set`;
     throw new ThawError('DataInvalid', `spec.data.split: ${found}; expected every class in the training set`);
   }
   const others = [...shown].filter((name) => name !== background).sort(compareNames);
@@ -44,8 +42,8 @@ export function shownClasses(listed: SampleList, sets: readonly SplitName[], { l
 
 function requireEnough(shown: readonly string[], { labels, place }: Asked): void {
   if (shown.length >= (labels === 'masks' ? 2 : 1)) return;
-  const found = shown.length === 0 ? 'shows nothing that has a label' : `shows one class only ("${shown[0]}")`;
-  const wanted = { masks: 'two classes or more', moments: 'moments with start, end and class' };
-  const expected = `expected ${labels === 'masks' || labels === 'moments' ? wanted[labels] : 'objects with their boxes'}`;
+  const found = shown.length === 0 ? 'has no annotations' : `has only one class ("${shown[0]}")`;
+  const wanted = { masks: 'at least two classes', moments: 'action segments with start, end and class' };
+  const expected = `expected ${labels === 'masks' || labels === 'moments' ? wanted[labels] : 'objects with bounding boxes'}`;
   throw new ThawError('DataInvalid', `spec.data.source: ${place} ${found}; ${expected}`);
 }

@@ -1,4 +1,4 @@
-// Reads one annotation of COCO: a box, an outline as polygons or as run lengths, and points.
+// Parses one COCO annotation: a bounding box, an instance mask (polygons or RLE), and keypoints.
 
 import { runsIn } from '@thaw/common/data/coco-runs.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -19,13 +19,13 @@ const annotationSchema = z.object({
 });
 
 interface Around {
-  /** Names of classes by id. */
+  /** Class names by category id. */
   readonly classes: ReadonlyMap<string, string>;
-  /** How many points the objects of a class have, by its id; absent where points are not wanted. */
+  /** Number of keypoints by category id; absent if the task needs no keypoints. */
   readonly pointCounts?: ReadonlyMap<string, number> | undefined;
-  /** The annotation's place, for errors. */
+  /** The annotation's location, for errors. */
   readonly place: string;
-  /** Whether labels are read as the last release read them. */
+  /** Whether to follow the legacy data rules (version 3 or earlier). */
   readonly isAsBefore: boolean;
 }
 
@@ -34,8 +34,8 @@ export function objectOf(value: unknown, { classes, pointCounts, place, isAsBefo
   const { category_id: id, bbox, segmentation, iscrowd, attributes } = parsedBy(annotationSchema, value, () => place);
   const name = classes.get(String(id));
   if (name === undefined) {
-    const expected = `expected one of categories, which has ${[...classes.keys()].slice(0, 10).join(', ')}`;
-    throw new ThawError('DataInvalid', `${place}: found the category_id ${id}; ${expected}`);
+    const expected = `expected an id from "categories": ${[...classes.keys()].slice(0, 10).join(', ')}`;
+    throw new ThawError('DataInvalid', `${place}: unknown category_id ${id}; ${expected}`);
   }
   const [x = 0, y = 0, width = 0, height = 0] = bbox ?? [];
   const edges = [x, y, x + width, y + height] as const;
@@ -51,7 +51,7 @@ export function objectOf(value: unknown, { classes, pointCounts, place, isAsBefo
   };
 }
 
-/** Degrees by which CVAT says that a box was turned; the box is written as it was before. */
+/** Returns CVAT's rotation attribute in degrees. CVAT exports the box itself unrotated. */
 function rotationIn(attributes: unknown): number {
   return z.object({ rotation: z.coerce.number() }).safeParse(attributes).data?.rotation ?? 0;
 }

@@ -1,5 +1,5 @@
-// Reads what COCO says of points: a category names them, and an annotation has x, y and visibility of each. Points that
-// are hidden, but labelled, are learned and judged like visible ones.
+// Parses COCO keypoints: a category names them, and an annotation has x, y and visibility for each. Training and
+// evaluation treat labeled but occluded keypoints like visible ones.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Point } from '@thaw/common/objectives/label.ts';
@@ -7,7 +7,10 @@ import { z } from 'zod';
 import type { ListedObject, ListedSkeleton } from '../listed-picture.ts';
 import { parsedBy } from '../parse-labels.ts';
 
-/** The fields of a category. Those that cannot be read are no reason to refuse a list of which boxes are wanted. */
+/**
+ * The keypoint fields of a category. Malformed values are ignored, so that they cannot fail a job that needs only
+ * boxes.
+ */
 export const skeletonFields = {
   keypoints: z
     .array(z.union([z.string(), z.number()]).transform(String))
@@ -22,7 +25,7 @@ export const skeletonFields = {
 
 type Category = z.infer<z.ZodObject<typeof skeletonFields>>;
 
-/** The points of a category; null where it has none. COCO counts the ends of lines from 1, and some tools from 0. */
+/** Returns a category's keypoint definition, or null. Skeleton links are 1-based in COCO, but 0-based in some tools. */
 export function skeletonOfCategory(
   { keypoints: names, skeleton = [], sigmas }: Category,
   place: string,
@@ -34,12 +37,12 @@ export function skeletonOfCategory(
 
 const pointsSchema = z.object({ keypoints: z.array(z.number()).nullish(), area: z.number().nullish() });
 
-/** The points of an annotation, of which its category has `count`. Throws DataInvalid. */
+/** Parses the `count` keypoints of an annotation. Throws DataInvalid. */
 export function pointsIn(annotation: unknown, count: number, place: string): Pick<ListedObject, 'points' | 'area'> {
   const { keypoints, area } = parsedBy(pointsSchema, annotation, () => place);
   const numbers = keypoints ?? [];
   if (numbers.length > 0 && numbers.length !== 3 * count) {
-    const expected = `expected ${3 * count}: x, y and visibility of the ${count} points of its category`;
+    const expected = `expected ${3 * count}: x, y and visibility for the category's ${count} keypoints`;
     throw new ThawError('DataInvalid', `${place}: found ${numbers.length} numbers in keypoints; ${expected}`);
   }
   const points = Array.from({ length: count }, (_, point): Point => {

@@ -1,6 +1,6 @@
-// Reads COCO's JSON: `images`, `annotations` and `categories`, which refer to each other by id. Every listed picture
-// counts, even without annotations, which makes it background. Annotations are kept as bytes until their picture is
-// read, because there may be millions.
+// Reads COCO JSON, whose `images`, `annotations` and `categories` refer to each other by id. A listed image without
+// annotations is a background image. Annotations stay unparsed until their image is read, because there may be
+// millions.
 
 import path from 'node:path';
 import type { SplitName } from '@thaw/common/data/manifest.ts';
@@ -22,7 +22,7 @@ export interface CocoList extends SearchedPlaces {
   readonly file: string;
   readonly json: JsonPieces;
   readonly set?: SplitName | undefined;
-  /** Whether labels are read as the last release read them. */
+  /** Whether to follow the legacy data rules (version 3 or earlier). */
   readonly isAsBefore: boolean;
   readonly wantsPoints?: boolean;
 }
@@ -44,7 +44,7 @@ const categorySchema = z.object({
   ...skeletonFields,
 });
 
-/** Reads lists of COCO. `root`: ids of pictures are paths below it. Throws SourceNotFound or DataInvalid. */
+/** Reads COCO annotation files. Sample ids are paths relative to `root`. Throws SourceNotFound or DataInvalid. */
 export function readCoco(lists: readonly CocoList[], root: string): ListedPictures {
   const missing: string[] = [];
   const indices: CocoIndex[] = [];
@@ -61,11 +61,9 @@ export function readCoco(lists: readonly CocoList[], root: string): ListedPictur
   const names = indices.flatMap(({ classes }) => [...classes.values()]);
   const [stray] = strays;
   const warnings =
-    stray === undefined
-      ? []
-      : [`${plural(strays.length, 'annotation')} left out, of pictures that are not listed, such as ${stray}`];
+    stray === undefined ? [] : [`skipped ${plural(strays.length, 'annotation')} of unlisted images, such as ${stray}`];
   const whyEmpty =
-    'expected annotations: those of a brush are in "Brush labels to COCO" of Label Studio, and not in "COCO"';
+    'expected annotations; Label Studio exports brush labels with "Brush labels to COCO", not with "COCO"';
   const skeletons = indices.flatMap((index) => [...index.skeletons.values()]);
   return { names, pictures: [...pictures.values()], missing, warnings, whyEmpty, skeletons };
 }
@@ -74,13 +72,13 @@ type Span = readonly [start: number, end: number];
 
 interface CocoIndex {
   readonly images: readonly z.infer<typeof imageSchema>[];
-  /** Names of classes by id. */
+  /** Class names by category id. */
   readonly classes: ReadonlyMap<string, string>;
-  /** The points of those classes that have some, by id. */
+  /** Keypoint definitions by category id. */
   readonly skeletons: ReadonlyMap<string, ListedSkeleton>;
-  /** Places of a picture's annotations in the file, by the picture's id: start and end in turn. */
+  /** Byte ranges of the annotations by image id, as interleaved start and end offsets. */
   readonly annotations: ReadonlyMap<string, readonly number[]>;
-  /** Annotations whose picture is not listed. */
+  /** Annotations whose image is not listed. */
   readonly strays: readonly string[];
   readonly isOfLabelStudio: boolean;
 }
@@ -100,8 +98,8 @@ function indexOf({ file, json, isAsBefore }: CocoList): CocoIndex {
   const annotations = new Map<string, number[]>();
   for (const { id, file_name: name } of images) {
     if (annotations.has(String(id))) {
-      const found = `found the id ${id} twice, the second time for ${name}`;
-      throw new ThawError('DataInvalid', `${file}: images: ${found}; expected an id of its own for each picture`);
+      const found = `duplicate id ${id}, used again by ${name}`;
+      throw new ThawError('DataInvalid', `${file}: images: ${found}; expected a unique id for each image`);
     }
     annotations.set(String(id), []);
   }
@@ -112,7 +110,7 @@ function indexOf({ file, json, isAsBefore }: CocoList): CocoIndex {
     used.add(category);
     const places = annotations.get(picture);
     if (places) places.push(start, end);
-    else strays.push(`one of image_id ${picture} in ${file}`);
+    else strays.push(`image_id ${picture} in ${file}`);
   });
   const [start, end] = fields.get('info') ?? [0, 0];
   const isOfLabelStudio = /"contributor":\s*"Label Studio"/.test(json.slice(start, end));
@@ -129,11 +127,11 @@ function listIn(fields: ReadonlyMap<string, Span>, key: string, file: string): S
   const found = fields.get(key);
   if (found) return found;
   const keys = [...fields.keys()].slice(0, 10).join(', ');
-  const expected = `expected a list "${key}": other tools and formats export as COCO too`;
+  const expected = `expected an array "${key}"; export the annotations in COCO format`;
   throw new ThawError('DataInvalid', `${file}: found ${keys || 'no object with keys'}; ${expected}`);
 }
 
-/** The ids of an annotation's picture and category; all other fields are skipped. */
+/** Returns an annotation's image id and category id without parsing its other fields. */
 function referencesIn(json: JsonPieces, at: number): { readonly picture: string; readonly category: string } {
   let [picture, category] = ['', ''];
   json.eachField(at, (key, keyEnd, start, end) => {
@@ -144,10 +142,7 @@ function referencesIn(json: JsonPieces, at: number): { readonly picture: string;
   return { picture, category };
 }
 
-/**
- * Names of classes by id. Roboflow lists the project's name first, as the parent of all classes; it is left out,
- * because nothing belongs to it.
- */
+/** Returns class names by id. Skips unused supercategories, such as the project name that Roboflow lists first. */
 function classesOf(
   categories: readonly z.infer<typeof categorySchema>[],
   used: ReadonlySet<string>,
@@ -198,18 +193,18 @@ function isTurned(listed: SampleSize, shown: SampleSize): boolean {
 }
 
 /**
- * An object of Label Studio in a photograph that its camera turned. Boxes are in pixels of the upright picture, but
- * polygons are stretched to the sides that the picture has before it is turned.
+ * Corrects a Label Studio object in an EXIF-rotated photograph. Label Studio exports boxes in pixels of the upright
+ * image, but scales polygons to the unrotated width and height.
  */
 function upright(object: ListedObject, listed: SampleSize, shown: SampleSize): ListedObject {
   return object.polygons ? scaled(placed(object), listed, shown) : object;
 }
 
-/** Joins the annotations of a picture that is listed twice. Throws DataInvalid where it is in two sets. */
+/** Merges the annotations of an image that is listed twice. Throws DataInvalid if the image is in two splits. */
 function joined(one: ListedPicture, other: ListedPicture): ListedPicture {
   if (one.set !== other.set) {
-    const found = `found ${one.id} in the ${other.set} set, and in the ${one.set} set by ${one.place}`;
-    throw new ThawError('DataInvalid', `${other.place}: ${found}; expected sets without a common picture`);
+    const found = `${one.id} is in the ${other.set} set, but ${one.place} puts it in the ${one.set} set`;
+    throw new ThawError('DataInvalid', `${other.place}: ${found}; expected each image in only one split`);
   }
   const read: ListedPicture['read'] = async (size) => {
     const [first, second] = [await one.read(size), await other.read(size)];

@@ -1,4 +1,4 @@
-// Finds the files of a folder that are lists of COCO, and the folders in which their pictures may lie.
+// Finds the COCO annotation files in a folder, and the folders that may contain their images.
 
 import path from 'node:path';
 import { boxTasks } from '../../label-studio/write-tasks.ts';
@@ -10,7 +10,7 @@ import { type CocoList, readCoco } from './coco.ts';
 import { openJson } from './json-pieces.ts';
 import { cocoWriter } from './write-coco.ts';
 
-/** Usual names of lists with objects. COCO also has lists of captions, and of points. */
+/** Common names of object annotation files. COCO also has caption files and keypoint files. */
 const knownName = /(^|\/)(instances_[^/]*|_annotations\.coco|result)\.json$/;
 const nameWithPoints = /(^|\/)person_keypoints_[^/]*\.json$/;
 const openedMax = 16;
@@ -35,7 +35,7 @@ export const coco = regionFormat('COCO', [cocoWriter, boxTasks], async (source) 
   return { ...listed, warnings: [...listed.warnings, ...setWarnings(lists)] };
 });
 
-/** Files that may be lists of COCO. A JSON beside each picture is LabelMe's. */
+/** Returns the candidate COCO files. A JSON file that is paired with an image belongs to LabelMe. */
 function listsIn({ files, pictures, wanted }: RegionSource): readonly string[] {
   const all = files.filter((file) => file.endsWith('.json'));
   const withPoints = wanted === 'points' ? all.filter((file) => nameWithPoints.test(file)) : [];
@@ -43,7 +43,7 @@ function listsIn({ files, pictures, wanted }: RegionSource): readonly string[] {
   return known.length > 0 ? known : pairFiles(pictures, all).lost.slice(0, openedMax);
 }
 
-/** Folders for a list's pictures: that of the list, `images`, or one with the name of the list. */
+/** Returns the candidate image folders: the annotation file's folder, `images`, and a folder named after the file. */
 function pictureFolders(name: string, { root, pictures }: RegionSource): Pick<CocoList, 'folders' | 'others'> {
   const folder = path.dirname(path.join(root, name));
   const above = /^(annotations|labels)$/i.test(path.basename(folder)) ? path.dirname(folder) : folder;

@@ -1,6 +1,5 @@
-// Walks through JSON without creating its objects: lists of annotations have hundreds of megabytes, of which one
-// picture needs a few lines. Pieces are given by their first byte and the one after their last. Whether a piece is
-// well-formed is left to the parser.
+// Scans JSON without building objects: annotation files can have hundreds of megabytes, of which each image needs only
+// a few lines. Values are addressed by half-open byte ranges, and are validated only when they are parsed.
 
 import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
@@ -22,7 +21,7 @@ export class JsonPieces {
     this.#file = file;
   }
 
-  /** Fields of the object that the text is, with the place of each value; none where the text is no object. */
+  /** Returns the byte range of each top-level field; empty if the document is not an object. */
   fields(): ReadonlyMap<string, readonly [start: number, end: number]> {
     if (this.#fields) return this.#fields;
     const fields = new Map<string, readonly [number, number]>();
@@ -59,16 +58,16 @@ export class JsonPieces {
     }
   }
 
-  /** Parses one piece. `what` names it in errors. Throws DataInvalid. */
+  /** Parses one value. `what` names the value in errors. Throws DataInvalid. */
   parse(start: number, end: number, what: string): unknown {
     try {
       return JSON.parse(this.#bytes.toString('utf8', start, end));
     } catch (cause) {
-      return this.#refuse(`${what} is no well-formed JSON: ${cause instanceof Error ? cause.message : cause}`);
+      return this.#refuse(`${what} is not valid JSON: ${cause instanceof Error ? cause.message : cause}`);
     }
   }
 
-  /** The characters of a piece that is ASCII. */
+  /** Returns a byte range as a string, assuming ASCII. */
   slice(start: number, end: number): string {
     return this.#bytes.toString('latin1', start, end);
   }
@@ -77,7 +76,7 @@ export class JsonPieces {
     throw new ThawError('DataInvalid', `${this.#file}: ${found}`);
   }
 
-  /** Place of the next element or key, or of the bracket that ends them. */
+  /** Returns the offset of the next element, key or closing bracket. */
   #next(end: number): number {
     const at = this.#spaceEnd(end);
     return this.#bytes[at] === comma ? this.#spaceEnd(at + 1) : at;
@@ -120,23 +119,23 @@ export class JsonPieces {
   }
 
   #cutShort(): never {
-    return this.#refuse('the file ends within an object or an array, so that a part of it is missing');
+    return this.#refuse('the file is truncated: it ends inside an object or array');
   }
 }
 
 /** Largest file that Node.js reads at once. */
 const fileBytesMax = 2 ** 31 - 1;
 
-/** Opens a file of JSON. Throws SourceNotFound or DataInvalid. */
+/** Opens a JSON file. Throws SourceNotFound or DataInvalid. */
 export async function openJson(file: string): Promise<JsonPieces> {
   const bytes = await readFile(file).catch((cause: NodeJS.ErrnoException) => {
     if (cause.code !== 'ERR_FS_FILE_TOO_LARGE')
       throw new ThawError('SourceNotFound', `${file} cannot be read (${cause.code})`, { cause });
-    const expected = `expected at most ${bytesText(fileBytesMax)}: divide it into several files`;
-    throw new ThawError('DataInvalid', `${file}: found a file that is larger; ${expected}`, { cause });
+    const expected = `expected at most ${bytesText(fileBytesMax)}: split it into several files`;
+    throw new ThawError('DataInvalid', `${file}: the file is too large; ${expected}`, { cause });
   });
   const hasMark = bytes[0] === 0xef;
-  // UTF-16 has zeros, as do files that are no text.
+  // A zero byte indicates UTF-16 or a binary file.
   if (isUtf8(bytes) && bytes[1] !== 0) return new JsonPieces(hasMark ? bytes.subarray(3) : bytes, file);
   const text = decodeText(bytes);
   if (typeof text === 'string') return new JsonPieces(Buffer.from(text), file);

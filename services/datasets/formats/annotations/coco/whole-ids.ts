@@ -1,9 +1,9 @@
-// Reads COCO's ids with all their digits. They may have 64 bits, as hashes and the keys of databases do, of which a
-// number of JavaScript keeps 53.
+// Reads COCO ids without losing precision. Hashes and database keys can have 64 bits, but a JavaScript number holds
+// only 53.
 
 import type { JsonPieces } from './json-pieces.ts';
 
-/** An id as the file writes it. */
+/** Returns an id exactly as written in the file. */
 export function idIn(json: JsonPieces, start: number, end: number): string {
   const written = json.slice(start, end);
   return /^-?\d+$/.test(written) ? written : String(json.parse(start, end, 'an id'));
@@ -12,9 +12,9 @@ export function idIn(json: JsonPieces, start: number, end: number): string {
 interface Parsing {
   /** The field that has the id. */
   readonly key: string;
-  /** Name of the piece in errors. */
+  /** Name of the object in errors. */
   readonly what: string;
-  /** Whether labels are read as the last release read them. */
+  /** Whether to follow the legacy data rules (version 3 or earlier). */
   readonly isAsBefore: boolean;
 }
 

@@ -1,5 +1,5 @@
-// Writes boxes as COCO's JSON, with the place that CVAT, FiftyOne and others expect it at. A score stands where COCO's
-// own results have it.
+// Writes bounding boxes as COCO JSON, at the path that CVAT, FiftyOne and other tools expect. Confidences go into
+// `score`, as in COCO's results format.
 
 import { hundredths } from '@thaw/common/objectives/object-detection/found-boxes.ts';
 import { type LabelWriter, labelOf } from '../../label-writer.ts';

@@ -1,5 +1,5 @@
-// Finds the pixels of a listed object. A polygon has the very pixels that pycocotools gives it, so that figures can be
-// compared with published ones; masks of classes (masks/draw-mask.ts) go by the middles of pixels.
+// Rasterizes an object's instance mask. Polygons get exactly the same pixels as in pycocotools, so that metrics are
+// comparable with published ones. Semantic masks (masks/draw-mask.ts) use pixel centers instead.
 
 import {
   isInOutline,
@@ -13,7 +13,7 @@ import type { SampleSize } from '@thaw/common/modalities/placement.ts';
 import type { Edges, Runs } from '../listed-picture.ts';
 import type { PlacedObject } from '../place-objects.ts';
 
-/** The pixels of an object; those of its box where it has no outline. `size`: of the picture. */
+/** Returns an object's instance mask, or its filled box if it has no segmentation. `size` is the image size. */
 export function objectOutline({ polygons, runs, edges }: Omit<PlacedObject, 'name'>, size: SampleSize): Outline {
   if (runs && !polygons) return stretched(runs, edges, size);
   const [left, top, right, bottom] = edges;
@@ -32,12 +32,14 @@ function stretched(runs: Runs, edges: Edges, { width, height }: SampleSize): Out
   return outlineWithin(edges, height, (x, y) => isInOutline(own, (x + 0.5) * across, (y + 0.5) * down));
 }
 
-/** Sides are followed on a lattice that is so many times as fine as the pixels. */
+/** Upsampling factor of the grid on which polygon edges are traced. */
 const fine = 5;
-/** The step of that lattice, within a pixel, after which a side has passed the pixel's middle. */
+/** The grid step within a pixel after which an edge has crossed the pixel's center. */
 const middle = 2;
 
-/** Each side that passes the middle of a column switches all pixels below it between outside and inside. */
+/**
+ * Even-odd fill: each edge that crosses the center of a column toggles all pixels below it between outside and inside.
+ */
 function runsWithin(corners: readonly number[], { width, height }: SampleSize): Run[] {
   const lattice = corners.map((value) => Math.trunc(fine * value + 0.5));
   const switches: number[] = [];
@@ -56,7 +58,10 @@ function runsWithin(corners: readonly number[], { width, height }: SampleSize): 
 
 type Side = [x: number, y: number, toX: number, toY: number];
 
-/** The upper one of the two lattice points at which a side, drawn along its longer axis, goes from `x` to `x + 1`. */
+/**
+ * Returns the y of the upper of the two grid points at which an edge, traced along its major axis, steps from `x` to `x
+ * + 1`.
+ */
 function heightAt([x0, y0, x1, y1]: Side, x: number): number {
   if (Math.abs(x1 - x0) >= Math.abs(y1 - y0)) {
     const [fromX, fromY] = x0 < x1 ? [x0, y0] : [x1, y1];

@@ -1,9 +1,9 @@
-// The points of a body in COCO, with the sigmas that it measured between people who labelled the same pictures
+// The COCO body keypoints, with the OKS sigmas that COCO measured between people who labeled the same images
 // (https://cocodataset.org/#keypoints-eval).
 
 import type { Skeleton } from '@thaw/common/data/skeleton.ts';
 
-/** The points that a body has on both sides, each with ten times its sigma. */
+/** The keypoints that have a left and a right version, each with its sigma times ten. */
 const sided = { eye: 0.25, ear: 0.35, shoulder: 0.79, elbow: 0.72, wrist: 0.62, hip: 1.07, knee: 0.87, ankle: 0.89 };
 
 const names = ['nose', ...Object.keys(sided).flatMap((part) => [`left_${part}`, `right_${part}`])];

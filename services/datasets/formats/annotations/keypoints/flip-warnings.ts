@@ -1,11 +1,11 @@
-// Warns where a mirror image would teach that the left hand is the right one.
+// Warns if flip augmentation would mislabel left keypoints as right ones.
 
 import type { Skeleton } from '@thaw/common/data/skeleton.ts';
 
 export function flipWarnings(skeleton: Skeleton | undefined, isFlipped: boolean): string[] {
   if (!skeleton || !isFlipped || skeleton.mirrored.some((other, point) => other !== point)) return [];
   return [
-    'data.augment flips pictures and swaps no points, because the data names no pairs: if points have a side, call them ' +
-      'left_… and right_…, or list flip_idx in data.yaml',
+    'data.augment flips images without swapping keypoints, because the dataset defines no left/right pairs; ' +
+      'name paired keypoints left_… and right_…, or set flip_idx in data.yaml',
   ];
 }

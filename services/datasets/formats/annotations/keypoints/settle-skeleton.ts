@@ -1,4 +1,4 @@
-// Makes one skeleton of what the files of a data set say of points, and fills in what they leave open.
+// Resolves the keypoint definitions in a dataset's files to one skeleton, and fills in defaults.
 
 import { isDeepStrictEqual } from 'node:util';
 import { pointsMax, type Skeleton } from '@thaw/common/data/skeleton.ts';
@@ -6,19 +6,19 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { ListedSkeleton } from '../listed-picture.ts';
 import { cocoPerson } from './coco-person.ts';
 
-/** The sigma of a point of which nobody knows one: between those of COCO's face and of its limbs. */
+/** Default OKS sigma, between COCO's values for the face and for the limbs. */
 const usualSigma = 0.05;
-/** Characters of the longest name of a point. */
+/** Maximum length of a keypoint name. */
 const nameCharactersMax = 100;
 
-/** Throws DataInvalid where the lists differ, or one cannot be right. */
+/** Throws DataInvalid if the definitions differ or one is invalid. */
 export function settleSkeleton([first, ...others]: readonly [ListedSkeleton, ...ListedSkeleton[]]): Skeleton {
   const skeleton = filledIn(first);
   for (const other of others) requireSamePoints(filledIn(other), skeleton, { place: other.place, of: first.place });
   return skeleton;
 }
 
-/** Throws DataInvalid unless two skeletons have the same points. `of`: where the expected one comes from. */
+/** Throws DataInvalid unless two skeletons have the same keypoints. `of` is the source of the expected skeleton. */
 export function requireSamePoints(
   { names }: Skeleton,
   expected: Skeleton,
@@ -28,12 +28,12 @@ export function requireSamePoints(
   const at = names.findIndex((name, i) => name !== expected.names[i]);
   const [found, wanted] =
     names.length === expected.names.length
-      ? [`"${names[at]}" as point ${at + 1}`, `"${expected.names[at]}"`]
-      : [`${names.length} points`, String(expected.names.length)];
-  const remedy = names[at] === String(at + 1) ? '; kpt_names in data.yaml names them' : '';
+      ? [`"${names[at]}" as keypoint ${at + 1}`, `"${expected.names[at]}"`]
+      : [`${names.length} keypoints`, String(expected.names.length)];
+  const remedy = names[at] === String(at + 1) ? '; name them with kpt_names in data.yaml' : '';
   throw new ThawError(
     'DataInvalid',
-    `${place}: found ${found}; expected ${wanted} as in ${of}: all objects have the same points${remedy}`,
+    `${place}: found ${found}; expected ${wanted} as in ${of}: all objects need the same keypoints${remedy}`,
   );
 }
 
@@ -50,7 +50,7 @@ function filledIn(listed: ListedSkeleton): Skeleton {
   };
 }
 
-/** Whether the points are COCO's of a body: by their names, or without any by their number and pairs. */
+/** Detects the COCO body keypoints by their names or, if unnamed, by their count and flip pairs. */
 function isCocoPerson({ count, names, mirrored }: ListedSkeleton): boolean {
   if (names) return isDeepStrictEqual(names.map(keyOf), cocoPerson.names.map(keyOf));
   return count === cocoPerson.names.length && isDeepStrictEqual(mirrored, mirroredByName(cocoPerson.names));
@@ -60,16 +60,19 @@ function requireRight({ place, count, names, mirrored, sigmas, links = [] }: Lis
   const refuse = (found: string, expected: string): never => {
     throw new ThawError('DataInvalid', `${place}: found ${found}; expected ${expected}`);
   };
-  if (!Number.isInteger(count) || count < 1 || count > pointsMax) refuse(`${count} points`, `1 to ${pointsMax}`);
-  if (names && names.length !== count) refuse(`${names.length} names of points`, String(count));
+  if (!Number.isInteger(count) || count < 1 || count > pointsMax) refuse(`${count} keypoints`, `1 to ${pointsMax}`);
+  if (names && names.length !== count) refuse(`${names.length} keypoint names`, String(count));
   const long = names?.find(({ length }) => length > nameCharactersMax);
   if (long) refuse(`a name of ${long.length} characters`, `at most ${nameCharactersMax}`);
   if (mirrored && (mirrored.length !== count || mirrored.some((other, point) => mirrored[other] !== point)))
-    refuse(`flip_idx [${mirrored.join(', ')}]`, `for each of ${count} points its partner or itself, counted from 0`);
+    refuse(
+      `flip_idx [${mirrored.join(', ')}]`,
+      `the 0-based index of each keypoint's flip partner or itself (${count} values)`,
+    );
   if (sigmas && (sigmas.length !== count || sigmas.some((sigma) => !(sigma > 0))))
     refuse(`the sigmas [${sigmas.join(', ')}]`, `${count} numbers above 0`);
   const stray = links.find((link) => link.some((point) => !Number.isInteger(point) || point < 0 || point >= count));
-  if (stray) refuse('a line of the skeleton to a point that is not there', `lines between the ${count} points`);
+  if (stray) refuse('a skeleton link to a keypoint that does not exist', `links between the ${count} keypoints`);
 }
 
 const otherSide: ReadonlyMap<string, string> = new Map([
@@ -79,14 +82,14 @@ const otherSide: ReadonlyMap<string, string> = new Map([
   ['r', 'l'],
 ]);
 
-/** Pairs points whose names differ in a word for the side: left_eye and right_eye, LShoulder and RShoulder. */
+/** Pairs keypoints whose names differ only in the side: left_eye and right_eye, LShoulder and RShoulder. */
 function mirroredByName(names: readonly string[]): number[] {
   const keys = names.map(keyOf);
   const partners = keys.map((key) => keys.indexOf(key.replace(/\S+/g, (word) => otherSide.get(word) ?? word)));
   return partners.map((other, point) => (partners[other] === point ? other : point));
 }
 
-/** The words of a name, in small letters. */
+/** Normalizes a name to lowercase words. */
 function keyOf(name: string): string {
   return (
     name

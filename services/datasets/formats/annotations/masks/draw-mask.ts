@@ -1,5 +1,5 @@
-// Draws objects into a mask. A pixel of the mask belongs to an object if its centre lies in it. Where objects overlap,
-// the smaller one is in front.
+// Rasterizes objects into a semantic segmentation mask. A pixel belongs to an object if its center is inside the
+// object. Where objects overlap, the smaller one is in front.
 
 import { maskSideMax } from '@thaw/common/data/regions.ts';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
@@ -7,22 +7,22 @@ import type { Mask } from '@thaw/common/objectives/label.ts';
 import type { Edges, Runs } from '../listed-picture.ts';
 
 export interface DrawnObject {
-  /** Number of the object's class. */
+  /** The object's class index. */
   readonly value: number;
   readonly polygons?: readonly (readonly number[])[] | undefined;
   readonly runs?: Runs | undefined;
-  /** Box of the object, which is drawn where it has no outline. */
+  /** The object's bounding box, which is drawn if it has no polygon or RLE. */
   readonly edges?: Edges | undefined;
 }
 
-/** Size of a picture's mask: that of the picture, but at most 1,024 pixels a side. */
+/** Returns the mask size for an image: the image size, scaled down to at most 1,024 pixels per side. */
 export function maskSize({ width, height }: SampleSize): SampleSize {
   const scale = Math.min(1, maskSideMax / Math.max(width, height));
   const scaled = (side: number): number => Math.max(1, Math.round(side * scale));
   return { width: scaled(width), height: scaled(height) };
 }
 
-/** Draws a mask. `size`: of the picture in which the objects' places are; `fill`: the class of everything else. */
+/** Draws a mask. `size` is the image size that the coordinates refer to, and `fill` is the background class. */
 export function drawMask(size: SampleSize, objects: readonly DrawnObject[], fill: number): Mask {
   const { width, height } = maskSize(size);
   const mask: Mask = { kind: 'mask', width, height, classes: new Uint8Array(width * height).fill(fill) };
@@ -58,7 +58,7 @@ function areaWithin(points: readonly number[]): number {
   return Math.abs(twice) / 2;
 }
 
-/** Fills a polygon. Lines that cross each other leave holes, as in pycocotools. */
+/** Fills a polygon by the even-odd rule, so self-intersections leave holes, as in pycocotools. */
 function fillPolygon(
   { width, height, classes }: Mask,
   size: SampleSize,
@@ -96,7 +96,7 @@ function fillPolygon(
   });
 }
 
-/** Fills run lengths, stretching their picture to the mask. */
+/** Fills an RLE mask, resized to the target mask. */
 function fillRuns({ width, height, classes }: Mask, runs: Runs, value: number): void {
   const firstFrom = (edge: number, side: number, whole: number): number => Math.ceil((edge * side) / whole - 0.5);
   let start = 0;

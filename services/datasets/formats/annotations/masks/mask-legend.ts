@@ -1,5 +1,5 @@
-// Finds what the values of masks mean: colours from CVAT's labelmap.txt, numbers from a list of names, or black and
-// white. Several masks are examined first, because a single one does not show it.
+// Maps mask pixel values to classes: colors from CVAT's labelmap.txt, indices from a class list, or binary masks. The
+// encoding is inferred from several masks, because one is not enough.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -12,22 +12,22 @@ import { vocColour, voidColour } from './voc-colours.ts';
 
 export interface MaskLegend {
   readonly names: readonly string[];
-  /** What the user must not overlook, one sentence each. */
+  /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];
-  /** Converts the values of a mask. Throws DataInvalid for a value without a meaning. */
+  /** Converts the pixel values of a mask. Throws DataInvalid for an unknown value. */
   read(png: PngValues, file: string): Pick<ListedMask, 'values' | 'names'>;
 }
 
-/** Returns the class of a value: null for unlabelled places, undefined for a value without a meaning. */
+/** Returns the class of a pixel value: null for unlabeled pixels, undefined for an unknown value. */
 type Meaning = (value: number, png: PngValues) => string | null | undefined;
 
 const white = 255;
 
-/** Finds the legend. `examples`: some of the masks. Throws DataInvalid. */
+/** Infers the legend from `examples`, a sample of the masks. Throws DataInvalid. */
 export async function findMaskLegend(source: RegionSource, examples: readonly PngValues[]): Promise<MaskLegend> {
   const colours = await colourList(source);
   if (colours) {
-    const expected = `a colour that ${colours.file} has`;
+    const expected = `a color listed in ${colours.file}`;
     return legendOf((value, png) => colours.meaning(value, png), { names: colours.names, expected });
   }
   const values = new Set(examples.flatMap((png) => [...new Set(png.values)].map((value) => greyOf(value, png))));
@@ -77,7 +77,7 @@ function unknownValue(
   const at = png.values.indexOf(value);
   const [x, y] = [at % png.width, Math.floor(at / png.width)];
   const [column, row] = [(x * png.whole.width) / png.width, (y * png.whole.height) / png.height].map(Math.floor);
-  const what = png.kind === 'colour' ? `the colour ${colourText(value)}` : `the value ${value}`;
+  const what = png.kind === 'colour' ? `the color ${colourText(value)}` : `the value ${value}`;
   return new ThawError('DataInvalid', `${file}: found ${what} at ${column}, ${row}; expected ${expected}`);
 }
 
@@ -85,25 +85,26 @@ function colourText(colour: number): string {
   return [colour >> 16, (colour >> 8) & 255, colour & 255].join(',');
 }
 
-/** Level of grey of a value. A colour has one if its parts are equal, and otherwise -1. */
+/** Returns the gray level of a value; -1 for a color whose channels differ. */
 function greyOf(value: number, { kind }: PngValues): number {
   if (kind !== 'colour') return value;
   return value >> 16 === (value & 255) && ((value >> 8) & 255) === (value & 255) ? value & 255 : -1;
 }
 
 const colourRemedy =
-  'numbers of classes, or the colours in a labelmap.txt beside the masks, with lines such as "background:0,0,0::" and "road:128,64,128::"';
+  'class indices, or colors defined in a labelmap.txt next to the masks, with lines such as ' +
+  '"background:0,0,0::" and "road:128,64,128::"';
 
-/** Legend for numbers with a list of names, which may begin with the background or leave it out. */
+/** Builds the legend for class indices from a class list, which may or may not start with the background. */
 function namedLegend({ file, names: given }: ClassList, found: ReadonlySet<number>): MaskLegend {
-  // A list that is numbered from 1 leaves 0 to the background.
+  // If the class list starts at 1, then 0 is the background.
   const names = given[0] === undefined && found.has(0) ? [background, ...given.slice(1)] : given;
   const levels = [...found].filter((value) => value !== white);
   const hasBackground = names.some((name) => name !== undefined && meantName(name) === background);
   const isBinary = found.has(white) && levels.every((value) => value === 0) && names.length <= 2;
   const isShifted = !hasBackground && (names.length === 1 || levels.includes(names.length));
   const all = isShifted ? [background, ...names] : names;
-  // LabelMe writes places to be ignored as -1, and lists them first.
+  // LabelMe lists the ignore class first, and writes its pixels as -1.
   const listed = all[0] !== undefined && meantName(all[0]) === null ? all.slice(1) : all;
   const meaning: Meaning = (value, png) => {
     const level = greyOf(value, png);
@@ -114,10 +115,10 @@ function namedLegend({ file, names: given }: ClassList, found: ReadonlySet<numbe
   const warnings =
     hasBackground || isShifted || first === undefined
       ? []
-      : [`${file} names no background, so that 0 is "${first}" in the masks`];
+      : [`${file} has no background class, so mask value 0 means "${first}"`];
   const expected = found.has(-1)
     ? colourRemedy
-    : `a number below ${listed.length}, as ${file} has them, or 255 for unlabelled`;
+    : `a class index below ${listed.length}, as listed in ${file}, or 255 for unlabeled`;
   return legendOf(meaning, { names: listed.filter((name) => name !== undefined), warnings, expected });
 }
 
@@ -127,7 +128,7 @@ function plainLegend(found: ReadonlySet<number>): MaskLegend {
   if (levels.length <= 2 && (top === white || top === 1)) {
     const expected = found.has(-1)
       ? colourRemedy
-      : `0 and ${top} alone, as other masks have them, or a classes.txt with names`;
+      : `only 0 and ${top}, as in the other masks, or a classes.txt with class names`;
     return legendOf((value, png) => ({ 0: background, [top]: 'object' })[greyOf(value, png)], { expected });
   }
   const meaning: Meaning = (value, png) => {
@@ -135,7 +136,9 @@ function plainLegend(found: ReadonlySet<number>): MaskLegend {
     if (level < 0) return undefined;
     return level === 0 ? background : level === white ? null : String(level);
   };
-  const warnings = ['the classes of the masks are called by their numbers: a classes.txt beside them gives them names'];
+  const warnings = [
+    'mask classes are named after their pixel values; add a classes.txt next to the masks to name them',
+  ];
   return legendOf(meaning, { warnings, expected: colourRemedy });
 }
 
@@ -145,12 +148,12 @@ interface ColourList {
   readonly meaning: Meaning;
 }
 
-/** The file in which CVAT names colours. */
+/** Finds CVAT's color map file. */
 export function colourFile({ files }: Pick<RegionSource, 'files'>): string | undefined {
   return files.find((one) => /(^|\/)labelmap\.txt$/.test(one));
 }
 
-/** CVAT's list of colours, with lines of `name:r,g,b::` in the order of the classes' numbers. */
+/** Parses CVAT's color map, which has one `name:r,g,b::` line per class, in class index order. */
 async function colourList({ root, files }: RegionSource): Promise<ColourList | null> {
   const name = colourFile({ files });
   if (name === undefined) return null;

@@ -1,5 +1,4 @@
-// Converts masks that come as pictures: to masks with the numbers of their classes, or to a box around each region of
-// one class.
+// Converts mask images either to class index masks or to one bounding box per connected component.
 
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
 import { type Mask, unlabelled } from '@thaw/common/objectives/label.ts';
@@ -21,8 +20,8 @@ export function numberedMask({ width, height, values, names }: ListedMask, class
 }
 
 /**
- * Boxes around the regions of a mask. Objects of one class that touch each other, even at a corner, are one region.
- * `size`: of the picture.
+ * Returns the bounding box of each 8-connected component, so touching objects of one class merge. `size` is the image
+ * size.
  */
 export function regionsOf({ width, height, values, names }: ListedMask, size: SampleSize): ListedObject[] {
   const [across, down] = [size.width / width, size.height / height];
@@ -38,7 +37,7 @@ export function regionsOf({ width, height, values, names }: ListedMask, size: Sa
   return objects;
 }
 
-/** Visits all pixels connected with the first one, and returns their bounds. */
+/** Flood-fills from a pixel and returns the bounds of its component. */
 function spread(
   { width, height, values }: Pick<ListedMask, 'width' | 'height' | 'values'>,
   start: number,

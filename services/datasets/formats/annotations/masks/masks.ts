@@ -1,4 +1,4 @@
-// Reads masks that are pictures: a PNG for each picture, in which every pixel has the number or the colour of a class.
+// Reads PNG segmentation masks: one per image, with a class index or class color in every pixel.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -15,14 +15,14 @@ import { type PngValues, pngValues } from './png-values.ts';
 import { maskReader } from './two-tone.ts';
 import { maskWriter } from './write-masks.ts';
 
-/** Names of folders and files by which masks are recognised. */
+/** Folder and file name patterns that identify masks. */
 const maskFolder =
   /(^|[^a-z])(masks?|ann_dir|segmentationclass(png)?|annotations?|annots?|labels?|gt|groundtruth|trimaps?)([^a-z]|$)/i;
 const maskName = /(^(mask|label|seg|gt)[ _-]|[ _.-](masks?|labels?|seg|segmentation|gt|l)$)/i;
-/** Folders with masks of single objects, and with coloured masks for people to look at. */
+/** Folders of instance masks and of visualizations, which are skipped. */
 const noMask = /(^|\/)(SegmentationObject\w*|SegmentationClassVisualization)\//i;
 
-export const masks = regionFormat('masks as PNG', [maskWriter], async (source) => {
+export const masks = regionFormat('PNG masks', [maskWriter], async (source) => {
   const { root } = source;
   const pictures = source.pictures.filter((file) => !noMask.test(file));
   requireOwnNames(source);
@@ -51,7 +51,7 @@ export const masks = regionFormat('masks as PNG', [maskWriter], async (source) =
     ...(await readImageSets(source, { pictures: pairs.pictures })),
     names: legend.names,
     warnings: legend.warnings,
-    whyEmpty: 'expected masks that show more than background',
+    whyEmpty: 'expected masks that contain more than background',
   });
   return { ...listed, atOnce: 4 };
 });
@@ -63,7 +63,7 @@ function evenly<T>(all: readonly T[], count: number): T[] {
   return Array.from({ length: Math.min(count, all.length) }, (_, i) => all[Math.floor(i * step)] as T);
 }
 
-/** The pictures that are masks. Where none is called a mask, a PNG beside a photograph of the same name is one. */
+/** Returns the images that are masks. If no name identifies a mask, a PNG next to a JPEG of the same name is one. */
 async function masksAmong(pictures: readonly string[], source: RegionSource): Promise<string[]> {
   const stemOf = (file: string): string => file.slice(0, -path.posix.extname(file).length);
   const inFolders = pictures.filter((file) => maskFolder.test(path.posix.dirname(file)));
@@ -76,7 +76,10 @@ async function masksAmong(pictures: readonly string[], source: RegionSource): Pr
   return pictures.filter((file) => /\.png$/i.test(file) && photographs.has(stemOf(file)));
 }
 
-/** Whether JPEGs are called like masks by chance, as a_l.jpg may be: some belong to no other picture. */
+/**
+ * Whether JPEGs match a mask pattern only by chance, as a_l.jpg might. That is assumed if some of them pair with no
+ * image.
+ */
 function arePhotographs(called: readonly string[], pictures: readonly string[]): boolean {
   if (!called.some((file) => /\.jpe?g$/i.test(file))) return false;
   const names = new Set(called);
@@ -84,17 +87,17 @@ function arePhotographs(called: readonly string[], pictures: readonly string[]):
   return pairFiles(others, called).labelled.length < called.length;
 }
 
-/** Refuses masks of single objects, whose names do not tell which picture or which class they belong to. */
+/** Rejects per-object masks whose file names do not identify their image or class. */
 function requireOwnNames({ pictures, files, root, field }: RegionSource): void {
   const single = pictures.find((file) => /^Masks\/.+_mask_\d+\.png$/.test(file));
   if (single !== undefined && files.some((file) => file.endsWith('.xml'))) {
-    const what = `${single}, which is the mask of one object, in CVAT's export "LabelMe"`;
-    throw new ThawError('DataInvalid', `${field}: ${root}: found ${what}; expected its export "Segmentation mask"`);
+    const what = `${single}, a per-object mask from CVAT's "LabelMe" export`;
+    throw new ThawError('DataInvalid', `${field}: ${root}: found ${what}; expected the "Segmentation mask" export`);
   }
   const brush = pictures.find((file) => /(^|\/)task-\d+-annotation-\d+-/.test(file));
   if (brush !== undefined) {
-    const what = `${brush}, which is called after a task and not after its picture`;
-    const expected = 'expected the export "Brush labels to COCO" of Label Studio';
+    const what = `${brush}, which is named after a task instead of its image`;
+    const expected = 'expected the "Brush labels to COCO" export of Label Studio';
     throw new ThawError('DataInvalid', `${field}: ${root}: found ${what}; ${expected}`);
   }
 }
@@ -102,7 +105,7 @@ function requireOwnNames({ pictures, files, root, field }: RegionSource): void {
 function requireMasks(found: readonly string[], { root, field }: RegionSource): void {
   const other = found.find((file) => !/\.png$/i.test(file));
   if (other === undefined) return;
-  const why = /\.jpe?g$/i.test(other) ? ', in which the values of a mask are not what they were' : '';
+  const why = /\.jpe?g$/i.test(other) ? ', whose pixel values JPEG compression has changed' : '';
   throw new ThawError('DataInvalid', `${field}: ${root}: found the mask ${other}${why}; expected masks saved as PNG`);
 }
 

@@ -1,26 +1,25 @@
-// Reads the numbers that a PNG consists of, for masks, in which they stand for classes. Usual decoders return the
-// colours of a palette instead of its indices, reduce 16 bits to 8, and may correct a gamma. (PNG specification,
-// sections 7 to 11.)
+// Decodes the raw pixel values of a PNG, which are class indices in a mask. Common decoders replace palette indices
+// with colors, reduce 16 bits to 8, and may apply gamma correction. (PNG specification, sections 7 to 11.)
 
 import { promisify } from 'node:util';
 import { inflate } from 'node:zlib';
 import type { SampleSize } from '@thaw/common/modalities/placement.ts';
 
 export interface PngValues extends SampleSize {
-  /** Indices of the palette, levels of grey, or colours as 0xRRGGBB, of shape [height, width]. */
+  /** Palette indices, gray levels or 0xRRGGBB colors, of shape [height, width]. */
   readonly values: Uint16Array | Uint32Array;
   readonly kind: 'index' | 'grey' | 'colour';
-  /** Colours of the palette by index, as 0xRRGGBB. */
+  /** Palette colors by index, as 0xRRGGBB. */
   readonly palette: readonly number[];
-  /** The value of white: the largest of the file's depth, or of an index. */
+  /** The value of white: the maximum for the bit depth, or 255 for palette indices. */
   readonly white: number;
-  /** Whether the file says how transparent each pixel is. */
+  /** Whether the file has an alpha channel. */
   readonly hasAlpha: boolean;
-  /** Size of the file's picture; `values` may have fewer pixels. */
+  /** Original image size; `values` may be downsampled. */
   readonly whole: SampleSize;
 }
 
-/** Number of channels of a pixel, by colour type. */
+/** Number of channels by PNG color type. */
 const channelsOf: Readonly<Record<number, number>> = { 0: 1, 2: 3, 3: 1, 4: 2, 6: 4 };
 const kinds: Readonly<Record<number, PngValues['kind']>> = {
   0: 'grey',
@@ -40,8 +39,8 @@ interface Header extends SampleSize {
 }
 
 /**
- * Reads a PNG. `sizeFor`: how many pixels are wanted of a picture with this size. `part`: what is read of them; alpha
- * comes as levels of grey, 0 for transparent. Throws an Error whose message follows "found".
+ * Decodes a PNG. `sizeFor` maps the image size to the output size. `part` selects color or alpha; alpha is returned as
+ * gray levels, with 0 for transparent. Throws an Error whose message can follow "found".
  */
 export async function pngValues(
   bytes: Buffer,
@@ -53,7 +52,7 @@ export async function pngValues(
   const size = sizeFor(header);
   const lineBytes = Math.ceil((header.width * header.channels * header.depth) / 8);
   const raw = await promisify(inflate)(data).catch(() => null);
-  if (!raw || raw.length < (lineBytes + 1) * header.height) throw new Error('a PNG that is damaged or cut short');
+  if (!raw || raw.length < (lineBytes + 1) * header.height) throw new Error('a corrupt or truncated PNG');
   const kind = part === 'alpha' ? 'grey' : (kinds[header.type] as PngValues['kind']);
   const valueAt = part === 'alpha' ? alphaAt : shownAt;
   const values = new (kind === 'colour' ? Uint32Array : Uint16Array)(size.width * size.height);
@@ -73,13 +72,13 @@ export async function pngValues(
   return { ...size, values, kind, palette, white, hasAlpha, whole: { width: header.width, height: header.height } };
 }
 
-/** The pixel in the middle of one of `places` equal parts of a row or column. */
+/** Returns the source pixel at the center of an output pixel, for nearest-neighbor downsampling. */
 function middleOf(place: number, places: number, pixels: number): number {
   return Math.floor(((place + 0.5) * pixels) / places);
 }
 
 function chunksOf(bytes: Buffer): { readonly header: Header; readonly palette: number[]; readonly data: Buffer } {
-  if (bytes.toString('latin1', 1, 4) !== 'PNG') throw new Error('a file that is no PNG');
+  if (bytes.toString('latin1', 1, 4) !== 'PNG') throw new Error('a file that is not a PNG');
   let header: Header | undefined;
   const palette: number[] = [];
   const data: Buffer[] = [];
@@ -99,7 +98,7 @@ function chunksOf(bytes: Buffer): { readonly header: Header; readonly palette: n
 function headerIn(body: Buffer): Header {
   const [depth = 0, type = 0] = body.subarray(8);
   const channels = channelsOf[type];
-  if (channels === undefined) throw new Error('a PNG of an unknown kind');
+  if (channels === undefined) throw new Error('a PNG with an unknown color type');
   return {
     width: body.readUInt32BE(0),
     height: body.readUInt32BE(4),
@@ -111,14 +110,15 @@ function headerIn(body: Buffer): Header {
 }
 
 /**
- * Restores a line, which is stored as differences to the pixel on the left, above, or both. `step`: bytes of a pixel.
+ * Reverses a scanline's filter, which stores differences to the pixel on the left, above, or both. `step` is the bytes
+ * per pixel.
  */
 function unfilter(
   line: Uint8Array,
   above: Uint8Array,
   { filter, step }: { readonly filter: number; readonly step: number },
 ): void {
-  // The first pixel has nothing on its left.
+  // The first pixel has no left neighbor.
   for (let i = 0; filter > 1 && i < Math.min(step, line.length); i++)
     line[i] = (line[i] as number) + ((above[i] as number) >> (filter === 3 ? 1 : 0));
   // Each filter has a loop of its own for speed: masks of photographs have millions of pixels.
@@ -140,7 +140,7 @@ function nearest(left: number, up: number, corner: number): number {
   return b <= c ? up : corner;
 }
 
-/** Value of a pixel; 0 where it is transparent. */
+/** Returns a pixel's value; 0 if it is transparent. */
 function shownAt(line: Uint8Array, column: number, { depth, type, channels }: Header): number {
   if (depth < 8) {
     const bit = column * depth;
@@ -154,7 +154,7 @@ function shownAt(line: Uint8Array, column: number, { depth, type, channels }: He
   return depth === 16 ? (first << 8) | (line[at + 1] as number) : first;
 }
 
-/** How opaque a pixel is, from 0 to 255. */
+/** Returns a pixel's alpha, from 0 to 255. */
 function alphaAt(line: Uint8Array, column: number, { depth, type, channels }: Header): number {
   const bytes = depth >> 3;
   return alphaTypes.has(type) ? (line[(column * channels + channels - 1) * bytes] as number) : 255;

@@ -1,6 +1,6 @@
-// Brings masks in black and white to these two values, however a program has saved them: with greys along smooth edges
-// or of a JPEG, as black shapes on a transparent layer, or with 16 bits. Taken as they are, the greys would be classes.
-// Several masks are examined first, because a single one does not show it.
+// Thresholds binary masks to pure black and white. Programs save them with antialiased edges, JPEG artifacts, black
+// shapes on a transparent layer, or 16 bits, and the gray levels would otherwise become classes. The encoding is
+// inferred from several masks, because one is not enough.
 
 import type { PngValues } from './png-values.ts';
 
@@ -12,7 +12,7 @@ export interface MaskReader {
   readonly read: (file: string) => Promise<PngValues>;
 }
 
-/** Finds how masks are to be read. `files`: some of them. `read`: reads one as it is. */
+/** Chooses how to read the masks. `files` is a sample of them, and `read` returns raw values. */
 export async function maskReader(files: readonly string[], read: ReadMask): Promise<MaskReader> {
   const shown = await Promise.all(files.map((file) => read(file)));
   const found = (await layerReader(shown, files, read)) ?? edgeReader(shown, read);
@@ -34,18 +34,18 @@ async function layerReader(
   return async (file) => divided(await read(file, 'alpha'), (level) => 2 * level >= most);
 }
 
-/** A reader for masks in black and white with greys between them; undefined for other masks. */
+/** A reader for binary masks with intermediate gray levels; undefined for other masks. */
 function edgeReader(shown: readonly PngValues[], read: ReadMask): MaskReader['read'] | undefined {
-  // Who saves 0 and 1 may mean numbers.
+  // Masks with only 0 and 1 may contain class indices.
   if (shown.every(({ values }) => values.every((value) => value <= 1))) return undefined;
   const levels = new Set(shown.flatMap((png) => [...new Set(png.values)].map((value) => lightOf(value, png))));
   const greys = [...levels].filter((level) => level > 0 && level < white);
   if (levels.has(-1) || !levels.has(white) || (greys.length > 0 && Math.max(...greys) <= numberMax)) return undefined;
-  // A JPEG leaves areas of nearly black and nearly white, and always some places just below white.
+  // JPEG compression leaves nearly black and nearly white areas, and always some pixels just below white.
   const isOfJpeg = greys.some((level) => level >= white - nearness / 2);
   const isEdge = (level: number): boolean => isOfJpeg && (level < nearness || level > white - nearness);
   if (!shown.every((png) => areEdges(png, isEdge))) return undefined;
-  // A mask that was not examined may still have numbers, which the legend refuses.
+  // A mask outside the sample may still contain class indices, which the legend rejects.
   const isTwoTone = (png: PngValues): boolean =>
     areEdges(png, isEdge) && (greys.length > 0 || png.values.some((value) => lightOf(value, png) > numberMax));
   return async (file) => {
@@ -55,18 +55,18 @@ function edgeReader(shown: readonly PngValues[], read: ReadMask): MaskReader['re
 }
 
 const white = 255;
-/** Greys up to this one may be numbers of classes. */
+/** Gray levels up to this value may be class indices. */
 const numberMax = 63;
-/** Distance from black and white up to which a JPEG changes them. */
+/** Maximum deviation from black or white that counts as a JPEG artifact. */
 const nearness = 32;
 
-/** Grey from 0 to 255; -1 for another colour. */
+/** Returns the gray level from 0 to 255; -1 for a color that is not gray. */
 function lightOf(value: number, png: PngValues): number {
   if (png.kind === 'colour') return value % 0x010101 === 0 ? value / 0x010101 : -1;
   return Math.floor((value * white) / png.white);
 }
 
-/** Whether no grey fills a square of three places a side, as the area of a class does somewhere. */
+/** Whether gray occurs only at edges. A real class would fill a 3 x 3 pixel square somewhere. */
 function areEdges(png: PngValues, isEdge: (level: number) => boolean): boolean {
   const { values, width, height } = png;
   for (let y = 1; y < height - 1; y++) {
@@ -83,13 +83,13 @@ function areEdges(png: PngValues, isEdge: (level: number) => boolean): boolean {
   return true;
 }
 
-/** The same mask in black and white. */
+/** Thresholds a mask to black and white. */
 function divided(png: PngValues, isWhite: (value: number) => boolean): PngValues {
   const top = png.kind === 'colour' ? png.white : white;
   return { ...png, white: top, values: png.values.map((value) => (isWhite(value) ? top : 0)) };
 }
 
-/** The same mask with the white of 8 bits in place of that of 16, which stands for unlabelled places beside numbers. */
+/** Replaces 16-bit white with 255, the value for unlabeled pixels in a class index mask. */
 function withWhite(png: PngValues): PngValues {
   if (png.kind !== 'grey' || png.white <= white || !png.values.includes(png.white)) return png;
   return { ...png, white, values: png.values.map((value) => (value === png.white ? white : value)) };

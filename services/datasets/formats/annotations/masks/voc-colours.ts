@@ -1,9 +1,12 @@
-// Colours of classes in masks, as Pascal VOC and CVAT have them: 0xRRGGBB.
+// The mask color palette of Pascal VOC and CVAT, as 0xRRGGBB.
 
-/** Colour that Pascal VOC draws around objects. */
+/** The "void" color that Pascal VOC draws around objects. */
 export const voidColour = 0xe0e0c0;
 
-/** Pascal VOC's colour for a number: its lowest three bits are the highest bits of red, green and blue, and so on. */
+/**
+ * Returns Pascal VOC's color for a class index: its lowest three bits are the highest bits of red, green and blue, and
+ * so on.
+ */
 export function vocColour(number: number): number {
   let colour = 0;
   for (let [rest, bit] = [number, 7]; rest > 0; [rest, bit] = [rest >> 3, bit - 1])

@@ -1,4 +1,4 @@
-// Writes regions as masks in the colours of a labelmap.txt, which CVAT calls "Segmentation mask".
+// Writes segmentation masks as color PNGs with a labelmap.txt, which is CVAT's "Segmentation mask" format.
 
 import { unpackRegions } from '@thaw/common/data/regions.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -11,7 +11,7 @@ export const maskWriter: LabelWriter = {
   of: 'masks',
   copyTo: ({ name }) => `JPEGImages/${name}`,
   *write(samples, { classes }) {
-    // Black is what belongs to no object, whatever number the model has for it.
+    // The background is always black, whatever its class index in the model.
     const objects = classes.filter((name) => meantName(name) !== background);
     const colours = classes.map((name) => vocColour(objects.indexOf(name) + 1));
     const lines = [background, ...objects].map((name, i) => `${labelled(name)}:${partsOf(vocColour(i)).join(',')}::\n`);
@@ -24,16 +24,16 @@ export const maskWriter: LabelWriter = {
   },
 };
 
-/** Throws NotSupported for a name that a line of the list would cut. */
+/** Throws NotSupported for a class name that labelmap.txt cannot represent. */
 function labelled(name: string): string {
   if (!/[:\n]|^#/.test(name)) return name;
-  const expected = 'expected names without a colon, which do not begin with #';
+  const expected = 'expected names that contain no colon and do not start with #';
   throw new ThawError('NotSupported', `--as masks: found the class "${name}"; ${expected}`);
 }
 
 async function pngOf(sample: SuggestedSample, colours: readonly number[]): Promise<Uint8Array> {
   const regions = unpackRegions(labelOf(sample, 'masks').packed);
-  invariant(regions.kind === 'mask', 'a class for each place is a mask');
+  invariant(regions.kind === 'mask', 'a semantic segmentation label is a mask');
   const { width, height, classes } = regions.mask;
   const pixels = new Uint8Array(3 * classes.length);
   for (const [place, label] of classes.entries()) pixels.set(partsOf(colours[label] ?? voidColour), 3 * place);

@@ -1,6 +1,6 @@
-// Reads where a data.yaml says that the pictures of each set lie. `path` is the root of the data; `train`, `val` and
-// `test` are folders, lists of pictures, or several of these. Tools write places of the machine that they ran on, so
-// that only the end of a path may be there. (https://docs.ultralytics.com/datasets/detect)
+// Reads the split paths of a data.yaml (https://docs.ultralytics.com/datasets/detect). `path` is the dataset root;
+// `train`, `val` and `test` are folders, image lists, or arrays of these. Tools write paths from the machine that they
+// ran on, so only a suffix of a path may exist locally.
 
 import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -13,7 +13,7 @@ import { z } from 'zod';
 
 export interface SetPlace {
   readonly set: SplitName;
-  /** Absolute path of a folder or a list. */
+  /** Absolute path of a folder or an image list. */
   readonly place: string;
   readonly isFolder: boolean;
 }
@@ -33,8 +33,8 @@ const schema = z.object({
 type Said = z.infer<typeof schema>;
 
 /**
- * The places of the sets that are there, each once: who validates with the training pictures has no validation set.
- * `within`: a folder in which they have to lie.
+ * Returns the split paths that exist, without duplicates: if `val` equals `train`, there is no validation set. `within`
+ * restricts the paths to a folder.
  */
 export async function setPlacesIn(file: string, within?: string): Promise<SetPlace[]> {
   const said = await openYaml(file);
@@ -47,8 +47,8 @@ export async function setPlacesIn(file: string, within?: string): Promise<SetPla
 }
 
 /**
- * The folder of the data that a data.yaml is about, which may lie elsewhere. `field`: the job's field, which error
- * messages name. Throws DataInvalid.
+ * Returns the dataset folder of a data.yaml, which may be elsewhere. `field` is the job field to name in errors. Throws
+ * DataInvalid.
  */
 export async function dataFolderOf(file: string, field: string): Promise<string> {
   const folder = path.dirname(file);
@@ -60,11 +60,11 @@ export async function dataFolderOf(file: string, field: string): Promise<string>
   if (root !== undefined) return root;
   const common = (await Promise.all(places.map(withLabels))).reduce(commonFolder);
   if (common !== path.parse(common).root) return common;
-  const expected = 'expected one folder that has all sets';
-  throw new ThawError('DataInvalid', `${field}: ${file}: found the sets ${places.join(' and ')}; ${expected}`);
+  const expected = 'expected one folder that contains all splits';
+  throw new ThawError('DataInvalid', `${field}: ${file}: found splits in ${places.join(' and ')}; ${expected}`);
 }
 
-/** A folder of pictures, or the one above that has its labels too, where they lie in `labels` beside `images`. */
+/** Returns the ancestor that contains both `images` and `labels`, or else the folder itself. */
 async function withLabels(folder: string): Promise<string> {
   const parts = folder.split(path.sep);
   const above = parts.slice(0, Math.max(0, parts.lastIndexOf('images'))).join(path.sep);
@@ -72,13 +72,13 @@ async function withLabels(folder: string): Promise<string> {
   return hasLabels ? above : folder;
 }
 
-/** Throws SourceNotFound where a data.yaml names places and none is there. `field`: as for dataFolderOf. */
+/** Throws SourceNotFound if a data.yaml has split paths and none of them exists. */
 export async function requirePlaces(file: string, field: string): Promise<void> {
   const said = await openYaml(file);
   const [first] = writtenIn(said);
   if (!first || (await setPlacesIn(file)).length > 0) return;
   const where = path.resolve(path.dirname(file), said?.path ?? '', first[1]);
-  const expected = 'expected `path`, `train` and `val` to lead to the pictures from where the file lies';
+  const expected = 'expected `path`, `train` and `val` to point to the images, relative to this file';
   throw new ThawError('SourceNotFound', `${field}: ${file}: found nothing at ${where}; ${expected}`);
 }
 
@@ -88,7 +88,7 @@ async function openYaml(file: string): Promise<Said | undefined> {
   try {
     return schema.safeParse(parse(content)).data;
   } catch {
-    // Whoever reads the names of classes tells what is wrong.
+    // The class list reader reports the syntax error.
     return undefined;
   }
 }
@@ -105,11 +105,11 @@ interface Written {
   readonly within: string | undefined;
 }
 
-/** Where a place may be, the most likely first. */
+/** Returns the candidate local paths for a split, most likely first. */
 function candidates(file: string, { root, written, within }: Written): string[] {
   const folder = path.dirname(file);
   const parts = (one: string): string[] => one.split(/[/\\]+/).filter((part) => !['', '.', '..'].includes(part));
-  // Roboflow writes ../train/images for a folder beside the file.
+  // Roboflow writes ../train/images for a folder next to the file.
   const beside = root === undefined ? [path.join(folder, ...parts(written))] : [];
   const all = [...parts(root ?? ''), ...parts(written)];
   const ends = all.flatMap((_, i) => [within ?? folder, folder].map((above) => path.join(above, ...all.slice(i))));

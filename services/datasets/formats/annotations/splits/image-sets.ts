@@ -1,5 +1,5 @@
-// Reads which picture is in which set: from Pascal VOC's ImageSets, from the train.txt of other tools, and from what
-// data.yaml says. CVAT names pictures without objects only in such lists.
+// Reads each image's split from Pascal VOC's ImageSets, from files such as train.txt, or from data.yaml. CVAT mentions
+// background images only in these files.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -12,26 +12,28 @@ import type { SetPlace } from './data-yaml.ts';
 import { ListedNames } from './listed-names.ts';
 
 export interface ImageSets {
-  /** The set of a picture by its path, from the lists or from its folders. */
+  /** Returns the split of an image path, from the split files or the folder names. */
   readonly setOf: (picture: string) => SplitName | undefined;
-  /** Whether a picture is listed, so that it counts as background if it has no labels. */
+  /** Whether a split file lists the image, which makes it a background image if it has no labels. */
   readonly isBackground: (picture: string) => boolean;
-  /** Whether a picture is not meant, because others are in a training set and in another, and it is in none. */
+  /**
+   * Whether to skip an image because it is in no split, although the dataset defines a training set and another split.
+   */
   readonly isInNone: (picture: string) => boolean;
 }
 
-/** A list of pictures, of which `lines` has a line each. */
+/** A split file, with one image per line. */
 interface SetList {
-  /** Folder in which the pictures lie, relative to the source; empty for the source itself. */
+  /** The folder that contains the images, relative to the source; empty for the source itself. */
   readonly folder: string;
   readonly set: SplitName | undefined;
   readonly lines: readonly string[];
 }
 
 interface Asked {
-  /** Paths of the pictures, without masks. */
+  /** Paths of the images, excluding masks. */
   readonly pictures: readonly string[];
-  /** What data.yaml says. */
+  /** The split paths from data.yaml. */
   readonly places?: readonly SetPlace[];
 }
 
@@ -50,7 +52,7 @@ export async function readImageSets(source: Source, { pictures, places = [] }: A
   const setOf = (picture: string): SplitName | undefined => {
     const folder = folders.find(({ start }) => start === '' || picture.startsWith(`${start}/`));
     const said = listed.get(picture);
-    // A bare name says less than a folder that is called after a set.
+    // A folder named after a split takes precedence over a bare file name in a split file.
     return folder?.set ?? (said?.hasFolder ? said.set : (setOfPath(picture) ?? said?.set));
   };
   const sets = new Set(lists.length + places.length === 0 ? [] : pictures.map(setOf));
@@ -62,7 +64,7 @@ export async function readImageSets(source: Source, { pictures, places = [] }: A
   };
 }
 
-/** Lists of whole sets. Pascal VOC also has a list for each class, such as cat_train.txt, which is left out. */
+/** Matches split files, but not Pascal VOC's per-class files such as cat_train.txt. */
 const setLists = /^(?:(.+)\/)?ImageSets\/(?:(\w+)\/)?(?!.*_(?:train|val|trainval|test)\.txt$)([^/]+)\.txt$/;
 const plainLists = /^(?:(.+)\/)?()(train|val|valid|validation|test)\.txt$/;
 
@@ -91,7 +93,7 @@ async function linesIn(file: string, isAsBefore = false): Promise<string[]> {
   return lines.filter((line) => line !== '');
 }
 
-/** The sets by names alone, as the last release knew them. */
+/** Legacy data rules: matches images to splits by base name only. */
 function setsByName(lists: readonly SetList[]): ImageSets {
   const listed = new Map<string, SplitName | undefined>();
   const stemOf = (file: string): string => path.posix.basename(file).replace(/\.(jpe?g|png|bmp|tiff?|webp)$/i, '');

@@ -1,20 +1,20 @@
-// Finds the pictures that lists of sets mean. Some lists have paths, which begin in a folder of the tool's own, and
-// some have bare names. Pictures of equal names, such as frames of several videos, are told apart by their folders.
+// Matches the lines of split files to images. A line is either a bare name or a path with a tool-specific prefix.
+// Images with the same name, such as frames of different videos, are distinguished by their folders.
 
 import type { SplitName } from '@thaw/common/data/manifest.ts';
 import { nameKey } from '@thaw/common/text/same-name.ts';
 
 interface Said {
-  /** Undefined for a list that is no set, and where several lists of bare names disagree. */
+  /** Undefined if the file is not named after a split, or if several files with bare names disagree. */
   readonly set: SplitName | undefined;
-  /** Whether the list names the picture with its folder. */
+  /** Whether the line includes the image's folder. */
   readonly hasFolder: boolean;
   readonly isTorn: boolean;
 }
 
 export class ListedNames {
   readonly #said = new Map<string, Said>();
-  /** Pictures by their names, and by their names with one folder. */
+  /** Images keyed by name, and by parent folder plus name. */
   readonly #byName = new Map<string, string[]>();
 
   constructor(pictures: readonly string[]) {
@@ -28,7 +28,7 @@ export class ListedNames {
     }
   }
 
-  /** Adds a line of a list about the pictures of a folder. */
+  /** Adds one line of a split file that covers the images in `folder`. */
   add(line: string, { folder, set }: { readonly folder: string; readonly set: SplitName | undefined }): void {
     const parts = partsOf(line);
     const below = (key: string): string[] => {
@@ -37,7 +37,7 @@ export class ListedNames {
     };
     const near = parts.length > 1 ? longest(parts, below(parts.slice(-2).join('/'))) : [];
     const alike = near.length > 0 ? near : below(parts.at(-1) ?? '');
-    // A path that leads to no folder here may still mean the only picture of its name.
+    // A path whose folder does not exist here still matches if only one image has that name.
     if (parts.length > 1 && alike.length > 1 && near.length === 0) return;
     for (const picture of alike) {
       const before = this.#said.get(picture);
@@ -49,13 +49,13 @@ export class ListedNames {
     }
   }
 
-  /** What the lists say of a picture; undefined where none names it. */
+  /** Returns an image's entry; undefined if no split file lists the image. */
   get(picture: string): Said | undefined {
     return this.#said.get(picture);
   }
 }
 
-/** The pictures whose paths have the longest common end with a line. */
+/** Returns the images whose paths share the longest suffix with a line. */
 function longest(line: readonly string[], pictures: readonly string[]): string[] {
   if (pictures.length < 2) return [...pictures];
   const lengths = pictures.map((picture) => {
@@ -68,7 +68,7 @@ function longest(line: readonly string[], pictures: readonly string[]): string[]
   return pictures.filter((_, i) => lengths[i] === most);
 }
 
-/** The folders and the name of a picture, without its extension, which some lists leave out. */
+/** Returns the components of an image path, without the extension, which some split files omit. */
 function partsOf(file: string): string[] {
   const parts = nameKey(file.replaceAll('\\', '/')).split('/');
   const name = (parts.pop() ?? '').replace(/\.(jpe?g?|jfif|png|bmp|tiff?|webp|gif|hei[cf]|hif|avif)$/i, '');

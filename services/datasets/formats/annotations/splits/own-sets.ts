@@ -1,5 +1,5 @@
-// Pictures that come in folders or lists for training, validation or test keep their sets. A missing set is made when
-// samples are divided.
+// Decides whether a dataset's predefined splits can be used. A missing validation or test set is created during
+// splitting.
 
 import { type SplitName, splitNames } from '@thaw/common/data/manifest.ts';
 import type { ListedPicture } from '../listed-picture.ts';
@@ -11,15 +11,15 @@ export function haveSets(all: readonly InSet[]): boolean {
   return found.length > 1 && found.includes('train') && all.every(({ set }) => set !== undefined);
 }
 
-/** A warning where pictures lie in sets that cannot be kept, because people expect the sets that they see. */
+/** Warns if the dataset has predefined splits that cannot be used. */
 export function setWarnings(all: readonly InSet[]): string[] {
   const found = setsOf(all);
   const isOne = found.length === 1;
   if (found.length === 0 || haveSets(all) || (isOne && all.every(({ set }) => set !== undefined))) return [];
-  const others = isOne ? 'pictures outside of it' : 'pictures in none of them';
-  const why = found.includes('train') ? others : 'none for train';
-  const sets = `the ${isOne ? 'set' : 'sets'} ${found.join(' and ')}`;
-  return [`found ${sets} and ${why}, so that all pictures are divided anew`];
+  const others = isOne ? 'also images outside it' : 'also images outside them';
+  const why = found.includes('train') ? others : 'no training set';
+  const sets = `the ${isOne ? 'split' : 'splits'} ${found.join(' and ')}`;
+  return [`found ${sets} but ${why}, so all images are split again`];
 }
 
 function setsOf(all: readonly InSet[]): SplitName[] {

@@ -1,15 +1,15 @@
-// Polygons with the pixels that pycocotools gives them, for tests.
+// Test fixtures: polygons and their masks as rasterized by pycocotools.
 
 export const drawnSize = { width: 64, height: 48 };
 
-/** Outlines, and what pycocotools 2.0.11 makes of them: `mask.merge(mask.frPyObjects(polygons, 48, 64))['counts']`. */
+/** Polygons and their RLE from pycocotools 2.0.11: `mask.merge(mask.frPyObjects(polygons, 48, 64))['counts']`. */
 export const drawnByCoco: readonly (readonly [
   what: string,
   polygons: readonly (readonly number[])[],
   counts: string,
 ])[] = [
   [
-    'one outline',
+    'one polygon',
     [
       [
         45.8, 23.0, 45.6, 32.4, 37.6, 37.5, 28.5, 40.7, 19.2, 36.7, 18.2, 26.7, 18.7, 19.4, 18.0, 8.0, 28.9, 8.2, 37.1,

@@ -1,8 +1,8 @@
-// Makes what is read of a mask's file, for tests of what its values mean.
+// Builds decoded masks for tests of the mask legend.
 
 import type { PngValues } from '../masks/png-values.ts';
 
-/** A mask of 8 bits of grey, in one row unless `more` has a width. */
+/** Returns an 8-bit grayscale mask, with a single row unless `more` sets a width. */
 export function maskValues(values: readonly number[], more: Partial<PngValues> = {}): PngValues {
   const { width = values.length } = more;
   const whole = { width, height: values.length / width };

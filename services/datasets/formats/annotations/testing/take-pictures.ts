@@ -1,4 +1,4 @@
-// Reads all labelled pictures of a place, for tests.
+// Test support: reads all annotated images of a dataset.
 
 import type { EarlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { type Regions, unpackRegions } from '@thaw/common/data/regions.ts';
@@ -11,7 +11,7 @@ import type { Wanted } from '../listed-picture.ts';
 
 interface Taken {
   readonly taken: readonly (Pick<ListedSample, 'id' | 'set' | 'group'> & { readonly regions: Regions })[];
-  /** Classes by number. */
+  /** Class names by index. */
   readonly names: readonly string[];
   readonly warnings: readonly string[];
   readonly missing: readonly string[];
@@ -39,7 +39,7 @@ export function boxLines({ taken, names }: Taken): string[] {
   });
 }
 
-/** A line for each row of a picture's mask, with the first letter of each class, and a `?` for unlabelled places. */
+/** Returns one line per mask row, with the first letter of each pixel's class, or `?` for an unlabeled pixel. */
 export function maskLines({ taken, names }: Taken, place = 0): string[] {
   const regions = taken[place]?.regions;
   if (regions?.kind !== 'mask') throw new Error('expected a mask');
@@ -48,7 +48,7 @@ export function maskLines({ taken, names }: Taken, place = 0): string[] {
   return Array.from({ length: height }, (_, y) => letters.slice(y * width, (y + 1) * width).join(''));
 }
 
-/** A grey picture of this size. */
+/** Returns a gray JPEG of this size. */
 export async function photograph({ width, height }: SampleSize, orientation = 1): Promise<Buffer> {
   const grey = { create: { width, height, channels: 3, background: '#808080' } } as const;
   return sharp(grey).withMetadata({ orientation }).jpeg().toBuffer();
