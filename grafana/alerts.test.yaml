@@ -1,8 +1,8 @@
-# `promtool test rules alerts.test.yaml`: each alert on the figures of its fault, and none of them on those of a job that is well.
+# Run with `promtool test rules alerts.test.yaml`. Each alert must fire for its fault, and none for a healthy job.
 rule_files: [alerts.yaml]
 evaluation_interval: 1m
 tests:
-  - name: a job that is well raises nothing
+  - name: a healthy job fires no alert
     interval: 1m
     input_series:
       - {series: 'thaw_coordinator_phase{finetunejob="a"}', values: '1x60'}
@@ -13,7 +13,7 @@ tests:
       - {series: 'thaw_coordinator_snapshot_interval_seconds{finetunejob="a"}', values: '60x60'}
       - {series: 'thaw_coordinator_bad_samples{finetunejob="a", set="train"}', values: '3x60'}
       - {series: 'thaw_coordinator_samples{finetunejob="a", set="train"}', values: '1000x60'}
-      # The second one has fewer shards, and therefore less work.
+      # The second trainer has fewer shards and therefore less work.
       - {series: 'thaw_coordinator_trainer_shards{finetunejob="a", trainer="t0"}', values: '5x60'}
       - {series: 'thaw_coordinator_trainer_shards{finetunejob="a", trainer="t1"}', values: '3x60'}
       - {series: 'thaw_trainer_ticks{finetunejob="a", trainer="t0"}', values: '0+9x60'}
@@ -37,7 +37,7 @@ tests:
     input_series:
       - {series: 'thaw_coordinator_phase{finetunejob="a"}', values: '1x60'}
       - {series: 'thaw_trainer_ticks{finetunejob="a", trainer="t0"}', values: '0+9x20 180x40'}
-      # Another job that is suspended: there nothing has to move.
+      # A suspended job is not expected to make progress.
       - {series: 'thaw_coordinator_phase{finetunejob="b"}', values: '8x60'}
       - {series: 'thaw_trainer_ticks{finetunejob="b", trainer="t0"}', values: '7x60'}
     promql_expr_test:
@@ -63,11 +63,11 @@ tests:
         exp_alerts:
           - exp_labels: {finetunejob: a, trainer: t1, severity: warning}
             exp_annotations:
-              summary: 'a: everybody waits for t1, which takes 2 times as long as the others'
+              summary: 'a: t1 is a straggler and takes 2 times as long as the others'
               runbook_url: docs/runbook.md#one-trainer-is-slow
       - {alertname: ThawGoodputLow, eval_time: 30m, exp_alerts: []}
 
-  - name: gradients take longer than the work
+  - name: gradient exchange takes longer than computing
     interval: 1m
     input_series:
       - {series: 'thaw_coordinator_phase{finetunejob="a"}', values: '1x60'}
@@ -79,10 +79,10 @@ tests:
         exp_alerts:
           - exp_labels: {finetunejob: a, severity: warning}
             exp_annotations:
-              summary: 'a: only 20% of the trainers'' time is work'
+              summary: 'a: only 20% of trainer time is spent computing'
               runbook_url: docs/runbook.md#trainers-wait-more-than-they-work
 
-  - name: what else goes wrong
+  - name: other faults
     interval: 1m
     input_series:
       - {series: 'thaw_coordinator_phase{finetunejob="a"}', values: '0x60'}
@@ -107,7 +107,7 @@ tests:
           - {labels: '{alertname="ThawTooFewTrainers"}', value: 1}
           - {labels: '{alertname="ThawTrainersFlap"}', value: 1}
 
-  - name: jobs that failed or wait are told, those that were cancelled or queue are not
+  - name: failed and waiting jobs fire alerts, cancelled and queued jobs do not
     interval: 1m
     input_series:
       - {series: 'thaw_operator_job_info{finetunejob="a", finetunejob_namespace="n", state="Failed", reason="DataInvalid"}', values: '1x90'}
@@ -122,7 +122,7 @@ tests:
           - {labels: '{alertname="ThawJobWaits", finetunejob="c"}', value: 1}
       - {expr: 'count(ALERTS{alertname="ThawJobFailed"}) or vector(0)', eval_time: 70m, exp_samples: [{labels: '{}', value: 0}]}
 
-  - name: an operator that is gone is missed, one that another pod replaces is not
+  - name: a missing operator fires an alert, a replaced operator pod does not
     interval: 1m
     input_series:
       - {series: 'thaw_operator_requests_total{namespace="gone", pod="a"}', values: '0+1x10 stale'}

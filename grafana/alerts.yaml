@@ -1,8 +1,9 @@
-# Alerts for Prometheus, tested by alerts.test.yaml. `runbook_url` is a path in this repository: put the address of your copy before it.
+# Prometheus alerts, tested by alerts.test.yaml. `runbook_url` is a path in this repository; prefix it with the URL of
+# your copy.
 groups:
   - name: thaw
     rules:
-      # Seconds of work a second and shard; of trainers that are equally fast all have the same.
+      # Busy seconds per second and shard. Equally fast trainers have the same value.
       - record: thaw:trainer_work_per_shard:rate5m
         expr: |
           sum by (namespace, finetunejob, trainer) (rate(thaw_trainer_phase_seconds_total{phase=~"features|compute|apply"}[5m]))
@@ -15,7 +16,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.finetunejob }} is not over, and no trainer computes anything'
+          summary: '{{ $labels.finetunejob }} is stalled: no trainer is making progress'
           runbook_url: docs/runbook.md#nothing-moves
 
       - alert: ThawGoodputLow
@@ -26,7 +27,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.finetunejob }}: only {{ $value | humanizePercentage }} of the trainers'' time is work'
+          summary: '{{ $labels.finetunejob }}: only {{ $value | humanizePercentage }} of trainer time is spent computing'
           runbook_url: docs/runbook.md#trainers-wait-more-than-they-work
 
       - alert: ThawTrainerSlow
@@ -38,7 +39,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.finetunejob }}: everybody waits for {{ $labels.trainer }}, which takes {{ $value | humanize }} times as long as the others'
+          summary: '{{ $labels.finetunejob }}: {{ $labels.trainer }} is a straggler and takes {{ $value | humanize }} times as long as the others'
           runbook_url: docs/runbook.md#one-trainer-is-slow
 
       - alert: ThawNotANumber
@@ -47,7 +48,7 @@ groups:
             or thaw_operator_job_info{state="Failed", reason="NonFinite"}
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.finetunejob }}: the loss or a gradient is not a number'
+          summary: '{{ $labels.finetunejob }}: the loss or a gradient is NaN or infinite'
           runbook_url: docs/runbook.md#training-diverged
 
       - alert: ThawSnapshotOld
@@ -55,14 +56,14 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.finetunejob }}: a crash would cost the last {{ $value | humanizeDuration }}'
+          summary: '{{ $labels.finetunejob }}: no checkpoint was saved in the last {{ $value | humanizeDuration }}'
           runbook_url: docs/runbook.md#snapshots-come-late
 
       - alert: ThawTrainersFlap
         expr: increase(thaw_coordinator_trainers_lost_total[15m]) > 3
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.finetunejob }} has lost {{ $value | humanize }} trainers in a quarter of an hour'
+          summary: '{{ $labels.finetunejob }} has lost {{ $value | humanize }} trainers in 15 minutes'
           runbook_url: docs/runbook.md#a-trainer-keeps-dying
 
       - alert: ThawTooFewTrainers
@@ -70,7 +71,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.finetunejob }} stands still: {{ $value }} trainers are ready, fewer than trainers.min'
+          summary: '{{ $labels.finetunejob }} is paused: {{ $value }} trainers are ready, fewer than trainers.min'
           runbook_url: docs/runbook.md#too-few-trainers
 
       - alert: ThawCoordinatorDown
@@ -78,7 +79,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: 'the coordinator of {{ $labels.finetunejob_namespace }}/{{ $labels.finetunejob }} does not answer'
+          summary: 'the coordinator of {{ $labels.finetunejob_namespace }}/{{ $labels.finetunejob }} is not responding'
           runbook_url: docs/runbook.md#the-coordinator-was-killed
 
       - alert: ThawBadSamples
@@ -88,7 +89,7 @@ groups:
           summary: '{{ $labels.finetunejob }}: {{ $value | humanizePercentage }} of the {{ $labels.set }} samples cannot be read'
           runbook_url: docs/runbook.md#samples-cannot-be-read
 
-      # It ends by itself after an hour, because a failed job stays until somebody deletes it.
+      # The alert resolves after an hour, because a failed job exists until it is deleted.
       - alert: ThawJobFailed
         expr: |
           max by (finetunejob_namespace, finetunejob, reason) (thaw_operator_job_info{state="Failed"})
@@ -98,7 +99,7 @@ groups:
           summary: '{{ $labels.finetunejob_namespace }}/{{ $labels.finetunejob }} has failed: {{ $labels.reason }}'
           runbook_url: docs/runbook.md#error-codes
 
-      # Waiting in a queue, and reading large data, are as they should be.
+      # Waiting in a queue and loading a large dataset are normal.
       - alert: ThawJobWaits
         expr: |
           max by (finetunejob_namespace, finetunejob) (
@@ -106,10 +107,10 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.finetunejob_namespace }}/{{ $labels.finetunejob }} has waited for half an hour to begin'
+          summary: '{{ $labels.finetunejob_namespace }}/{{ $labels.finetunejob }} has been waiting to start for 30 minutes'
           runbook_url: docs/runbook.md#a-job-does-not-begin
 
-      # Where there never was an operator, as on a laptop, none is missed.
+      # Does not fire if there never was an operator, as on a laptop.
       - alert: ThawOperatorDown
         expr: |
           count by (namespace) (last_over_time(thaw_operator_requests_total[1d]))
@@ -117,5 +118,5 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: 'the operator in {{ $labels.namespace }} is gone: jobs train on, and none begins or ends'
+          summary: 'the operator in {{ $labels.namespace }} is down: running jobs keep training, but no job starts or completes'
           runbook_url: docs/runbook.md#the-operator-is-gone

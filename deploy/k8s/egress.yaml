@@ -1,5 +1,5 @@
-# For a namespace whose NetworkPolicies deny all egress: Thaw's pods may ask for names and reach each other. Buckets, a hub and
-# MLflow need rules of your own. In any other namespace this policy would take the way to those away.
+# For namespaces whose NetworkPolicies deny all egress: allows DNS and traffic between Thaw's pods. Add your own rules
+# for buckets, the model hub and MLflow. In any other namespace, this policy would block access to them.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: thaw-egress}

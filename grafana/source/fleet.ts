@@ -1,15 +1,15 @@
-// The dashboard of all jobs of a cluster, from what the operator knows of them.
+// Dashboard of all jobs in a cluster, based on the operator's metrics.
 
 import { choice, curves, dashboard, parts, question, stat, table } from './panels.ts';
 
 const job = { finetunejob_namespace: 'Namespace', finetunejob: 'Job' };
-/** This variable has a name of its own: links hand values on, and the other dashboards know one namespace only. */
+/** This variable needs a distinct name: links pass variables on, and the other dashboards accept only one namespace. */
 const chosen = 'finetunejob_namespace=~"$namespaces"';
 
 export const fleetDashboard = dashboard(
   'thaw-fleet',
   'Thaw: all jobs',
-  'FineTuneJobs of a cluster: which train, wait or failed.',
+  'Running, waiting and failed FineTuneJobs in a cluster.',
 )
   .withVariable(
     choice('namespaces', 'Namespaces', 'label_values(thaw_operator_job_info, finetunejob_namespace)')
@@ -17,7 +17,7 @@ export const fleetDashboard = dashboard(
       .includeAll(true),
   )
 
-  .withRow(question('How do the jobs stand?'))
+  .withRow(question('Job status'))
   .withPanel(stat({ title: 'Training', unit: 'none' }, count('Training|Evaluating|Storing|Exporting')))
   .withPanel(stat({ title: 'Waiting', unit: 'none' }, count('Queued|Pending|Preparing|Gathering|Unreachable')))
   .withPanel(stat({ title: 'Suspended', unit: 'none' }, count('Suspended|Suspending')))
@@ -32,7 +32,7 @@ export const fleetDashboard = dashboard(
   )
   .withPanel(
     stat(
-      { title: 'Trainers at work', unit: 'none' },
+      { title: 'Active trainers', unit: 'none' },
       'sum(thaw_coordinator_trainers_ready{namespace=~"$namespaces"} and thaw_coordinator_phase < 5) or vector(0)',
     ),
   )
@@ -43,45 +43,45 @@ export const fleetDashboard = dashboard(
     ),
   )
 
-  .withRow(question('What waits, and for what?'))
+  .withRow(question('Waiting and failed jobs'))
   .withPanel(
     table(
       {
-        title: 'Jobs that do not train',
+        title: 'Waiting jobs',
         unit: 'none',
-        description: '`kubectl describe ftj NAME` says it in a sentence.',
+        description: 'Run `kubectl describe ftj NAME` for details.',
       },
       `thaw_operator_job_info{${chosen}, state=~"Queued|Pending|Preparing|Gathering|Unreachable"}`,
       { ...job, state: 'State', reason: 'Reason' },
     ),
   )
   .withPanel(
-    table({ title: 'Jobs that failed', unit: 'none' }, `thaw_operator_job_info{${chosen}, state="Failed"}`, {
+    table({ title: 'Failed jobs', unit: 'none' }, `thaw_operator_job_info{${chosen}, state="Failed"}`, {
       ...job,
       state: 'State',
       reason: 'Reason',
     }),
   )
 
-  .withRow(question('How good are the results?'))
+  .withRow(question('Model quality'))
   .withPanel(
-    table({ title: 'Results on the test set', unit: 'none', width: 24 }, `thaw_operator_job_result{${chosen}}`, {
+    table({ title: 'Test metrics', unit: 'none', width: 24 }, `thaw_operator_job_result{${chosen}}`, {
       ...job,
       metric: 'Metric',
       Value: 'Value',
     }),
   )
 
-  .withRow(question('Does the operator keep up?'))
+  .withRow(question('Operator health'))
   .withPanel(
     curves(
-      { title: 'Requests to the API server, a minute', unit: 'none' },
+      { title: 'API server requests per minute', unit: 'none' },
       { requests: 'sum(rate(thaw_operator_requests_total[$__rate_interval])) * 60' },
     ),
   )
   .withPanel(
     curves(
-      { title: 'Coordinators that answer', unit: 'none' },
+      { title: 'Reachable coordinators', unit: 'none' },
       { '{{finetunejob_namespace}}/{{finetunejob}}': `thaw_operator_coordinator_up{${chosen}}` },
     ),
   )

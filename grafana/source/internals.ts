@@ -1,9 +1,11 @@
-// The dashboard of what is inside: for who looks for the cause of something slow or strange.
+// Dashboard of a job's internals, for debugging slow or unexpected behavior.
 
 import { dashboardOfJob, of, rate } from './one-job.ts';
 import { curves, question, quotient } from './panels.ts';
 
-/** What a trainer has counted, also after it is gone. A rate would be 0 all through an epoch, and leap at its end. */
+/**
+ * A trainer's counter total, even after the trainer has exited. A rate would be 0 during an epoch and spike at its end.
+ */
 const soFar = (metric: string): string => `max_over_time(${of(metric)}[$__range])`;
 
 export const internalsDashboard = dashboardOfJob(
@@ -12,16 +14,16 @@ export const internalsDashboard = dashboardOfJob(
   'Broker, coordinator and caches of one job.',
 )
 
-  .withRow(question('Does the broker keep up?'))
+  .withRow(question('Broker'))
   .withPanel(
     curves(
       {
-        title: 'Until the state of the job is written',
+        title: 'Job state write latency',
         unit: 's',
-        description: 'Usually some milliseconds. More: its disk is slow.',
+        description: "Usually a few milliseconds. Higher values mean that the broker's disk is slow.",
       },
       {
-        'a write': quotient(
+        'mean per write': quotient(
           rate('thaw_coordinator_state_write_seconds_total'),
           rate('thaw_coordinator_state_writes_total'),
         ),
@@ -30,16 +32,16 @@ export const internalsDashboard = dashboardOfJob(
   )
   .withPanel(
     curves(
-      { title: 'Gradients over the network', unit: 'Bps' },
+      { title: 'Gradient network traffic', unit: 'Bps' },
       { 'sent and received, {{trainer}}': rate('thaw_trainer_reduced_bytes_total') },
     ),
   )
   .withPanel(
     curves(
       {
-        title: 'Messages with gradients that were dropped',
+        title: 'Dropped gradient messages',
         unit: 'none',
-        description: 'A few when trainers change; not steadily.',
+        description: 'A few drops are normal when trainers join or leave. Continuous drops are not.',
       },
       {
         'all trainers': `sum(${rate('thaw_trainer_frames_refused_total')}) or 0 * max(${of('thaw_coordinator_stages')})`,
@@ -47,28 +49,28 @@ export const internalsDashboard = dashboardOfJob(
     ),
   )
   .withPanel(
-    curves({ title: 'Events that wait for the broker', unit: 'none' }, { events: of('thaw_coordinator_outbox_depth') }),
+    curves({ title: 'Events waiting to be published', unit: 'none' }, { events: of('thaw_coordinator_outbox_depth') }),
   )
 
-  .withRow(question('Does the coordinator keep up?'))
+  .withRow(question('Coordinator'))
   .withPanel(
-    curves({ title: 'Events that wait for a decision', unit: 'none' }, { events: of('thaw_coordinator_inbox_depth') }),
+    curves({ title: 'Events waiting to be processed', unit: 'none' }, { events: of('thaw_coordinator_inbox_depth') }),
   )
   .withPanel(
     curves(
-      { title: 'Delay of the coordinator', unit: 's' },
-      { 'of 99 in 100': of('nodejs_eventloop_lag_p99_seconds', ', trainer=""') },
+      { title: 'Coordinator event loop lag', unit: 's' },
+      { p99: of('nodejs_eventloop_lag_p99_seconds', ', trainer=""') },
     ),
   )
   .withPanel(
     curves(
-      { title: 'Orders to trainers that were repeated', unit: 'none' },
-      { 'each second': rate('thaw_coordinator_directives_resent_total') },
+      { title: 'Directives resent to trainers', unit: 'none' },
+      { 'per second': rate('thaw_coordinator_directives_resent_total') },
     ),
   )
   .withPanel(
     curves(
-      { title: 'Weights, states and samples', unit: 'Bps' },
+      { title: 'Weight, checkpoint and sample traffic', unit: 'Bps' },
       {
         'blobs sent': rate('thaw_coordinator_blob_served_bytes_total'),
         'blobs received': rate('thaw_coordinator_blob_stored_bytes_total'),
@@ -77,21 +79,21 @@ export const internalsDashboard = dashboardOfJob(
     ),
   )
 
-  .withRow(question('Do the caches help?'))
+  .withRow(question('Caches'))
   .withPanel(
     curves(
-      { title: 'Features so far', unit: 'none', description: 'They are counted when an epoch ends.' },
+      { title: 'Feature cache totals', unit: 'none', description: 'Updated at the end of each epoch.' },
       {
         'from {{level}}': `sum by (level) (${soFar('thaw_trainer_feature_cache_hits_total')})`,
         'computed from {{from}}': `sum by (from) (${soFar('thaw_trainer_features_computed_total')})`,
         decoded: `sum(${soFar('thaw_trainer_images_decoded_total')})`,
-        'no room': `sum(${soFar('thaw_trainer_feature_cache_misses_total')})`,
+        'did not fit in the cache': `sum(${soFar('thaw_trainer_feature_cache_misses_total')})`,
       },
     ),
   )
   .withPanel(
     curves(
-      { title: 'Memory of the caches and of the engine', unit: 'bytes' },
+      { title: 'Cache and engine memory', unit: 'bytes' },
       {
         'features in memory, {{trainer}}': of('thaw_trainer_feature_cache_bytes'),
         'tensors, {{trainer}}': of('thaw_trainer_engine_bytes'),
@@ -100,16 +102,16 @@ export const internalsDashboard = dashboardOfJob(
   )
   .withPanel(
     curves(
-      { title: 'Training stands still for snapshots', unit: 'percentunit' },
+      { title: 'Time paused for checkpoints', unit: 'percentunit' },
       { '{{trainer}}': rate('thaw_trainer_snapshot_pause_seconds_total') },
     ),
   )
   .withPanel(
     curves(
       {
-        title: 'Samples prepared a second',
+        title: 'Samples prepared per second',
         unit: 'none',
-        description: 'Read, decoded and taken through the frozen layers, or found computed.',
+        description: 'Samples that were read, decoded and run through the frozen layers, or found in the cache.',
       },
       { '{{trainer}}': rate('thaw_trainer_samples_prepared_total') },
     ),

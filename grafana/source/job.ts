@@ -1,4 +1,4 @@
-// The dashboard of one job, on a cluster or a laptop: each row is a question that its user has.
+// Dashboard of one job, on a cluster or a laptop.
 
 import { BigValueTextMode, ReduceDataOptionsBuilder } from '@grafana/grafana-foundation-sdk/common';
 import { metricRules } from '@thaw/common/results/metric-text.ts';
@@ -9,7 +9,7 @@ import { dashboardOfJob, inState, of, rate } from './one-job.ts';
 import { curves, marks, parts, question, quotient, stat, table, words } from './panels.ts';
 
 const working = ', phase=~"features|compute|apply|evaluate"';
-/** Seconds of work for a second and a shard: of equal trainers all have the same. */
+/** Busy seconds per second and shard. Equally fast trainers have the same value. */
 const workPerShard = quotient(
   `sum by (trainer) (${rate('thaw_trainer_phase_seconds_total', working)})`,
   `max by (trainer) (${of('thaw_coordinator_trainer_shards')})`,
@@ -22,13 +22,13 @@ const unsavedSteps = `max(${of('thaw_coordinator_step')} - ${of('thaw_coordinato
 
 const waiting = `sum(${rate('thaw_trainer_sample_wait_seconds_total')})`;
 const preparing = `sum(${rate('thaw_trainer_phase_seconds_total', ', phase="features"')})`;
-/** A wait is counted when it is over, so that it may seem longer than the time in which it fell. */
+/** A wait is counted when it ends, so it can exceed the interval that it is counted in. */
 const waitingShare = `clamp_max(${quotient(waiting, preparing)}, 1)`;
 
 /** States in which a job has no pods, or soon has none. */
 const ended = ['Complete', 'Failed', 'Cancelled'];
 const stopped = [...ended, 'Suspended', 'Paused', 'Queued'];
-/** States in which no coordinator speaks for the job, and the words of the panel, which begin with its phases. */
+/** States in which no coordinator reports on the job. The panel's labels start with the coordinator's phases. */
 const unheard = [...stopped, 'Pending', 'Preparing', 'Unreachable'];
 const wordOf = (state: string): string => (state === 'Complete' ? 'Succeeded' : state);
 const stateWords = [...new Set([...phases, ...unheard.map(wordOf)])];
@@ -37,15 +37,15 @@ const state = [
   `max(${of('thaw_coordinator_phase')})`,
 ].join(' or ');
 
-/** The first generation is the beginning, and no change. */
+/** Generation 1 is the initial trainer group, so it does not count as a change. */
 const generation = of('thaw_coordinator_generation');
 
-/** Metrics without an upper end. */
+/** Metrics without an upper bound. */
 const errors = [...metricRules]
   .flatMap(([name, { better }]) => (better === 'less' && name !== 'loss' ? [name] : []))
   .join('|');
 
-/** The one that people look at, of each task. */
+/** The primary metric of each task. */
 const mainMetrics = [...new Set(taskNames.flatMap((task) => Object.keys(objectiveOf(task).metrics).slice(0, 1)))].join(
   '|',
 );
@@ -61,15 +61,15 @@ const colours: Readonly<Record<string, string>> = {
 
 export const jobDashboard = dashboardOfJob(
   'thaw-job',
-  'Thaw: a job',
-  'One FineTuneJob: how far it is, whether it learns, what is slow.',
+  'Thaw: job',
+  'Progress, training metrics and performance of one FineTuneJob.',
 )
   .annotation(marks('Stage', 'rgba(120, 120, 220, 0.5)', of('thaw_coordinator_stage_info'), '{{stage}}'))
   .annotation(
-    marks('Trainers changed', 'orange', `changes(${generation}[30s]) > 0 and ${generation} > 1`, 'others train now'),
+    marks('Trainers changed', 'orange', `changes(${generation}[30s]) > 0 and ${generation} > 1`, 'new trainer group'),
   )
 
-  .withRow(question('How far is it, and did it end well?'))
+  .withRow(question('Status and progress'))
   .withPanel(
     stat({ title: 'State', unit: 'none' }, state, {
       mappings: [words(stateWords, colours)],
@@ -77,23 +77,27 @@ export const jobDashboard = dashboardOfJob(
   )
   .withPanel(
     stat(
-      { title: 'Done, at least', unit: 'percentunit', description: 'A stage that ends early brings more at once.' },
+      {
+        title: 'Progress',
+        unit: 'percentunit',
+        description: 'A lower bound. Progress jumps when a stage stops early.',
+      },
       `max(${of('thaw_coordinator_progress_ratio')})`,
     ),
   )
   .withPanel(
     stat(
       {
-        title: 'Pass of the frozen layers',
+        title: 'Feature extraction',
         unit: 'percentunit',
-        description: 'Samples that are through. Steps begin after it.',
+        description: 'Fraction of samples that the frozen layers have processed. Training steps start afterward.',
       },
       `max(${of('thaw_coordinator_features_ratio')})`,
     ),
   )
   .withPanel(
     stat(
-      { title: 'Left, at most', unit: 's' },
+      { title: 'Estimated time left', unit: 's' },
       `0 * ${inState(...ended)} or max(${of('thaw_coordinator_remaining_seconds')})`,
     ),
   )
@@ -105,7 +109,11 @@ export const jobDashboard = dashboardOfJob(
   )
   .withPanel(
     stat(
-      { title: 'On the test set', unit: 'percentunit', description: 'Of the weights that were chosen, at the end.' },
+      {
+        title: 'Test metric',
+        unit: 'percentunit',
+        description: 'Measured on the selected weights at the end of the job.',
+      },
       `max by (metric) (${of('thaw_coordinator_metric', `, set="test", metric=~"${mainMetrics}"`)})`,
       { legend: '{{metric}}' },
     )
@@ -116,9 +124,9 @@ export const jobDashboard = dashboardOfJob(
   .withPanel(
     stat(
       {
-        title: 'A crash now would cost',
+        title: 'Unsaved training time',
         unit: 's',
-        description: 'Steps since the last snapshot, at the speed of today.',
+        description: 'Time that a crash would cost: the steps since the last checkpoint, at the current speed.',
       },
       `0 * ${inState(...stopped)} or ${unsavedSteps} == 0 or ${unsavedSteps} * ${secondsPerStep}`,
       {
@@ -131,26 +139,34 @@ export const jobDashboard = dashboardOfJob(
     ),
   )
 
-  .withRow(question('Is it learning?'))
+  .withRow(question('Training metrics'))
   .withPanel(
     curves(
       {
         title: 'Loss',
         unit: 'none',
-        description: 'Validation that rises while training falls: it learns the samples by heart.',
+        description: 'If the validation loss rises while the training loss falls, the model is overfitting.',
       },
       { '{{set}}': of('thaw_coordinator_metric', ', metric="loss"') },
     ),
   )
   .withPanel(
     curves(
-      { title: 'Metrics', unit: 'percentunit', description: 'retention: how well the old task is still done.' },
+      {
+        title: 'Metrics',
+        unit: 'percentunit',
+        description: 'The retention series measure performance on the previous task.',
+      },
       { '{{set}} {{metric}}': of('thaw_coordinator_metric', `, metric!~"${errors}|loss"`) },
     ).max(1),
   )
   .withPanel(
     curves(
-      { title: 'Errors', unit: 'none', description: 'Perplexity of texts, the mean error of numbers: less is better.' },
+      {
+        title: 'Error metrics',
+        unit: 'none',
+        description: 'Perplexity for language models, mean error for regression. Lower is better.',
+      },
       { '{{set}} {{metric}}': of('thaw_coordinator_metric', `, metric=~"${errors}"`) },
     ),
   )
@@ -160,20 +176,21 @@ export const jobDashboard = dashboardOfJob(
       {
         title: 'Gradient norm',
         unit: 'none',
-        description: 'Before clipping. One that grows without end comes before NaN.',
+        description: 'Before gradient clipping. A norm that keeps growing precedes a NaN loss.',
       },
       { norm: of('thaw_trainer_gradient_norm') },
     ),
   )
 
-  .withRow(question('What is slow?'))
+  .withRow(question('Performance'))
   .withPanel(
     parts(
       {
-        title: "Where the trainers' time goes",
+        title: 'Trainer time by phase',
         unit: 'percentunit',
         description:
-          'features: frozen layers run. exchange: gradients travel, or somebody slower is waited for. idle, loading: nobody trains.',
+          'features: running the frozen layers. exchange: sending gradients or waiting for a slower trainer. ' +
+          'idle, loading: not training.',
       },
       { '{{phase}}': `avg by (phase) (${rate('thaw_trainer_phase_seconds_total')})` },
     ).max(1),
@@ -181,10 +198,11 @@ export const jobDashboard = dashboardOfJob(
   .withPanel(
     curves(
       {
-        title: 'Samples a second',
+        title: 'Samples per second',
         unit: 'none',
         description:
-          'Pictures, clips or pieces of texts of all trainers. prepared: read, decoded and taken through the frozen layers, once each.',
+          'Images, clips or text sequences, summed over all trainers. ' +
+          'prepared: read, decoded and run through the frozen layers, once per sample.',
       },
       {
         trained: `sum(${rate('thaw_trainer_samples_total')})`,
@@ -195,23 +213,22 @@ export const jobDashboard = dashboardOfJob(
   .withPanel(
     parts(
       {
-        title: 'What the frozen layers wait for',
+        title: 'Feature extraction bottleneck',
         unit: 'percentunit',
-        description:
-          'Of the time in which samples are prepared. Mostly decoding: more trainers, or smaller videos, help.',
+        description: 'Share of the sample preparation time. If decoding dominates, add trainers or use smaller videos.',
       },
       {
         decoding: waitingShare,
-        'nothing: they compute': `1 - ${waitingShare}`,
+        'frozen layers': `1 - ${waitingShare}`,
       },
     ).max(1),
   )
   .withPanel(
     curves(
       {
-        title: 'Work of each trainer',
+        title: 'Busy time per shard',
         unit: 's',
-        description: 'For a shard of the data, each second. The others wait for the one that stands above them.',
+        description: 'Busy seconds per second and data shard. The trainer with the highest value is the straggler.',
       },
       { '{{trainer}}': workPerShard },
     ),
@@ -221,7 +238,7 @@ export const jobDashboard = dashboardOfJob(
       {
         title: 'Goodput',
         unit: 'percentunit',
-        description: 'Part of the trainers’ time that went into work, not into waiting, loading or exchange.',
+        description: 'Fraction of trainer time spent computing rather than waiting, loading or exchanging gradients.',
       },
       {
         work: quotient(
@@ -232,7 +249,7 @@ export const jobDashboard = dashboardOfJob(
     ).max(1),
   )
 
-  .withRow(question('How busy are the GPUs?'))
+  .withRow(question('GPUs'))
   .withPanel(
     curves(
       {
@@ -258,7 +275,7 @@ export const jobDashboard = dashboardOfJob(
     ),
   )
 
-  .withRow(question('Did a trainer die, and why?'))
+  .withRow(question('Trainer health'))
   .withPanel(
     curves(
       { title: 'Trainers', unit: 'none' },
@@ -267,29 +284,37 @@ export const jobDashboard = dashboardOfJob(
   )
   .withPanel(
     table(
-      { title: 'Who is gone', unit: 'none', description: 'lost: without a word. left: when asked.' },
+      {
+        title: 'Trainer exits',
+        unit: 'none',
+        description: 'lost: exited without notice. left: shut down gracefully on request.',
+      },
       `max by (trainer, how, reason) (max_over_time(${of('thaw_coordinator_trainers_gone_total')}[$__range]))`,
-      { trainer: 'Trainer', how: 'How', reason: 'Reason', Value: 'Times' },
+      { trainer: 'Trainer', how: 'Exit type', reason: 'Reason', Value: 'Count' },
     ),
   )
   .withPanel(
     curves({ title: 'Memory', unit: 'bytes' }, { '{{trainer}}': of('process_resident_memory_bytes', ', trainer!=""') }),
   )
   .withPanel(
-    table({ title: 'What computes', unit: 'none' }, `last_over_time(${of('thaw_coordinator_engine_info')}[$__range])`, {
-      device: 'Device',
-      engine: 'Engine',
-      version: 'Version',
-    }),
+    table(
+      { title: 'Engine and device', unit: 'none' },
+      `last_over_time(${of('thaw_coordinator_engine_info')}[$__range])`,
+      {
+        device: 'Device',
+        engine: 'Engine',
+        version: 'Version',
+      },
+    ),
   )
 
-  .withRow(question('Can it read the data?'))
+  .withRow(question('Data loading'))
   .withPanel(
     curves(
       {
-        title: 'Samples passed over',
+        title: 'Skipped samples',
         unit: 'none',
-        description: 'By set: cannot be read. missing: listed, and not there.',
+        description: 'Unreadable samples per split. missing: listed in the dataset, but not found.',
       },
       { '{{set}}': of('thaw_coordinator_bad_samples'), missing: of('thaw_coordinator_missing_samples') },
     ),
@@ -297,10 +322,11 @@ export const jobDashboard = dashboardOfJob(
   .withPanel(
     curves(
       {
-        title: 'Frozen layers that run again',
+        title: 'Feature cache misses',
         unit: 'none',
         description:
-          'Samples a second whose features found no room in the cache, counted when an epoch ends. More memory or more trainers end that.',
+          'Samples per second whose features did not fit in the cache and were recomputed. ' +
+          'Updated at the end of each epoch. Add memory or trainers to avoid misses.',
       },
       { '{{trainer}}': rate('thaw_trainer_feature_cache_misses_total') },
     ),

@@ -1,12 +1,12 @@
-// What dashboards of one job ask for: only the figures of the job that the reader has chosen.
+// Query helpers that restrict metrics to the job selected in a dashboard.
 
 import type { DashboardBuilder } from '@grafana/grafana-foundation-sdk/dashboard';
 import { choice, dashboard } from './panels.ts';
 
-/** Empty on a machine without a cluster, as the label is there. */
+/** Outside a cluster, both the namespace variable and the namespace label are empty. */
 const chosen = 'namespace="$namespace", finetunejob="$job"';
 
-/** `more`: further labels, each after a comma. */
+/** Selects a metric of the job. `more` holds extra label matchers, each preceded by a comma. */
 export function of(metric: string, more = ''): string {
   return `${metric}{${chosen}${more}}`;
 }
@@ -16,8 +16,8 @@ export function rate(metric: string, more = ''): string {
 }
 
 /**
- * 1 while the operator has the job in one of the states. A single figure shows the last value that it had, and only the
- * operator can say that this no longer holds once the job's pods are gone. It is empty without a cluster.
+ * Evaluates to 1 while the operator reports one of the states, and is empty outside a cluster. A stat panel keeps
+ * showing its last value, and once the job's pods are gone, only the operator can report that the value is stale.
  */
 export function inState(...states: readonly string[]): string {
   return `max(thaw_operator_job_info{finetunejob_namespace="$namespace", finetunejob="$job", state=~"${states.join('|')}"})`;

@@ -1,5 +1,4 @@
-// What the dashboards are made of: panels by their title, unit and queries, all read from the Prometheus that the reader
-// chooses.
+// Builders for dashboard panels. Every panel queries the Prometheus data source that the user selects.
 
 import type { Builder } from '@grafana/grafana-foundation-sdk/cog';
 import {
@@ -58,8 +57,8 @@ export function dashboard(uid: string, title: string, description: string): Dash
 }
 
 /**
- * The text of a dashboard's file. The builders give panels no ids, and give every variable the fields of an interval,
- * which Grafana's schema does not know.
+ * Serializes a dashboard. Adds the panel ids that the builders omit, and removes the interval fields that they add to
+ * every variable, which are not in Grafana's schema.
  */
 export function dashboardText(board: Dashboard): string {
   const panels = board.panels?.map((panel, i) => ({ ...panel, id: i + 1 }));
@@ -67,7 +66,7 @@ export function dashboardText(board: Dashboard): string {
   return `${JSON.stringify({ ...board, templating: { list }, panels }, null, 2)}\n`;
 }
 
-/** One that is chosen from the values of a label. */
+/** A dashboard variable whose options are the values of a label. */
 export function choice(name: string, label: string, query: string): QueryVariableBuilder {
   return new QueryVariableBuilder(name)
     .label(label)
@@ -77,7 +76,7 @@ export function choice(name: string, label: string, query: string): QueryVariabl
     .sort(VariableSort.AlphabeticalAsc);
 }
 
-/** A question, which the panels up to the next one answer. */
+/** A row heading for the panels that follow. */
 export function question(text: string): RowBuilder {
   return new RowBuilder(text);
 }
@@ -86,12 +85,12 @@ export interface Figure {
   readonly title: string;
   /** The unit as Grafana names it: s, percentunit, bytes, short. */
   readonly unit: string;
-  /** What the reader must know to read it. */
+  /** Help text for interpreting the panel. */
   readonly description?: string;
   readonly width?: number;
 }
 
-/** Colours by value, from the lowest. */
+/** Color thresholds in ascending order. */
 export type Limits = readonly (readonly [from: number | null, colour: 'green' | 'yellow' | 'red' | 'text'])[];
 
 function titled<Panel extends StatBuilder | TableBuilder | TimeSeriesBuilder>(
@@ -105,7 +104,7 @@ function titled<Panel extends StatBuilder | TableBuilder | TimeSeriesBuilder>(
 interface StatOptions {
   readonly limits?: Limits;
   readonly mappings?: ValueMapping[];
-  /** What each answer is called where a query has several. */
+  /** Legend format for queries that return several series. */
   readonly legend?: string;
 }
 
@@ -116,13 +115,13 @@ export function stat(
 ): StatBuilder {
   return titled(new StatBuilder(), { width: 4, ...figure })
     .height(4)
-    .noValue('not known')
+    .noValue('unknown')
     .thresholds(thresholds(limits))
     .mappings(mappings)
     .withTarget(target(query).legendFormat(legend));
 }
 
-/** Queries by legend. */
+/** A time series panel. `queries` is keyed by legend. */
 export function curves(figure: Figure, queries: Readonly<Record<string, string>>): TimeSeriesBuilder {
   const panel = titled(new TimeSeriesBuilder(), figure)
     .height(8)
@@ -141,14 +140,14 @@ export function curves(figure: Figure, queries: Readonly<Record<string, string>>
   return panel;
 }
 
-/** A query with one curve for each name in the legend, which goes on where another pod takes over. */
+/** Aggregates a query to one series per legend entry, so that a series continues when its pod is replaced. */
 function oneForEach(legend: string, query: string): string {
   if (/^(sum|avg|count)\b/.test(query)) return query;
   const labels = [...legend.matchAll(/\{\{(\w+)\}\}/g)].map(([, label]) => label);
   return labels.length > 0 ? `max by (${labels.join(', ')}) (${query})` : `max(${query})`;
 }
 
-/** Grafana tells the queries of a panel apart by a letter. */
+/** Grafana identifies each query of a panel by a letter. */
 function target(query: string, index = 0): DataqueryBuilder {
   return new DataqueryBuilder().refId(String.fromCharCode('A'.charCodeAt(0) + index)).expr(query);
 }
@@ -158,14 +157,14 @@ export function quotient(dividend: string, divisor: string): string {
   return `${dividend} / (${divisor} > 0)`;
 }
 
-/** Parts of a whole, one above the other. */
+/** A stacked time series panel. */
 export function parts(figure: Figure, queries: Readonly<Record<string, string>>): TimeSeriesBuilder {
   return curves(figure, queries)
     .fillOpacity(40)
     .stacking(new StackingConfigBuilder().mode(StackingMode.Normal).group('parts'));
 }
 
-/** What there is now, a row each. `columns`: labels by what the head says; the last one is the value. */
+/** A table with one row per current series. `columns` maps labels to headers; the last column is the value. */
 export function table(figure: Figure, query: string, columns: Readonly<Record<string, string>>): TableBuilder {
   const names = Object.keys(columns);
   return titled(new TableBuilder(), figure)
@@ -179,14 +178,14 @@ export function table(figure: Figure, query: string, columns: Readonly<Record<st
     });
 }
 
-/** Marks the times in which the query has a value, over all panels with curves. `text` may name labels: {{name}}. */
+/** Annotates all time series panels wherever the query has a value. `text` can refer to labels as {{name}}. */
 export function marks(name: string, colour: string, query: string, text: string): Builder<AnnotationQuery> {
   const known = new AnnotationQueryBuilder().name(name).datasource(source).enable(true).iconColor(colour).expr(query);
-  // The type knows only what annotations of every data source have.
+  // The builder's type has only the fields that are common to all data sources.
   return { build: () => ({ ...known.build(), step: '10s', titleFormat: name, textFormat: text }) };
 }
 
-/** Words, or colours, for numbers. */
+/** Maps numeric values to labels and colors. */
 export function words(texts: readonly string[], colours: Readonly<Record<string, string>> = {}): ValueMapping {
   const options = texts.map((text, index) => [index, { text, index, ...(colours[text] && { color: colours[text] }) }]);
   return { type: MappingType.ValueToText, options: Object.fromEntries(options) };

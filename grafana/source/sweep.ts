@@ -1,17 +1,20 @@
-// The dashboard of one sweep: which trials do well, with which values, and how each of them learns.
+// Dashboard of one sweep: the ranking, hyperparameters and learning curves of its trials.
 
 import { choice, curves, dashboard, parts, question, stat, table } from './panels.ts';
 
 const chosen = 'finetunesweep_namespace="$sweep_namespace", finetunesweep="$sweep"';
 /** Coordinators of the sweep's trials, which are named after it. */
 const trials = 'namespace="$sweep_namespace", finetunejob=~"$sweep-[0-9]+"';
-/** 1 once no trial goes on to another comparison. Those that were stopped stay paused in the sweep's record. */
+/**
+ * Evaluates to 1 once no more trials will be promoted. Trials that were stopped early stay paused in the sweep's
+ * status.
+ */
 const decided = `max(thaw_operator_sweep_info{${chosen}, state=~"Testing|Complete|Failed"})`;
 
 export const sweepDashboard = dashboard(
   'thaw-sweep',
-  'Thaw: a sweep',
-  'One FineTuneSweep: how far it is, and which values do best.',
+  'Thaw: sweep',
+  'Progress and best hyperparameters of one FineTuneSweep.',
 )
   .withVariable(
     choice('sweep_namespace', 'Namespace', 'label_values(thaw_operator_sweep_info, finetunesweep_namespace)'),
@@ -24,13 +27,13 @@ export const sweepDashboard = dashboard(
     ),
   )
 
-  .withRow(question('How far is it?'))
-  .withPanel(stat({ title: 'Trials that train', unit: 'none' }, count('running')))
-  .withPanel(stat({ title: 'Wait to go on', unit: 'none' }, `0 * ${decided} or ${count('paused')}`))
+  .withRow(question('Progress'))
+  .withPanel(stat({ title: 'Running trials', unit: 'none' }, count('running')))
+  .withPanel(stat({ title: 'Paused', unit: 'none' }, `0 * ${decided} or ${count('paused')}`))
   .withPanel(
     stat({ title: 'Stopped early', unit: 'none' }, `${count('paused')} * ${decided} or 0 * ${count('paused')}`),
   )
-  .withPanel(stat({ title: 'Trained to their end', unit: 'none' }, count('trained')))
+  .withPanel(stat({ title: 'Fully trained', unit: 'none' }, count('trained')))
   .withPanel(
     stat({ title: 'Failed', unit: 'none' }, count('failed'), {
       limits: [
@@ -43,34 +46,35 @@ export const sweepDashboard = dashboard(
     parts({ title: 'Trials', unit: 'none', width: 24 }, { '{{state}}': `thaw_operator_sweep_trials{${chosen}}` }),
   )
 
-  .withRow(question('Which values do best?'))
+  .withRow(question('Best hyperparameters'))
   .withPanel(
     table(
       {
-        title: 'Trials by their last comparison',
+        title: 'Trials by latest validation metric',
         unit: 'none',
         width: 24,
-        description: 'On the validation set. Trials that were trained for longer have been compared more often.',
+        description:
+          "Each value is from the trial's last comparison. Trials that trained longer were compared more often.",
       },
       `sort_desc(thaw_operator_trial_result{${chosen}})`,
-      { finetunejob: 'Trial', settings: 'Values', Value: 'Figure' },
+      { finetunejob: 'Trial', settings: 'Hyperparameters', Value: 'Metric' },
     ),
   )
 
-  .withRow(question('How do they learn?'))
+  .withRow(question('Learning curves'))
   .withPanel(
     curves(
       {
         title: 'Validation loss',
         unit: 'none',
-        description: 'A trial that is stopped takes the figures of its last seconds with it.',
+        description: "A stopped trial's final metrics may be missing.",
       },
       { '{{finetunejob}}': validation('="loss"') },
     ),
   )
   .withPanel(
     curves(
-      { title: 'Other validation figures', unit: 'none' },
+      { title: 'Other validation metrics', unit: 'none' },
       { '{{finetunejob}} {{metric}}': validation('!="loss"') },
     ),
   )

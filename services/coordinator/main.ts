@@ -1,12 +1,14 @@
-// The coordinator process: prepares the job, serves it, decides, and writes the result. It reads the environment. On
-// stdout it writes one line of JSON for each thing that a launcher has to know: what it fetches (`fetching`), how far
-// it has cut texts (`cutting`), that it has claimed the output folder (`claimed`), that it listens or why it cannot
-// (`ready`), and last how the job ended (`ended`).
-// A launcher (THAW_LAUNCHED=1) answers `claimed` with the broker's address on stdin, so that the broker too can keep
-// its files in the claimed folder, and ends this process by closing stdin. Exit status: 0 succeeded, 1 failed, 130
-// cancelled.
-// On a cluster (THAW_REPLACED=1) the job outlives this process: it takes over what an earlier one has begun, leaves it
-// to the next one on SIGTERM, and answers after the job's end until then.
+// The coordinator process: prepares the job, coordinates training and exports the model. It is configured by
+// environment variables.
+//
+// It writes one JSON line to stdout for each event that a launcher needs: download progress (`fetching`), tokenization
+// progress (`cutting`), the claimed output folder (`claimed`), its address or startup error (`ready`), and the outcome
+// (`ended`). A launcher (THAW_LAUNCHED=1) replies to `claimed` with the broker's address on stdin, so that the broker
+// can store its files in that folder, and stops this process by closing stdin.
+//
+// Exit status: 0 succeeded, 1 failed, 130 cancelled. On a cluster (THAW_REPLACED=1) the job outlives this process,
+// which takes over from its predecessor and leaves the job to its successor on SIGTERM. After the job ends, it keeps
+// serving the status until SIGTERM.
 
 import { networkEnvironment } from '@thaw/common/network/network-environment.ts';
 import { heedNetwork } from '@thaw/common/network/outside-fetch.ts';

@@ -1,5 +1,5 @@
-// Says what a prepared job will take before anything runs: for each stage its tensors, bytes on the wire and steps, and
-// what a trainer takes. Pure.
+// Estimates a prepared job's cost before it runs: each stage's tensors, traffic and steps, and each trainer's
+// resources. Pure.
 
 import { type ClassCounts, classCounts } from '@thaw/common/data/class-counts.ts';
 import type { PerSet } from '@thaw/common/data/manifest.ts';
@@ -32,54 +32,51 @@ export interface PlanSummary {
     readonly classes: number;
     readonly classSamples: readonly ClassCounts[];
     readonly samples: PerSet<number>;
-    /** The windows of long videos; absent where the network sees samples as a whole. */
+    /** Sliding windows over long videos. Absent if the model processes whole samples. */
     readonly windows?: WindowCounts;
-    /** What one sample counts for in a pace; absent where samples themselves are counted. */
+    /** The throughput unit and its amount per sample. Absent if throughput is counted in samples. */
     readonly pace?: Pace;
     readonly shards: number;
     /** Number of augmented versions of each training sample. */
     readonly views: number;
-    /** How many of them can differ: a sample that is only flipped has two. */
+    /** Number of distinct views. A sample that is only flipped has two. */
     readonly differentViews: number;
   };
-  /** What the views of the test take; absent where it sees one. */
+  /** Cost of test-time augmentation. Absent if the test uses one view. */
   readonly testViews?: TestViews & {
-    /** Number of views of all samples together, with those of the validation set where something is fitted on it. */
+    /** Total views of all samples, including the validation set if it is used for calibration. */
     readonly rows: number;
     /** Bytes of their features at the last stage's boundary. */
     readonly cacheBytes: number;
-    /** Seconds that they take one trainer, which are part of the job's; null where its pace is not known. */
+    /** Seconds for one trainer, included in the job's total. Null if the throughput is unknown. */
     readonly seconds: number | null;
   };
-  /** The samples that show what is forgotten of the previous task; absent without retention. */
+  /** The samples that measure forgetting on the previous task. Absent without retention. */
   readonly oldTask?: {
     readonly source: string;
     readonly samples: number;
     readonly classes: number;
-    /** Largest drop that is allowed; null if the previous task is only watched. */
+    /** Maximum accuracy drop, or null if the previous task is only monitored. */
     readonly maxDrop: number | null;
     readonly onExceed: 'stop' | 'rollback';
   };
   readonly trainers: number;
-  /**
-   * How long the job takes these trainers at most, on processors of usual pace; null on GPUs and other engines, whose
-   * pace is not known.
-   */
+  /** Maximum duration of the job on typical CPUs. Null for GPUs and other engines, whose throughput is unknown. */
   readonly seconds: number | null;
-  /**
-   * What clips cost a trainer, and what larger ones would; absent where samples are no clips, or the pace is not known.
-   */
+  /** Cost per trainer of the current and larger clip sizes. Absent without clips or if the throughput is unknown. */
   readonly clips?: readonly ClipCost[];
-  /** What a later job will probably train, as an entry for trainers.cache.alsoFor; absent where that spares nothing. */
+  /**
+   * Blocks that a later job is likely to train, as an entry for trainers.cache.alsoFor. Absent if that saves nothing.
+   */
   readonly nextBlocks?: readonly string[];
-  /** What each trainer takes; on a cluster its pod requests it. */
+  /** Resources per trainer. On a cluster these are the pod's requests. */
   readonly trainer: TrainerNeeds;
   /** Estimated peak GPU memory of a trainer over all stages; absent for a CPU job. */
   readonly gpuMemoryBytes?: number;
-  /** What the user must not overlook, one sentence each. */
+  /** Warnings for the user, one sentence each. */
   readonly warnings: readonly string[];
   readonly stages: readonly StageSummary[];
-  /** What the job could train in the place of what it does; none where only the head trains. */
+  /** Alternative choices of trainable layers. Empty if only the head is trained. */
   readonly ways: readonly WayToTrain[];
 }
 
@@ -89,7 +86,7 @@ export interface StageSummary {
   readonly select: readonly string[];
   /** Paths of the trainable layers. If the stage trains ranked blocks, only the layers that are certain to train. */
   readonly trainableLayers: readonly string[];
-  /** Number of trainable parameters. If the stage trains ranked blocks, the most that it can be. */
+  /** Number of trainable parameters. An upper bound if the stage trains ranked blocks. */
   readonly trainableParameters: number;
   /**
    * How many ranked blocks the stage trains and the fewest parameters that it can train; the blocks are ranked after
@@ -100,7 +97,7 @@ export interface StageSummary {
   readonly optimizer: string;
   readonly learningRate: number;
   readonly batchNorm: ResolvedStage['batchNorm'];
-  /** Number of normalisations whose moving statistics the stage updates or measures anew. */
+  /** Number of normalization layers whose running statistics the stage updates or re-estimates. */
   readonly statisticsLayers: number;
   readonly microBatch: number;
   readonly globalBatch: number;
@@ -120,7 +117,7 @@ export interface StageSummary {
   readonly cacheBytes: number;
   /** True if an earlier stage has stored these features already. */
   readonly storedBefore: boolean;
-  /** Estimate of the most memory one trainer takes when only trainers.min are there, as it hosts most shards then. */
+  /** Estimated peak memory per trainer with trainers.min trainers, when each hosts the most shards. */
   readonly trainerBytesAtMin: number;
   /** Estimated peak GPU memory of a trainer; absent for a CPU job. */
   readonly gpuMemoryBytes?: number;
@@ -128,7 +125,7 @@ export interface StageSummary {
 
 const floatBytes = 4;
 
-/** `pace`: how much faster than usual trainers compute, where that was measured. */
+/** Summarizes the plan. `pace` is the measured speed relative to a typical CPU, if known. */
 export function planSummary(prepared: PreparedJob, pace?: number): PlanSummary {
   const { job, plan, origin, graph } = prepared;
   const seconds = wholeSeconds(plan);

@@ -1,5 +1,5 @@
-// Prepares the job of a resumed run as it was begun. What may have changed without anybody's doing, such as a model's
-// branch on the hub or a default of an earlier Thaw, is set to what it was.
+// Prepares a resumed job exactly as it was started. Values that can drift, such as a hub branch or a default of an
+// older Thaw version, are pinned to their original values.
 
 import { earlierRules } from '@thaw/common/data/earlier-rules.ts';
 import { type PrepareOptions, prepareJob } from '@thaw/plan/prepare-job.ts';
@@ -15,14 +15,14 @@ export async function prepareAgain(given: PrepareOptions, begun: GivenJob): Prom
   const options: PrepareOptions = {
     ...given,
     overrides: { ...given.overrides, views: resolved.data.views, microBatch: resolved.train.microBatch },
-    // Every machine has wasm, also one that has got TensorFlow since.
+    // The wasm engine is always available, even if TensorFlow has been installed since.
     ...(resolved.trainers.engine === 'wasm' && { hasTensorflow: false }),
     ...(commit !== undefined && { begunWith: { source: resolved.model.source, commit } }),
   };
   const today = await prepareJob(options).catch((thrown: unknown) => ({ thrown }));
   if ('manifest' in today && today.manifest.digest === dataDigest) return today;
   for (const dataRules of earlierRules) {
-    // Data that earlier rules refuse has changed in any case.
+    // If the older rules reject the dataset, it has changed anyway.
     const earlier = await prepareJob({ ...options, dataRules }).catch(() => null);
     if (earlier?.manifest.digest === dataDigest) return earlier;
   }

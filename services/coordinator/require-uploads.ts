@@ -1,5 +1,5 @@
-// Checks that a job on a cluster finds in the workspace what its file names. Missing files may still be uploaded: the
-// error's code tells the coordinator to wait for them.
+// Checks that a cluster job's sources are in the workspace. Missing files can still be uploaded, so the NotUploaded
+// error makes the coordinator wait for them.
 
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -18,8 +18,7 @@ export async function requireUploads({ jobText, fileName, baseDir }: JobText, ca
   // Results of other jobs and volumes of the pod are not uploaded, so they are not waited for.
   const uploaded = sources.filter((source) => !isOfCluster(source) && !path.isAbsolute(source.location));
   for (const source of uploaded) {
-    if (await isUploading(cacheDirectory, source.location))
-      throw notUploaded(source, 'is not wholly in the workspace yet');
+    if (await isUploading(cacheDirectory, source.location)) throw notUploaded(source, 'is not fully uploaded yet');
     const isThere = await stat(path.resolve(baseDir, source.location)).catch(() => null);
     if (isThere) continue;
     throw notUploaded(source, `is not in the workspace yet${await besides(baseDir, source.location)}`);
@@ -27,14 +26,13 @@ export async function requireUploads({ jobText, fileName, baseDir }: JobText, ca
 }
 
 /**
- * Turns an error into NotUploaded if its cause is that no hub or registry could be reached: what they have may still be
- * uploaded.
+ * Converts an error caused by an unreachable hub or registry to NotUploaded, since the files can be uploaded instead.
  */
 export function orNotUploaded(thrown: unknown): unknown {
   for (let cause = thrown; cause instanceof Error; cause = cause.cause) {
     if (!(cause instanceof HubUnreachable || cause instanceof PackageUnreachable)) continue;
     const { message } = toThawError(thrown);
-    const remedy = '`thaw upload JOB` brings it to a cluster without internet, and the job begins by itself';
+    const remedy = 'if the cluster has no internet access, run `thaw upload JOB`; the job then starts automatically';
     return new ThawError('NotUploaded', `${message}; ${remedy}`, { cause: thrown });
   }
   return thrown;
@@ -42,7 +40,7 @@ export function orNotUploaded(thrown: unknown): unknown {
 
 const namesMax = 5;
 
-/** Names near a path that leads nowhere, the most similar first, in case the path was mistyped. */
+/** Lists the entries near a missing path, most similar first, in case of a typo. */
 async function besides(baseDir: string, location: string): Promise<string> {
   const parent = path.posix.dirname(location);
   const found = await readdir(path.resolve(baseDir, parent)).catch(() => null);
@@ -52,10 +50,10 @@ async function besides(baseDir: string, location: string): Promise<string> {
   const near = nearest(path.posix.basename(location), names, namesMax);
   const shown = [...near, ...names.filter((name) => !near.includes(name))].slice(0, namesMax);
   const more = names.length > shown.length ? `, and ${names.length - shown.length} more` : '';
-  return ` (${parent === '.' ? 'it has' : `${parent} has`} ${shown.join(', ')}${more})`;
+  return ` (${parent === '.' ? 'the workspace' : parent} contains ${shown.join(', ')}${more})`;
 }
 
 function notUploaded({ field, location }: JobSource, isNot: string): ThawError {
   const found = `${field.join('.')}: file:${location} ${isNot}`;
-  return new ThawError('NotUploaded', `${found}; \`thaw upload JOB\` puts it there, and the job begins by itself`);
+  return new ThawError('NotUploaded', `${found}; run \`thaw upload JOB\`, and the job starts automatically`);
 }

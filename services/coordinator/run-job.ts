@@ -1,5 +1,4 @@
-// Runs a prepared job: connects the adapters to each other and to the coordinator's loop, and closes everything again
-// whatever happens.
+// Runs a prepared job: wires the adapters to the coordinator's loop and always closes them afterward.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { NatsConnection } from '@nats-io/transport-node';
@@ -53,32 +52,29 @@ export interface RunOptions {
   /** The claimed output folder. */
   readonly out: string;
   readonly natsUrls: NatsUrls;
-  /** How long to wait for a broker that is away; 30 s by default. */
+  /** How long to wait for an unreachable broker. Defaults to 30 s. */
   readonly brokerMilliseconds?: number;
-  /** Where a coordinator on a cluster tells what it waits for. */
+  /** Reports what a coordinator on a cluster is waiting for. */
   readonly waiting?: Waiting | undefined;
   /** True when a launcher has started the broker for this run alone, in the output folder. */
   readonly launched: boolean;
   /** Folder of the cache, which holds stages that were trained before. */
   readonly cacheDirectory: string;
-  /** Most bytes of the cache that kept stages may take; 0 uses none. */
+  /** Size limit of the stage cache in bytes. 0 disables it. */
   readonly stageBytes: number;
-  /** Stages that were trained before this time are trained again, in milliseconds since 1970. */
+  /** Stages cached before this time (Unix milliseconds) are retrained. */
   readonly stagesSince: number;
   /** Address that gRPC listens on, as host:port; port 0 takes a free one. */
   readonly listen: string;
   /** Address where metrics are served, as host:port. */
   readonly metricsListen: string;
-  /**
-   * Address on the loopback interface, as host:port, where everybody may see the job's status; absent serves it
-   * nowhere.
-   */
+  /** Loopback host:port of the unauthenticated status server. Omit to disable it. */
   readonly viewListen?: string | null;
-  /** Address where the live page is served, as host:port; absent serves it nowhere. */
+  /** The live page's host:port. Omit to disable it. */
   readonly pageListen?: string;
-  /** The coordinator's certificates and the folder that they are from; null connects in the clear. */
+  /** The coordinator's TLS certificates and their folder, or null for plaintext. */
   readonly secured: Secured | null;
-  /** Token that every client has to show; null asks for none. */
+  /** Token that every client must present, or null to require none. */
   readonly token: string | null;
   readonly uid: string;
   /** 16 hex digits that differ in every run. */
@@ -87,23 +83,20 @@ export interface RunOptions {
   readonly reign: string;
   /** When true, resumes the run that the output folder and its broker hold, with new trainers. */
   readonly resume: boolean;
-  /** When true, goes on with a run whose coordinator is gone or stands still, with the trainers that it has. */
+  /** When true, takes over a run and its trainers from a dead or stalled coordinator. */
   readonly takeOver: boolean;
-  /** Trainers that there is room for where they are started; absent where as many may come as the job allows. */
+  /** Number of trainer slots on this machine. Absent if only the job limits the number of trainers. */
   readonly trainerPlaces?: number | undefined;
-  /** Called as soon as this process holds the job; before that, what is in the output folder may be another's. */
+  /** Called once this process owns the job. Until then, the output folder may belong to another coordinator. */
   readonly taken: () => Promise<void>;
   readonly log: Logger;
-  /** Where runs are shown in MLflow; absent where they are not. */
+  /** MLflow settings. Omit to disable MLflow logging. */
   readonly mlflow?: MlflowEnvironment | null;
-  /** Shows a warning to who has started the run. */
+  /** Shows a warning to the user. */
   readonly warn?: (message: string) => void;
   /** Called when all servers listen. */
   readonly ready: (announcement: Announcement) => void;
-  /**
-   * Gets the functions that end the job, before anything can happen to it. Throws when the job was cancelled a moment
-   * ago.
-   */
+  /** Receives the shutdown functions before the job starts. Throws if the job has already been cancelled. */
   readonly started: (ways: WaysToEnd) => void;
   /**
    * Set in a process that is restarted whenever it ends, as pods are. Such a process waits for a broker that has yet to
@@ -127,7 +120,7 @@ export interface Secured {
 }
 
 export interface WaysToEnd {
-  /** Ends the job in good order: what was trained is stored first. */
+  /** Shuts down gracefully after saving a checkpoint. */
   stop(reason: string): void;
   cancel(reason: string): void;
 }
@@ -137,23 +130,23 @@ export interface Announcement {
   readonly metricsPort: number;
   /** Address of the metrics for processes on the same machine, as host:port. */
   readonly metricsAddress: string;
-  /** Address of the live page for processes on the same machine, as host:port; null where there is none. */
+  /** Address of the live page for processes on the same machine, as host:port; null if there is none. */
   readonly pageAddress: string | null;
   readonly uid: string;
 }
 
-/** How long storing what was trained may take once the job has to end. */
+/** Time limit for the final checkpoint of a graceful shutdown. */
 const stopMilliseconds = 15_000;
 /** How long closing the broker's connection may take. */
 const closingMilliseconds = 1000;
 
 /**
- * Runs the job and resolves with its last state. Throws BrokerLost or StorageFailed before the start, or why another
- * process goes on with the job.
+ * Runs the job and resolves with its final state. Throws BrokerLost or StorageFailed at startup, and the reason if
+ * another process takes over.
  */
 export async function runJob(prepared: PreparedJob, options: RunOptions): Promise<JobState> {
   const blobs = diskBlobStore(resultFiles(options.out).blobs);
-  // On a cluster a later release may take the job over, which could not make the blobs that this one has only offered.
+  // On a cluster, blobs are stored eagerly: a newer release may take over and could not reproduce lazily offered blobs.
   const plan = await storeArtifacts(prepared, { blobs, findings: weightFindings(options), offers: options.launched });
   const certificates = options.secured?.certificates ?? null;
   const patienceMilliseconds = options.brokerMilliseconds ?? brokerPatienceMilliseconds;
@@ -199,7 +192,7 @@ interface Found {
 
 async function beginWith(taken: JobState, { options, plan, blobs, lines }: Found): Promise<Begun> {
   const { runToken, resume, takeOver } = options;
-  // A run that never came to its first event has nothing to resume: it begins, with the current plan.
+  // A run that logged no event has nothing to resume, so it starts with the current plan.
   if (taken.eventSequence === 0 || !(resume || takeOver)) {
     const firstEvent: FirstEvent = { kind: 'started' };
     return { taken: { ...taken, plan, runToken }, firstEvent, before: { badSamples: [], lines: [] } };
@@ -221,8 +214,8 @@ async function beginWith(taken: JobState, { options, plan, blobs, lines }: Found
 
 function stateLost(out: string, written: number): ThawError {
   const { events, broker } = resultFiles(out);
-  const found = `${events} goes up to event ${written}, but the broker's files in ${broker} hold no state of the job`;
-  return new ThawError('OutputConflict', `${found}; it cannot be taken up, --overwrite begins anew`);
+  const found = `${events} has ${written} events, but the broker's files in ${broker} contain no job state`;
+  return new ThawError('OutputConflict', `${found}; the run cannot be resumed, so restart it with --overwrite`);
 }
 
 async function resumed(
@@ -230,13 +223,13 @@ async function resumed(
   { plan, runToken, blobs }: { readonly plan: JobPlan; readonly runToken: string; readonly blobs: BlobStore },
 ): Promise<Extract<FirstEvent, { readonly kind: 'resumed' }>> {
   const found = await takeUp({ plan, restorePoints: taken.restorePoints }, blobs);
-  // Some of these samples were met after the snapshot; they will be met again.
+  // Some of these samples were encountered after the checkpoint and will be encountered again.
   const met = found.snapshot ? [...found.badSamples, ...taken.badSamples.listed] : [];
   const badSamples = createSeenSamples(met).all();
   return { kind: 'resumed', plan, runToken, isSameReign: false, ...found, badSamples };
 }
 
-/** Finds what the job can go on from. Every other blob in the store is left from before, and is removed. */
+/** Finds the checkpoint to resume from and removes all leftover blobs. */
 async function takeUp(
   { plan, restorePoints: before }: Pick<JobState, 'plan' | 'restorePoints'>,
   blobs: BlobStore,
@@ -281,14 +274,14 @@ async function coordinate({
     coordinator.stop(reason);
     cancelLater(reason);
   };
-  // This comes before any process is started, which would outlive a run that was cancelled a moment ago.
+  // Must run before any child process starts, which would otherwise outlive a run that was just cancelled.
   options.started({ cancel, stop: stopOrCancel });
   // A trial that is paused to be compared has no report yet.
   const lookalikes = prepared.plan.pause
     ? null
     : searchBeside({
         ...{ ...prepared, task: prepared.job.task, cacheDirectory },
-        failed: (reason) => log.warn({ reason }, 'nobody looked for samples that are alike in two sets'),
+        failed: (reason) => log.warn({ reason }, 'the search for near-duplicates across splits failed'),
       });
   const needs = trainerNeeds(prepared);
   const ports: CoordinatorPorts = {
@@ -372,7 +365,7 @@ async function serve(coordinator: Coordinator, services: Services): Promise<JobS
           isOutElsewhere: replaced !== undefined,
         })
       : null;
-    // The page is closed first, so that whoever watches sees the end at once.
+    // The page is closed first, so that viewers see the outcome immediately.
     if (page) opened.unshift(page);
     const announcement = {
       ...{ grpcPort: grpc.port, metricsPort: metrics.port, metricsAddress: metrics.address, uid },
@@ -392,13 +385,13 @@ async function serve(coordinator: Coordinator, services: Services): Promise<JobS
     return final;
   } finally {
     await removeRunAddress(out, process.pid).catch((error: unknown) =>
-      log.warn({ err: error }, 'where it listened stays in the output folder'),
+      log.warn({ err: error }, 'could not remove the address file from the output folder'),
     );
     for (const server of opened) await server.close();
   }
 }
 
-/** Runs the job, and tells TensorBoard and MLflow how it goes, up to its end. */
+/** Runs the job and logs its progress to TensorBoard and MLflow. */
 async function runTracked(coordinator: Coordinator, { options, prepared }: Services): Promise<JobState> {
   const { out, uid, log, mlflow = null, warn = () => undefined } = options;
   const told = { out, uid, log, mlflow, warn };

@@ -1,5 +1,5 @@
-// Takes one job from its file to its result: prepares it, claims the output folder, runs it, and marks how it ended.
-// For a resumed run the job file is the one in the output folder; another may be given, but must describe the same job.
+// A job's lifecycle: prepares it, claims the output folder, runs it and records the outcome. A resumed run uses the job
+// file in its output folder. Another file may be given, but must describe the same job.
 
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
@@ -19,9 +19,9 @@ import { type NatsUrls, type RunOptions, runJob, type WaysToEnd } from './run-jo
 export interface ServeOptions
   extends Omit<PrepareOptions, keyof JobText>,
     Omit<RunOptions, 'started' | 'taken' | 'log' | 'natsUrls' | 'uid' | 'replaced'> {
-  /** The job file; null takes that of the resumed run. */
+  /** The job file, or null to use that of the resumed run. */
   readonly given: JobText | null;
-  /** Makes the uid of a run that begins. */
+  /** Generates the uid of a new run. */
   readonly newUid: () => string;
   /** Opens the log, once the output folder belongs to the job: nothing may be written there before. */
   readonly openLog: () => Logger;
@@ -31,15 +31,15 @@ export interface ServeOptions
   readonly dismissed?: Promise<void>;
   /** True when the user allows everything in the output folder to be removed. */
   readonly overwrite: boolean;
-  /** Where the run stops by itself; absent for one that goes on to its end. */
+  /** The pause point. Absent if the job runs to completion. */
   readonly pause?: PausePoint | undefined;
-  /** True for a run that trains no more, but tests and exports the best epoch of the one that it takes up. */
+  /** True to skip further training, and only test and export the resumed run's best epoch. */
   readonly finish?: boolean | undefined;
-  /** Gets the functions that end the job at once, because a job may be cancelled while it is prepared. */
+  /** Receives the shutdown functions immediately, because a job can be cancelled during preparation. */
   readonly onEndable: (ways: WaysToEnd) => void;
 }
 
-/** Resolves with the job's last state. Throws what keeps the job from being started, Cancelled, and TermSuperseded. */
+/** Resolves with the job's final state. Throws startup errors, Cancelled and TermSuperseded. */
 export async function serveJob(options: ServeOptions): Promise<JobState> {
   const { out, resume, takeOver } = options;
   const early = cancelledEarly();
@@ -47,7 +47,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   options.onEndable({ stop: (reason) => ways.stop(reason), cancel: (reason) => ways.cancel(reason) });
   const before = resume || takeOver ? await readGivenJob(out) : null;
   const text = options.given ?? (before && { ...before, baseDir: jobFolder(before, out) });
-  invariant(text !== null, 'a run that is begun has a job file');
+  invariant(text !== null, 'a new run must have a job file');
   const given = { ...options, ...text };
   const preparing = before ? prepareAgain(given, before) : prepareJob(given);
   const beside = preparing.then((alone) => withServed(alone, out));
@@ -65,10 +65,10 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
   const mark = async (pid: number | null, state: string): Promise<void> => {
     await writeMark(out, { uid, ...claimed, pid, state });
     if (pid === null) await concludeRun(out, { job: prepared.job, hasSucceeded: state === 'Succeeded', log });
-    // Until the folder says that the run has succeeded, it may be taken up.
+    // The run stays resumable until its folder is marked as succeeded.
     if (state !== 'Succeeded') return;
     await removeStates(out).catch((err: unknown) =>
-      log.warn({ err }, 'the states of the finished run are still there'),
+      log.warn({ err }, "could not remove the finished run's checkpoints"),
     );
   };
   const runOptions = {
@@ -109,7 +109,9 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
     throw thrown;
   } finally {
     const marked = isOurs ? mark(null, state) : Promise.resolve();
-    await marked.catch((error: unknown) => log.error({ err: error }, 'the output folder could not be marked'));
+    await marked.catch((error: unknown) =>
+      log.error({ err: error }, 'could not record the outcome in the output folder'),
+    );
   }
 }
 
@@ -117,7 +119,7 @@ export async function serveJob(options: ServeOptions): Promise<JobState> {
 async function claim(options: ServeOptions, { job, jobDigest }: PreparedJob) {
   const { out, resume, takeOver, launched, overwrite, newUid } = options;
   if (resume || takeOver) {
-    // Between two coordinators that are not children of one launcher, the job's key decides.
+    // Coordinators without a common launcher are arbitrated by the job's key.
     const { uid, name } = takeOver && !launched ? await runningMark(out) : await reclaimOutput(out);
     return { uid, name, jobDigest };
   }
@@ -126,7 +128,7 @@ async function claim(options: ServeOptions, { job, jobDigest }: PreparedJob) {
   return claimed;
 }
 
-/** Ways to end a job that is still being prepared: cancelling it ends the preparation. */
+/** Shutdown functions for a job that is still being prepared. Both abort the preparation. */
 function cancelledEarly(): WaysToEnd & { readonly asked: Promise<never>; check(): void } {
   const asking = new AbortController();
   const { signal } = asking;
@@ -135,7 +137,7 @@ function cancelledEarly(): WaysToEnd & { readonly asked: Promise<never>; check()
   });
   asked.catch(() => undefined);
   const cancel = (reason: string): void => {
-    asking.abort(new ThawError('Cancelled', `cancelled before training began: ${reason}`));
+    asking.abort(new ThawError('Cancelled', `cancelled before training started: ${reason}`));
   };
   return { asked, cancel, stop: cancel, check: () => signal.throwIfAborted() };
 }

@@ -1,5 +1,5 @@
-// Puts what trainers fetch into the blob store, creates the folder that they share, and makes the plan for the core.
-// Equal jobs get equal digests.
+// Stores the artifacts that trainers download, creates the shared cache folder and builds the core's plan. Identical
+// jobs get identical digests.
 
 import { mkdir } from 'node:fs/promises';
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
@@ -16,9 +16,9 @@ import { weightBlobs } from './weight-blobs.ts';
 
 export interface Storing {
   readonly blobs: BlobStore;
-  /** The digests that earlier runs have found of their blobs; absent where none are kept. */
+  /** Cached blob digests from earlier runs, if available. */
   readonly findings?: KeptFindings | null;
-  /** Whether blobs that an earlier run has made are only offered, as trainers of this machine have them in their cache. */
+  /** Whether to store known blobs lazily, because local trainers already have them in their cache. */
   readonly offers?: boolean;
 }
 
@@ -57,7 +57,7 @@ async function storeWeights(weights: Weights, { blobs, findings, offers = false 
 
 async function made(folder: string): Promise<string> {
   await mkdir(folder, { recursive: true }).catch((thrown: unknown) => {
-    throw storageFailed(thrown, folder, 'making the folder of trainers.cache.shared');
+    throw storageFailed(thrown, folder, 'creating the folder of trainers.cache.shared');
   });
   return folder;
 }

@@ -1,5 +1,5 @@
-// What a coordinator on a cluster waits for before it can serve its job: files that are not uploaded, or its broker.
-// It stays alive meanwhile, and tells the operator why at the address that it will serve the job at.
+// On a cluster, a coordinator may have to wait for uploads or for its broker before it can serve the job. It stays
+// alive and reports the reason to the operator at its regular gRPC address.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ServerWritableStream } from '@grpc/grpc-js';
@@ -12,7 +12,7 @@ import { callers } from './adapters/callers.ts';
 import type { ServerAccess } from './adapters/grpc-server.ts';
 
 export interface Wait {
-  /** One word, as in the reason of a condition. */
+  /** A CamelCase condition reason. */
   readonly reason: string;
   readonly message: string;
 }
@@ -26,13 +26,13 @@ export interface Waiting {
 export interface WaitingOptions extends Omit<ServerAccess, 'refused'> {
   /** host:port that gRPC listens on. */
   readonly listen: string;
-  /** Is told each wait once, for the pod's log. */
+  /** Called once per wait, for the pod's log. */
   readonly say: (wait: Wait) => void;
 }
 
 type Watcher = ServerWritableStream<unknown, JobUpdate>;
 
-/** Nothing listens until there is something to tell. */
+/** Creates the wait reporter. Its server starts only when there is a wait to report. */
 export function waitingAt({ listen, say, ...access }: WaitingOptions): Waiting {
   const watchers = new Set<Watcher>();
   let current: Wait | null = null;
@@ -50,7 +50,7 @@ export function waitingAt({ listen, say, ...access }: WaitingOptions): Waiting {
       server ??= startServer(listen, { ...access, rules: callers, refused: () => undefined }, (started) =>
         started.addService(thawProto().Jobs.service, { Watch: watch }),
       );
-      // An address that is taken is reported by over().
+      // over() reports an address that is already in use.
       server.catch(() => undefined);
       watchers.forEach(send);
     },
@@ -62,7 +62,7 @@ export function waitingAt({ listen, say, ...access }: WaitingOptions): Waiting {
   };
 }
 
-/** Tries again, every so many milliseconds, for as long as the work throws NotUploaded. */
+/** Retries `work` at the given interval for as long as it throws NotUploaded. */
 export async function untilUploaded<T>(waiting: Waiting, milliseconds: number, work: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
@@ -76,9 +76,10 @@ export async function untilUploaded<T>(waiting: Waiting, milliseconds: number, w
   }
 }
 
-/** What to tell of a broker that does not answer. */
+/** Describes the wait for an unreachable broker. */
 export function brokerWait({ message }: Error): Wait {
   const remedy =
-    'where NetworkPolicies deny egress, `kubectl apply -n NAMESPACE -f deploy/k8s/egress.yaml` allows what jobs need';
+    "if NetworkPolicies deny egress, allow the job's traffic with " +
+    '`kubectl apply -n NAMESPACE -f deploy/k8s/egress.yaml`';
   return { reason: 'BrokerUnreachable', message: `${message}; ${remedy}` };
 }

@@ -1,18 +1,18 @@
-// Divides the weights that a job begins with into the blobs that trainers fetch. Equal networks give equal blobs,
-// whatever job they are of.
+// Splits a job's initial weights into the blobs that trainers download. The same model yields the same blobs in every
+// job.
 
 import { adapterKernels } from '@thaw/common/model/adapters/adapters.ts';
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
 
-/** Numbers from which on a blob takes no further tensor. */
+/** A blob is closed once it has this many values. */
 const blobFloats = 2 ** 27;
 
-/** The weights of each blob. Those that trainers compute with where they lie come first, in the order of the layers. */
+/** Groups the weights into blobs. Weights that trainers use in place, without a copy, come first in layer order. */
 export function weightBlobs(graph: Graph, weights: Weights): Weights[] {
   const ofAdapters = new Set(graph.adapters?.flatMap(adapterKernels));
-  // Drawn weights are stored apart from the source's, which other jobs have too.
+  // Randomly initialized weights are stored separately from the pretrained ones, which other jobs share.
   const isDrawn = (name: string): boolean => name.startsWith('head/') || ofAdapters.has(name);
   const inGraph = new Set(graph.layers.flatMap((layer) => layer.weights.map(({ name }) => name)));
   const fed = fedWeights(graph);

@@ -1,5 +1,6 @@
-// The operator process: makes the pods that train every FineTuneJob of a cluster, and keeps its status up to date. It
-// reads the environment. Several may run, but one works at a time. SIGTERM ends it at once, and jobs go on without it.
+// The operator process: creates the pods for every FineTuneJob and updates its status. It is configured by environment
+// variables. Several replicas can run, but only the leader is active. On SIGTERM it exits immediately; jobs keep
+// running.
 
 import { KubeConfig } from '@kubernetes/client-node/dist/config.js';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -24,7 +25,7 @@ async function main(): Promise<void> {
   const budget = requestBudget(() => systemClock.monotonic());
   const api = kubernetesApi(config, budget);
   const settings = () => readSettings(api, place);
-  // Reads settings and key once at the start, so that whoever installs the operator hears at once what cannot be used.
+  // Read the settings and key at startup to fail fast on a bad installation.
   await settings();
   await readKey(api, place.namespace);
   let operators: readonly Operator[] = [];
@@ -38,10 +39,10 @@ async function main(): Promise<void> {
   const { signal, hold, endWithoutLease } = endWhenAsked(process, log);
   const lease = await takeLease({ api, namespace: place.namespace, name: 'thaw-operator', identity, log, signal });
   hold(lease);
-  log.info({ identity, namespaces }, 'this operator is at work');
-  // The key may have been replaced while this operator waited for another one.
+  log.info({ identity, namespaces }, 'this operator is the leader');
+  // The key may have been rotated while this operator waited for the lease.
   const key = await readKey(api, place.namespace);
-  // Each namespace of a list is watched by itself, so that one in which rights are missing holds up no other.
+  // Each namespace is watched separately, so that missing permissions in one do not block the others.
   const common = { api, settings, key, ownNamespace: place.namespace, clock: systemClock, log, signal };
   operators = (namespaces ?? [null]).map((onlyNamespace) => runOperator({ ...common, onlyNamespace }));
   await lease.lost;

@@ -1,6 +1,5 @@
-// Prometheus metrics of the operator: the state of every job, even when its processes are gone, and the number of
-// requests to the API server. A job's namespace has a label of its own name, because Prometheus gives `namespace` to
-// the operator's.
+// The operator's Prometheus metrics: the state of every job, even after its pods are gone, and API server requests. A
+// job's namespace is in `finetunejob_namespace`, because Prometheus sets `namespace` to the operator's.
 
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
@@ -17,12 +16,12 @@ export interface OperatorFigures {
 
 /** States of a job that should have no coordinator. */
 const stoppedStates = ['Queued', 'Suspended', 'Suspending', 'Paused'];
-/** States of a job that has begun but whose coordinator does not answer. */
+/** States of a started job whose coordinator is not responding. */
 const absentStates = ['Unreachable', 'Pending', 'Preparing'];
 const ofJob = ['finetunejob', 'finetunejob_namespace'] as const;
 
 export function operatorMetrics(registry: Registry, { jobs: all, sweeps, requests }: OperatorFigures): void {
-  // A job that repeats shows the state of its run under way, which is counted itself.
+  // A recurring job mirrors its active run, which is already counted.
   const jobs = (): FineTuneJob[] => [...all().values()].filter(({ status }) => !status?.repeat?.isUnderWay);
   readLabelledGauge(registry, {
     name: 'thaw_operator_jobs',
@@ -36,13 +35,13 @@ export function operatorMetrics(registry: Registry, { jobs: all, sweeps, request
   });
   readLabelledGauge(registry, {
     name: 'thaw_operator_job_info',
-    help: '1 for each FineTuneJob, with its state and the reason: why it failed, or does not run.',
+    help: '1 for each FineTuneJob, with its state and the reason why it failed or is not running.',
     labelNames: [...ofJob, 'state', 'reason'],
     read: () => ofEach((job) => [[{ state: stateOf(job), reason: reasonOf(job) }, 1]]),
   });
   readLabelledGauge(registry, {
     name: 'thaw_operator_job_result',
-    help: 'What a job that is complete was tested with, as accuracy; stays as long as the FineTuneJob.',
+    help: 'Test metrics of a completed job, such as accuracy. Exported for as long as the FineTuneJob exists.',
     labelNames: [...ofJob, 'metric'],
     read: () =>
       ofEach(({ status }) =>
@@ -51,7 +50,7 @@ export function operatorMetrics(registry: Registry, { jobs: all, sweeps, request
   });
   readLabelledGauge(registry, {
     name: 'thaw_operator_coordinator_up',
-    help: 'Of a job that has begun and is not over: 1 while its coordinator answers, else 0.',
+    help: '1 if the coordinator of a started, unfinished job is responding, otherwise 0.',
     labelNames: ofJob,
     read: () =>
       ofEach((job) => {

@@ -1,4 +1,4 @@
-// Prometheus metrics of sweeps: how far each one is, and what its trials have come to on the validation set.
+// Prometheus metrics for sweeps: their progress and their trials' validation metrics.
 
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { readLabelledGauge } from '@thaw/common/metrics/read-figures.ts';
@@ -10,13 +10,13 @@ const ofSweep = ['finetunesweep', 'finetunesweep_namespace'] as const;
 export function sweepMetrics(registry: Registry, sweeps: () => ReadonlyMap<string, FineTuneSweep>): void {
   readLabelledGauge(registry, {
     name: 'thaw_operator_sweep_info',
-    help: '1 for each FineTuneSweep, with its state and the reason: why it failed, or no trial trains.',
+    help: '1 for each FineTuneSweep, with its state and the reason why it failed or no trial is training.',
     labelNames: [...ofSweep, 'state', 'reason'],
     read: () => ofEach(({ status }) => [[{ state: status?.state ?? 'Pending', reason: status?.reason ?? '' }, 1]]),
   });
   readLabelledGauge(registry, {
     name: 'thaw_operator_sweep_trials',
-    help: 'Trials of a sweep that were begun, by whether they are running, paused, trained, failed or impossible.',
+    help: 'Started trials of a sweep, by state: running, paused, trained, failed or impossible.',
     labelNames: [...ofSweep, 'state'],
     read: () =>
       ofEach(({ status }) =>
@@ -27,7 +27,7 @@ export function sweepMetrics(registry: Registry, sweeps: () => ReadonlyMap<strin
   });
   readLabelledGauge(registry, {
     name: 'thaw_operator_trial_result',
-    help: 'The validation figure that a trial was last compared by, with its values.',
+    help: "Validation metric at a trial's last comparison, labeled with its hyperparameters.",
     labelNames: [...ofSweep, 'finetunejob', 'settings'],
     read: () =>
       ofEach((sweep) =>

@@ -1,4 +1,4 @@
-# Its rights in all namespaces.
+# Grants the operator its permissions in all namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata: {name: thaw-operator}

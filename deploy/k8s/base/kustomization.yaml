@@ -1,5 +1,5 @@
-# The operator for all namespaces of a cluster, and what the cluster itself has of Thaw. `thaw k8s install` applies it, or an
-# overlay over it that names images.
+# A cluster-wide operator with Thaw's CRDs and ClusterRoles. `thaw k8s install` applies this base, or an overlay that
+# sets the images.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

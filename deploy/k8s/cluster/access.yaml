@@ -1,10 +1,10 @@
-# What the operator may do. It lists and watches jobs, sweeps, Deployments and pods; it makes and deletes the Secrets of jobs, and can
-# read none. Pods of jobs have no rights at all.
+# The operator's permissions. It lists and watches jobs, sweeps, Deployments and pods. It creates and deletes the
+# Secrets of jobs but cannot read them. Job pods have no API permissions.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: {name: thaw-operator}
 rules:
-  # Trials of a sweep are jobs that it creates, and changes when they go on.
+  # The operator creates a job for each sweep trial, and updates it to resume the trial.
   - apiGroups: [thaw.dev]
     resources: [finetunejobs]
     verbs: [get, list, watch, create, patch, delete]
@@ -18,7 +18,7 @@ rules:
   - apiGroups: [thaw.dev]
     resources: [finetunejobs/scale]
     verbs: [patch]
-  # To be named as the owner of what it makes.
+  # Required to set owner references on the objects that the operator creates.
   - apiGroups: [thaw.dev]
     resources: [finetunejobs/finalizers, finetunesweeps/finalizers]
     verbs: [update]
@@ -40,7 +40,7 @@ rules:
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [create]
-  # For jobs that name a queue of Kueue's; without Kueue these rules mean nothing.
+  # For jobs that name a Kueue queue. These rules have no effect without Kueue.
   - apiGroups: [kueue.x-k8s.io]
     resources: [workloads]
     verbs: [list, watch, create, patch, delete]
@@ -51,7 +51,7 @@ rules:
     resources: [resourceflavors, workloadpriorityclasses]
     verbs: [get]
 ---
-# Who may edit in a namespace may have jobs there, and who may view sees them.
+# Namespace editors can manage jobs, and viewers can read them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -72,7 +72,7 @@ rules:
     resources: [finetunejobs, finetunesweeps]
     verbs: [get, list, watch]
 ---
-# Who administers a namespace may give an operator there the rights of `thaw-operator` in it.
+# Lets a namespace admin grant the `thaw-operator` permissions to an operator in that namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

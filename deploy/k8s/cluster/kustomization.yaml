@@ -1,5 +1,5 @@
-# What a cluster has once, however many operators are at work in it: what a FineTuneJob and a FineTuneSweep are, and who may do what with them. Its
-# administrator applies this; ../base brings it along.
+# Cluster-scoped resources shared by all operators: the FineTuneJob and FineTuneSweep CRDs, and the ClusterRoles. A
+# cluster admin applies this once; ../base includes it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,5 +1,5 @@
-# What the operator needs in its own namespace. Its rights on jobs are those of the ClusterRole `thaw-operator`, which a binding
-# gives it in all namespaces, or in one.
+# The operator's permissions in its own namespace. Its permissions on jobs come from the ClusterRole `thaw-operator`,
+# bound cluster-wide or in one namespace.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: thaw-operator}
@@ -8,11 +8,11 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: thaw-operator}
 rules:
-  # One operator works at a time: the one that holds the Lease.
+  # Leader election.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, create, update]
-  # It makes its key once, and derives the credentials of jobs from it. Kubernetes cannot limit `create` to a name.
+  # The operator creates its key once and derives job credentials from it. RBAC cannot restrict `create` by name.
   - apiGroups: ['']
     resources: [secrets]
     verbs: [create]
@@ -27,7 +27,7 @@ metadata: {name: thaw-operator}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: thaw-operator}
 subjects: [{kind: ServiceAccount, name: thaw-operator, namespace: thaw-system}]
 ---
-# Whoever uploads data or fetches a result runs a pod of Thaw's image, and learns here which one that is. Nothing in it is secret.
+# Uploads and downloads run a helper pod, whose image the CLI reads from the ConfigMap. It contains no secrets.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: thaw-settings}

@@ -1,4 +1,4 @@
-# An operator in a namespace that is there already, without its rights on jobs. ../base and ../overlays/namespaced build on it.
+# The operator in an existing namespace, without permissions on jobs. ../base and ../overlays/namespaced build on this.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: thaw-system
@@ -7,18 +7,18 @@ resources:
   - operator.yaml
 configMapGenerator:
   - name: thaw-operator
-    # Operator and command line read it by its name, the operator anew for each job that begins.
+    # The operator and the CLI read this ConfigMap by name. The operator rereads it for each new job.
     options: {disableNameSuffixHash: true}
     literals:
       - image=thaw:latest
       - trainerImage=thaw-trainer:latest
-      # The processor of the images, for the pods that commands start. Empty: any node.
+      # CPU architecture of the images, for the helper pods that the CLI starts. Empty allows any node.
       - architecture=amd64
-      # Secrets in the namespaces of jobs, for their pods: names with commas between them.
+      # Comma-separated image pull Secrets for job pods. They must exist in each job's namespace.
       - imagePullSecrets=
       - workspaceSize=100Gi
       - workspaceAccess=ReadWriteOnce
-      # Some clouds have no volume as small as this.
+      # Some cloud providers require a larger minimum volume size.
       - brokerSize=1Gi
-      # Empty: the cluster's default.
+      # Empty selects the cluster's default StorageClass.
       - storageClass=

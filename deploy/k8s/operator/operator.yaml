@@ -9,25 +9,26 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/name: thaw-operator, app.kubernetes.io/part-of: thaw}
-      # What is in its volume may go: a node with it can be emptied.
+      # The pod's local storage is disposable, so the cluster autoscaler may drain its node.
       annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict: 'true'}
     spec:
       serviceAccountName: thaw-operator
-      # The processor that the image was built for. The pods of jobs go to nodes of the operator's kind.
+      # The image's CPU architecture. Job pods are scheduled on nodes with the operator's architecture.
       nodeSelector: {kubernetes.io/arch: amd64}
-      # By default a pod stays on a lost node for five minutes, in which no job would begin or end.
+      # By default a pod stays on a lost node for five minutes, during which no job could start or complete.
       tolerations:
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
         - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
       terminationGracePeriodSeconds: 10
-      # As the image's own user, or as whom the cluster chooses, as OpenShift does.
+      # Runs as the image's user, or as a user that the cluster assigns, as OpenShift does.
       securityContext:
         runAsNonRoot: true
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: operator
           image: thaw
-          # The default for an image without a tag is Always, and would outlive an update to one that nodes have.
+          # An untagged image defaults to Always, which would persist after an update to an image preloaded on the
+          # nodes.
           imagePullPolicy: IfNotPresent
           command: [thaw-operator]
           env:

@@ -1,5 +1,5 @@
-// Blobs over gRPC: trainers fetch them from any offset and store them in chunks, which are hashed at this end too. The
-// service also tells which trainers have a blob.
+// The Blobs gRPC service. Trainers download blobs from any offset and upload them in chunks, which the coordinator
+// hashes again. The service also tracks which trainers have each blob.
 
 import { type ServerReadableStream, type ServerUnaryCall, type sendUnaryData, status } from '@grpc/grpc-js';
 import { addressOf, hostOf, isLoopback } from '@thaw/common/environment/address.ts';
@@ -26,18 +26,18 @@ import { pullBlob } from './pull-blob.ts';
 export interface BlobTraffic {
   served(bytes: number): void;
   stored(bytes: number): void;
-  /** Called when the store cannot take more: disk full, no permission. */
+  /** Called when a write fails, for example on a full disk or without permission. */
   failed(error: Error): void;
 }
 
 export interface BlobServiceOptions {
-  /** Time in milliseconds from a clock that never goes back. */
+  /** Monotonic time in milliseconds. */
   readonly monotonic: () => number;
-  /** Certificates and token to show to trainers that blobs are fetched from. */
+  /** Certificates and token for downloading blobs from trainers. */
   readonly access: ClientAccess;
 }
 
-/** Most digests in one message of what a trainer holds. */
+/** Maximum number of digests in a Hold request. */
 const heldDigestsMax = 64;
 
 export function createBlobService(
@@ -69,7 +69,7 @@ export function createBlobService(
   };
 }
 
-/** Returns a function that works out the digests of a blob's pieces once and remembers them. */
+/** Returns a memoized function that computes the digests of a blob's pieces. */
 function rememberedPieces(store: BlobStore): (digest: string) => Promise<Buffer> {
   const known = new Map<string, Promise<Buffer>>();
   return (digest) => {
@@ -88,7 +88,7 @@ interface Holding {
   readonly monotonic: () => number;
 }
 
-/** Notes which blobs a trainer holds. Those that are not in this store belong to other runs and are left out. */
+/** Records which blobs a trainer has. Blobs that are not in this store belong to other runs and are ignored. */
 async function hold(
   call: ServerUnaryCall<HoldRequest__Output, HoldReply>,
   { store, holders, monotonic }: Holding,
@@ -96,22 +96,19 @@ async function hold(
   const { holder, held, fetching } = call.request;
   if (held.length + fetching.length > heldDigestsMax) {
     const found = `found ${held.length + fetching.length} digests`;
-    throw new ThawError('ProtocolViolation', `${found} in a message of held blobs; expected at most ${heldDigestsMax}`);
+    throw new ThawError('ProtocolViolation', `${found} in a Hold request; expected at most ${heldDigestsMax}`);
   }
   const known: string[] = [];
   for (const digest of held) if (await store.has(digest)) known.push(digest);
   holders.hold(seenAs(call, holder).holder, { held: known, fetching, now: monotonic() });
 }
 
-/**
- * A trainer's address as the others reach it. If the trainer does not say its host, it is the one that its call comes
- * from.
- */
+/** Resolves the address at which other trainers can reach a trainer. The host defaults to the source of the call. */
 function seenAs(
   call: { getPeer(): string },
   said: BlobPeer__Output | null,
 ): { readonly holder: Holder; readonly isLocal: boolean } {
-  if (!said) throw new ThawError('ProtocolViolation', 'found no trainer in a call about blobs; expected who asks');
+  if (!said) throw new ThawError('ProtocolViolation', 'the blob request does not identify the calling trainer');
   const seen = hostIn(call.getPeer());
   const host = hostIn(said.address) || seen;
   const port = said.address.slice(said.address.lastIndexOf(':') + 1);
@@ -120,7 +117,7 @@ function seenAs(
   return { holder: { incarnation, name, address, isLoopback: isLoopback(host) }, isLocal: isLoopback(seen) };
 }
 
-/** The host in `host:port`, `[host]:port`, or either with the name of its kind before it. */
+/** Extracts the host from `host:port` or `[host]:port`, with an optional `ipv4:` or `ipv6:` prefix. */
 function hostIn(address: string): string {
   return hostOf(address.replace(/^ipv[46]:/, '')).replace(/^::ffff:/, '');
 }
@@ -178,8 +175,8 @@ interface Pulling {
 }
 
 /**
- * Fetches a blob from the trainer that offers it. If that fails, unless the disk is full, the trainer has to send it
- * instead.
+ * Downloads a blob from the trainer that offers it. After any failure except a storage error, the trainer must upload
+ * it.
  */
 async function pull(
   call: ServerUnaryCall<PullRequest__Output, StoreReply>,
@@ -190,7 +187,7 @@ async function pull(
   try {
     const { holder, isLocal } = seenAs(call, said);
     const { address, isLoopback: isHidden } = holder;
-    if (isHidden && !isLocal) throw new ThawError('TrainerLost', `${address} is reached on its own machine alone`);
+    if (isHidden && !isLocal) throw new ThawError('TrainerLost', `${address} is reachable only from its own machine`);
     const stored = await pullBlob(store, { address, name }, access);
     traffic.stored(stored.bytes);
     reply(null, stored);

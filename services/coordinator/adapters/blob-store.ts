@@ -1,6 +1,6 @@
-// Blobs on disk, one file each, named by digest. A blob is written under a temporary name, hashed on the way, fsynced,
-// read back and renamed. Before a process hands one out for the first time, its digest is checked again, and a torn or
-// changed file is removed and reported.
+// Content-addressed blob store with one file per blob. A blob is hashed while it is written to a temporary file, then
+// fsynced, read back and renamed. Each process verifies a blob before first serving it, and removes and reports a
+// truncated or modified file.
 
 import { createHash, type Hash } from 'node:crypto';
 import { createReadStream, rmSync } from 'node:fs';
@@ -15,14 +15,14 @@ import { putInPlace, temporaryName, temporarySuffix } from '@thaw/common/system/
 
 export interface BlobStore {
   put(bytes: Uint8Array | string): Promise<Digest>;
-  /** Stores a blob that is never whole in memory. */
+  /** Stores a blob without holding all of it in memory. */
   putPieces(pieces: Iterable<Uint8Array>): Promise<Digest>;
-  /** Stores a blob of a known digest when it is first asked for, which may be never. */
+  /** Registers a blob with a known digest, to be stored lazily on first use. */
   offer(digest: string, pieces: () => Iterable<Uint8Array>): void;
   writer(): Promise<BlobWriter>;
-  /** Counts a blob as stored again without sending it. Returns false if it is not there and has to be sent. */
+  /** Marks a blob as stored again without an upload. Returns false if the blob is missing and must be uploaded. */
   keep(digest: string): Promise<boolean>;
-  /** Whether the blob is offered, or there and whole. */
+  /** Whether the blob is offered, or stored and intact. */
   has(digest: string): Promise<boolean>;
   /** Length in bytes of a verified blob. Throws BlobNotFound or BlobCorrupt. */
   verify(digest: string): Promise<number>;
@@ -32,8 +32,8 @@ export interface BlobStore {
   /** Streams a blob's bytes from `offset` on, in chunks. Verify the blob first. */
   stream(digest: string, offset: number): AsyncIterable<Buffer>;
   /**
-   * Returns a function that removes a blob that has become useless, unless it is stored again before: equal states are
-   * equal blobs, and whoever stores one again will refer to it.
+   * Returns a function that removes an obsolete blob, unless the blob has been stored again in the meantime. Identical
+   * training states have the same digest, so a later writer may still need the blob.
    */
   remover(digest: string): () => Promise<void>;
   /** Removes every blob but these. */
@@ -130,7 +130,7 @@ export function diskBlobStore(directory: string): BlobStore {
       return async () => {
         if (stored.get(digest) !== before) return;
         verified.delete(digest);
-        // rmSync blocks the process, so that nobody can begin to store the blob between the check and its removal.
+        // rmSync blocks the process, so no write of this blob can start between the check and the removal.
         rmSync(fileOf(digest), { force: true });
       };
     },
@@ -156,7 +156,7 @@ async function writePieces(opening: Promise<BlobWriter>, pieces: Iterable<Uint8A
   return (await file.finish()).digest;
 }
 
-/** The blobs that were offered. Each is stored once for all who ask meanwhile, and again after a failure. */
+/** Tracks lazily stored blobs. Concurrent requests share one write, and the next request retries a failed write. */
 function blobOffers(put: BlobStore['putPieces']) {
   const offered = new Map<
     string,
@@ -182,7 +182,7 @@ interface WriterParts {
   readonly handle: FileHandle;
   readonly fileOf: (digest: string) => string;
   readonly verified: Map<string, number>;
-  /** Called before the blob is in its place. */
+  /** Called before the blob is renamed to its final path. */
   readonly storing: (digest: string) => void;
 }
 

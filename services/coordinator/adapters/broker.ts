@@ -1,5 +1,5 @@
 // The connection to nats-server. It counts as lost after being disconnected for longer than brokerPatienceMilliseconds.
-// A launcher restarts a broker that is killed, and what could not be written meanwhile is written then.
+// The launcher restarts a killed broker, and pending writes are then retried.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
@@ -10,10 +10,10 @@ import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { parseServerAddress } from '@thaw/common/wire/client/server-address.ts';
 import { requireLargeMessages } from '@thaw/common/wire/frames/broker-limit.ts';
 
-/** How long a lost broker is waited for: longer than all waits of a launcher between two starts together. */
+/** How long to wait for a disconnected broker. Exceeds the sum of the launcher's restart delays. */
 export const brokerPatienceMilliseconds = 30_000;
 const retryMilliseconds = 250;
-/** Longest time for one attempt to connect. On a busy node, finding a name alone may take seconds. */
+/** Timeout of one connection attempt. On a busy node, the DNS lookup alone can take seconds. */
 const connectMilliseconds = 10_000;
 
 export interface BrokerOptions {
@@ -21,15 +21,17 @@ export interface BrokerOptions {
   readonly url: string;
   /** Name of the connection, shown by the broker's own tools. */
   readonly name: string;
-  /** Certificates of the coordinator; null connects without. */
+  /** The coordinator's TLS certificates, or null to connect without them. */
   readonly certificates: Certificates | null;
   /** How long to wait for a broker that does not listen yet; 0 by default, for brokers that are not being restarted. */
   readonly patienceMilliseconds?: number;
-  /** Is told why an attempt has failed, when another one follows. */
+  /** Called with the error of each failed attempt that will be retried. */
   readonly failed?: (error: Error) => void;
 }
 
-/** Connects to the broker. Throws BrokerLost, and SetupMissing for a broker that would not take gradients. */
+/**
+ * Connects to the broker. Throws BrokerLost, and does not retry if the broker's max_payload is too small for gradients.
+ */
 export async function connectBroker({
   patienceMilliseconds = 0,
   failed,
@@ -81,7 +83,7 @@ async function connectOnce({ url, name, certificates }: BrokerOptions): Promise<
   }
 }
 
-/** TLS options, which the client hands on to Node as they are. */
+/** TLS options, which the client passes to Node unchanged. */
 function tlsOptions(certificates: Certificates | null) {
   return { ...certificates, handshakeFirst: true, checkServerIdentity: expectRole('broker') };
 }
@@ -102,7 +104,7 @@ export async function watchBroker(
     if (!isLost) lost(message);
     isLost = true;
   };
-  const tooLong = (): void => lose(`nats-server cannot be reached for ${patienceMilliseconds / 1000} s${refusal}`);
+  const tooLong = (): void => lose(`nats-server has been unreachable for ${patienceMilliseconds / 1000} s${refusal}`);
   for await (const status of broker.status()) {
     if (status.type === 'disconnect' || status.type === 'staleConnection') {
       timer ??= setTimeout(tooLong, patienceMilliseconds);
@@ -112,8 +114,8 @@ export async function watchBroker(
       refusal = '';
     } else if (status.type === 'error') {
       const { name, message } = status.error;
-      if (name === 'PermissionViolationError') lose(`nats-server refused a permission: ${message}`);
-      refusal = `: it says ${message}`;
+      if (name === 'PermissionViolationError') lose(`nats-server denied permission: ${message}`);
+      refusal = `; last error: ${message}`;
     }
   }
   clearTimeout(timer);

@@ -1,5 +1,4 @@
-// Which role may call which of the coordinator's methods, as one table, and the methods that are left for people who
-// only look.
+// Authorization rules: the role that each gRPC method requires, and the methods that are open to read-only viewers.
 
 import type { Rule, Rules } from '@thaw/common/wire/server/check-callers.ts';
 
@@ -30,7 +29,7 @@ export const callers: Rules = {
   '/grpc.health.v1.Health/Watch': anybody,
 };
 
-/** Rules for the server that `kubectl port-forward` reaches: whoever may forward a port in the namespace may look. */
+/** Rules for the server that `kubectl port-forward` reaches. Anyone who can forward a port has read-only access. */
 export const viewers: Rules = {
   '/thaw.v1.Jobs/Get': anybody,
   '/thaw.v1.Jobs/Watch': anybody,

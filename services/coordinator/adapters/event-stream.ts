@@ -1,7 +1,6 @@
-// The job's event log: a JetStream stream, and OUT/events.jsonl as its projection, with one line for each event. Both
-// are read up to their last event when they are opened, so that neither repeats nor misses one. The stream recognises a
-// repeated publication by the event's id, for two minutes. A line that a crash has cut off is removed, and its event
-// written again.
+// The job's event log: a JetStream stream, mirrored to OUT/events.jsonl with one line per event. Opening the log finds
+// the last event in both, so neither repeats or misses an event. The stream deduplicates by event id for two minutes. A
+// line truncated by a crash is removed and written again.
 
 import { open, readFile, truncate } from 'node:fs/promises';
 import { DiscardPolicy, jetstream, jetstreamManager, StorageType } from '@nats-io/jetstream';
@@ -13,7 +12,7 @@ import type { OutboxEvent } from '../core/state/state.ts';
 import type { EventStream } from '../runtime/ports.ts';
 import { linesMax } from '../runtime/publisher.ts';
 
-/** Most events in the stream. Beyond that the oldest are dropped; the file keeps them. */
+/** Maximum number of events in the stream. Older events are dropped from the stream but stay in the file. */
 const streamEventsMax = 100_000;
 const requestMilliseconds = 1000;
 

@@ -1,5 +1,5 @@
-// Gives trainers without keys access to the bucket where features are shared: it lists the files of a level and signs
-// an address for each. The files themselves do not pass through here.
+// Gives trainers, which have no bucket credentials, access to the shared feature cache. The service lists the files of
+// a cache level and presigns a URL for each. File contents do not pass through the coordinator.
 
 import { featureFolder, packEnding } from '@thaw/common/data/feature-files.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -13,7 +13,7 @@ import type { FeaturesHandlers } from '@thaw/proto/gen/thaw/v1/Features.ts';
 const field = 'spec.trainers.cache.shared';
 const addressSeconds = 3600;
 
-/** `bucket` is absent where the job shares no features, or shares them in a folder. */
+/** `bucket` is absent if the job shares no features, or shares them in a folder. */
 export function createFeatureService(bucket: BucketRoot | undefined): FeaturesHandlers {
   return {
     async List(call) {
@@ -49,13 +49,13 @@ async function addressOf(
 }
 
 function folderOf(level: string): string {
-  if (!/^[0-9a-f]{64}$/.test(level)) throw unknown(`a level "${level}"`, '64 hex digits');
+  if (!/^[0-9a-f]{64}$/.test(level)) throw unknown(`cache level "${level}"`, '64 hex digits');
   return `${featureFolder}/${level}/`;
 }
 
 function requireBucket(bucket: BucketRoot | undefined): BucketRoot {
   if (bucket) return bucket;
-  throw unknown('a call for features in a bucket', 'none: the job shares none there');
+  throw unknown('a request for features in a bucket', 'none, because the job has no shared cache bucket');
 }
 
 function unknown(found: string, expected: string): ThawError {

@@ -1,4 +1,4 @@
-// Finds out whether a full disk caused a failure that does not say so itself.
+// Detects a full disk as the cause of an otherwise unexplained failure.
 
 import { statfs } from 'node:fs/promises';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
@@ -12,8 +12,8 @@ export async function isDiskFull(folder: string): Promise<boolean> {
 }
 
 /**
- * Runs `work`, and throws StorageFailed in place of its error if the disk is full: a broker on a full disk only falls
- * silent.
+ * Runs `work` and replaces its error with StorageFailed if the disk is full. A broker on a full disk just stops
+ * responding.
  */
 export async function orFullDisk<T>(folder: string, work: () => Promise<T>): Promise<T> {
   try {

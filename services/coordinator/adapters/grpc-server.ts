@@ -1,6 +1,6 @@
-// One gRPC server for everything that others may ask of the coordinator: Session, Blobs, Samples, Features, Jobs and
-// the standard health service. With certificates it accepts only clients with one of the same authority. A second
-// server, in the clear and on the loopback interface only, shows the job's status and does nothing else.
+// The coordinator's gRPC server: Session, Blobs, Samples, Features, Jobs and the standard health service. With TLS, it
+// accepts only client certificates from the same CA. A second, plaintext server listens on the loopback interface and
+// serves only the job's status.
 
 import type { ServerUnaryCall, ServerWritableStream, sendUnaryData, UntypedServiceImplementation } from '@grpc/grpc-js';
 import { hostOf, isLoopback } from '@thaw/common/environment/address.ts';
@@ -29,13 +29,13 @@ export type ServerAccess = Omit<Access, 'rules'>;
 export interface GrpcServer {
   readonly port: number;
   /**
-   * Takes no new calls, lets those that are open end by themselves (a watcher reads its last update, a trainer its
-   * refusal), and cuts what is still open after closingMilliseconds.
+   * Shuts down gracefully: rejects new calls, lets open calls finish (so that watchers receive their last update and
+   * trainers their refusal), and aborts the rest after closingMilliseconds.
    */
   close(): Promise<void>;
 }
 
-/** How long open calls may take to end when the server closes; a loaded machine may need seconds. */
+/** Grace period for open calls at shutdown. A loaded machine can need several seconds. */
 const closingMilliseconds = 5000;
 
 /** Starts the server for trainers, the operator and the command line. `address`: host:port; port 0 takes a free one. */
@@ -56,17 +56,14 @@ export async function startGrpcServer(
   return { port, close: () => close(closingMilliseconds) };
 }
 
-/**
- * Starts the server that only shows the job. `address` must be on the loopback interface; throws AccessDenied
- * otherwise.
- */
+/** Starts the read-only server. Throws AccessDenied unless `address` is on the loopback interface. */
 export async function startViewServer(
   address: string,
   { jobs, healthy }: Pick<GrpcServices, 'jobs' | 'healthy'>,
   access: Pick<Access, 'job' | 'refused'>,
 ): Promise<GrpcServer> {
   if (!isLoopback(hostOf(address))) {
-    const expected = 'expected an address of the loopback interface, because everybody who reaches it may look';
+    const expected = 'expected a loopback address, because this server has no authentication';
     throw new ThawError('AccessDenied', `THAW_VIEW_LISTEN: found ${address}; ${expected}`);
   }
   const open = { ...access, certificates: null, token: null, rules: viewers };

@@ -1,7 +1,6 @@
-// The job's key in JetStream KV. Every write is a compare-and-set on the revision that this coordinator wrote last, so
-// that of two coordinators one finds out. A write that failed or went unanswered is resolved by reading the key: the
-// value is this coordinator's own only if it has its reign, because coordinators that take over together claim the same
-// term.
+// The job's key in JetStream KV. Every write is a compare-and-set against this coordinator's last revision, so a
+// superseded coordinator detects the conflict. After a failed or timed-out write, the key is read back. Ownership is
+// decided by `reign` (a random id per process), because coordinators that take over simultaneously claim the same term.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { jetstream, StorageType } from '@nats-io/jetstream';
@@ -13,10 +12,7 @@ import { decodeState, encodeState } from '../core/state/stored-form.ts';
 import type { StateStore } from '../runtime/ports.ts';
 import { brokerPatienceMilliseconds } from './broker.ts';
 
-/**
- * How long a coordinator must not have written before another takes over, unless it cannot be alive; it writes every
- * second.
- */
+/** Time without writes after which another coordinator may take over. A live coordinator writes every second. */
 const incumbentMilliseconds = 3000;
 
 const key = 'job';
@@ -26,20 +22,20 @@ const pollMilliseconds = 250;
 
 export interface JobKey extends StateStore {
   /**
-   * Takes the job for the reign of `initial`: under the first term if nobody has had it, otherwise under the next one
-   * once the incumbent has stopped writing. Another coordinator that is faster becomes the incumbent, and is waited for
-   * in turn.
+   * Claims the job for the process that `initial.reign` identifies. A new job starts at the first term; otherwise the
+   * next term starts once the incumbent has stopped writing. If another coordinator wins the race, this one waits
+   * again.
    */
   take(initial: JobState): Promise<JobState>;
 }
 
 export interface JobKeyOptions {
   readonly uid: string;
-  /** Time in milliseconds from a clock that never goes back. */
+  /** Monotonic time in milliseconds. */
   readonly monotonic: () => number;
-  /** True when the broker belongs to this run alone. The last writer is then gone, and nobody is waited for. */
+  /** Whether the broker is private to this run. If so, the previous writer has exited and no wait is needed. */
   readonly isAlone?: boolean;
-  /** How long to wait for a broker that does not answer. */
+  /** How long to wait for an unresponsive broker. */
   readonly patienceMilliseconds?: number;
   /** Whether waiting is useless because the broker's disk is full. */
   readonly isFull?: () => Promise<boolean>;
@@ -97,8 +93,8 @@ export async function openJobKey(broker: NatsConnection, options: JobKeyOptions)
 }
 
 /**
- * The revision under which exactly this state is stored; null while the key is unchanged since revision `before`, or
- * cannot be read. Throws TermSuperseded when another reign has written.
+ * Returns the revision at which this exact state is stored, or null if the key is unreadable or unchanged since
+ * revision `before`. Throws TermSuperseded if another coordinator has written.
  */
 async function readOwn(kv: KV, state: JobState, before: number): Promise<number | null> {
   const entry = await kv.get(key).catch(() => null);

@@ -1,5 +1,5 @@
-// What users and the launcher of trainers ask of the job: its status and its events, another number of trainers, to
-// suspend it or to end it.
+// The Jobs gRPC service. Users and the launcher call it to read status and events, and to scale, suspend or cancel the
+// job.
 
 import { type ServerWritableStream, type sendUnaryData, status } from '@grpc/grpc-js';
 import type { JobStatus } from '@thaw/proto/gen/thaw/v1/JobStatus.ts';
@@ -9,14 +9,14 @@ import type { WatchJobRequest__Output } from '@thaw/proto/gen/thaw/v1/WatchJobRe
 
 export interface JobView {
   status(): JobStatus;
-  /** Event lines from number `from` on (0 is the first one still kept), and the number to ask for next. */
+  /** Returns the event lines from index `from` (0 is the oldest retained line), and the index to request next. */
   events(from: number): { readonly lines: readonly string[]; readonly next: number };
   /** Whether the job is over and its last event is among `events`. */
   ended(): boolean;
   cancel(reason: string): void;
-  /** Asks for another number of trainers. Returns what is wrong with the number, or null. */
+  /** Sets the number of trainers. Returns an error message if the number is invalid, or null. */
   scale(replicas: number): string | null;
-  /** Suspends the job. Returns why it cannot be suspended, or null; `resume` answers in the same way. */
+  /** Suspends the job. Like `resume`, returns the reason if that is not possible, or null. */
   suspend(reason: string): string | null;
   resume(): string | null;
   exited(exit: { readonly name: string; readonly pid: number; readonly reason: string }): void;
@@ -29,7 +29,7 @@ export function createJobsService(view: JobView): JobsHandlers {
     Get: (_call, reply) => reply(null, view.status()),
     Watch: (call) => watch(call, view),
     Cancel: (call, reply) => {
-      view.cancel(call.request.reason || 'cancelled by its user');
+      view.cancel(call.request.reason || 'cancelled by the user');
       reply(null, view.status());
     },
     Scale: ({ request }, reply) => answer(view, reply, view.scale(request.replicas)),
@@ -37,7 +37,7 @@ export function createJobsService(view: JobView): JobsHandlers {
       view.exited(request);
       reply(null, {});
     },
-    Suspend: ({ request }, reply) => answer(view, reply, view.suspend(request.reason || 'its user asked for it')),
+    Suspend: ({ request }, reply) => answer(view, reply, view.suspend(request.reason || 'requested by the user')),
     Resume: (_call, reply) => answer(view, reply, view.resume()),
   };
 }

@@ -1,8 +1,7 @@
-// A lock between processes of one machine: a file that only one can create, and that names its process. A lock that a
-// dead process left behind is taken over. Of several processes that find it, the one that creates the breaking file
-// removes it, and only after reading the same dead owner again, so that nobody removes a lock that somebody has taken
-// meanwhile. The breaking file is a lock too, named after the owner whose lock it breaks; if its process dies, it is
-// taken over in the same way.
+// An inter-process lock: an exclusively created file that identifies its owner. A stale lock from a dead process is
+// broken. Only the process that creates the `.break` file may remove it, and only after reading the same dead owner
+// again, so a lock that was acquired in the meantime is never removed. The `.break` file is itself a lock, named after
+// the dead owner, and is broken the same way if its process dies.
 
 import { randomBytes } from 'node:crypto';
 import { readFile, rm, writeFile } from 'node:fs/promises';
@@ -11,7 +10,7 @@ import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { isRunning, processIdentity } from '@thaw/common/system/running-process.ts';
 
-/** How often an empty lock is read again: a lock is created first and written a moment later. */
+/** Maximum number of reads of an empty lock file. A lock is briefly empty between its creation and the write. */
 const writeAttemptsMax = 10;
 const writeMilliseconds = 20;
 const takeAttemptsMax = 10;
@@ -19,7 +18,7 @@ const takeAttemptsMax = 10;
 /** Owners of this process's locks. After a restart in a container, a dead owner may have had the same process id. */
 const held = new Set<string>();
 
-/** Throws OutputConflict when a living process holds the lock, and what `work` throws. */
+/** Runs `work` under the lock. Throws OutputConflict if a running process holds it. */
 export function withLockFile<T>(file: string, work: () => Promise<T>): Promise<T> {
   return asOwner(async (owner) => {
     await take(file, owner);
@@ -31,7 +30,7 @@ export function withLockFile<T>(file: string, work: () => Promise<T>): Promise<T
   });
 }
 
-/** Runs `work` with a text that names this process in a lock and is never used again. */
+/** Runs `work` with a unique owner string that identifies this process. */
 async function asOwner<T>(work: (owner: string) => Promise<T>): Promise<T> {
   const owner = [process.pid, randomBytes(8).toString('hex'), processIdentity(process.pid) ?? ''].join(' ').trim();
   held.add(owner);
@@ -72,7 +71,7 @@ async function afterAnother(breaking: string): Promise<void> {
   else await breakLock(breaking, other);
 }
 
-/** Name of the breaking file. Each owner has its own, so that one left from an earlier lock is in nobody's way. */
+/** Path of the `.break` file. The name includes the owner, so a leftover from an earlier lock blocks nothing. */
 export function breakingFile(file: string, owner: string): string {
   return `${file}.${owner.replace(/[^0-9a-f]+/g, '-').slice(0, 40)}.break`;
 }
@@ -112,8 +111,8 @@ function inUse(file: string, owner: string): ThawError {
   const [pid = ''] = owner.split(' ');
   return new ThawError(
     'OutputConflict',
-    `another run (process ${pid}) is just claiming this output folder; expected nobody at ${file}: ` +
-      'choose another folder with --out, or remove that file if no such process runs',
+    `another run (process ${pid}) has locked this output folder with ${file}; ` +
+      'choose another folder with --out, or remove that file if the process is not running',
     { data: { file, owner } },
   );
 }

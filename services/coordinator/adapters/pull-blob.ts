@@ -1,6 +1,5 @@
-// Fetches a blob into the store from the trainer that has it. If the trainer sent it in a call of its own, only 64 KiB
-// would come each round trip: a gRPC server in Node lets nobody send more ahead, while a client accepts a hundred times
-// that.
+// Downloads a blob from a trainer into the store. Pulling is faster than an upload: the flow-control window of a Node
+// gRPC server is only 64 KiB per round trip, while a client's is a hundred times larger.
 
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { retried } from '@thaw/common/wire/client/blob-client.ts';
@@ -13,14 +12,11 @@ import type { BlobStore, BlobWriter } from './blob-store.ts';
 export interface Offered {
   /** The trainer's address as host:port. */
   readonly address: string;
-  /** Name under which the trainer serves the blob, whose digest is known only at its end. */
+  /** Name under which the trainer serves the blob. The digest is unknown until the transfer ends. */
   readonly name: string;
 }
 
-/**
- * Fetches the blob, and continues after a broken connection. Throws StorageFailed, or why the trainer cannot be fetched
- * from.
- */
+/** Downloads the blob, resuming after a broken connection. Throws StorageFailed or the connection error. */
 export async function pullBlob(
   store: BlobStore,
   { address, name }: Offered,
@@ -33,10 +29,10 @@ export async function pullBlob(
       await withPeer(address, access, (client) => pullFrom(client, pulled, writer)).catch((thrown: unknown) => {
         if (pulled.bytes > 0 || thrown instanceof ThawError) throw thrown;
         // A trainer that was never reached is not tried again.
-        throw new ThawError('TrainerLost', `cannot fetch from ${address}: ${toThawError(thrown).message}`);
+        throw new ThawError('TrainerLost', `cannot download from ${address}: ${toThawError(thrown).message}`);
       });
     };
-    await retried(`fetching from ${address}`, { attempt, received: () => pulled.bytes, patienceSeconds: undefined });
+    await retried(`downloading from ${address}`, { attempt, received: () => pulled.bytes, patienceSeconds: undefined });
   } catch (thrown) {
     await writer.abort();
     throw thrown;
@@ -65,6 +61,6 @@ async function pullFrom(
     call.cancel();
   }
   if (pulled.bytes < totalBytes) {
-    throw new ThawError('BlobCorrupt', `it ended after ${pulled.bytes} of ${totalBytes} bytes`);
+    throw new ThawError('BlobCorrupt', `the blob transfer ended after ${pulled.bytes} of ${totalBytes} bytes`);
   }
 }

@@ -1,6 +1,5 @@
-// Sends samples over gRPC to trainers that do not have the job's data: only what the manifest lists, by set and row.
-// Small files are read and sent together, large ones piece by piece, so that a call holds no more than a few messages
-// in memory.
+// Serves samples over gRPC to trainers without a copy of the dataset. Only samples in the manifest are served, by split
+// and row. Small files are batched and large files are chunked, so a call holds only a few messages in memory.
 
 import { columnsOf, type DataManifest, type SetName, setNames } from '@thaw/common/data/manifest.ts';
 import type { RemoteFiles } from '@thaw/common/data/remote-files.ts';
@@ -16,16 +15,16 @@ export interface ServedData {
   readonly manifest: DataManifest;
   /** Folder that the manifest's relative paths start from. */
   readonly dataRoot: string;
-  /** Access to samples that lie on no disk of this machine. */
+  /** Access to samples in a bucket or on a web server. */
   readonly remote?: RemoteFiles;
 }
 
 export interface SampleTraffic {
-  /** Counts what was sent. `samples`: those whose last byte was sent. */
+  /** Records traffic. `samples` counts the samples that were sent completely. */
   samplesServed(samples: number, bytes: number): void;
 }
 
-/** Most bytes of samples in one message; a larger sample is spread over several. */
+/** Maximum sample bytes per message. A larger sample spans several messages. */
 const messageBytes = 512 * 1024;
 const messageSamplesMax = 256;
 const requestRowsMax = 4096;
@@ -61,7 +60,7 @@ interface Message {
 
 interface WantedFile extends SampleFile {
   readonly row: number;
-  /** The sample's path as the manifest has it. */
+  /** The sample's path in the manifest. */
   readonly path: string;
   readonly look: string | undefined;
 }
@@ -90,7 +89,7 @@ async function* messagesOf(data: ServedData, request: SamplesRequest__Output): A
   }
 }
 
-/** The files that a request asks for. Throws BlobNotFound for whatever the manifest does not list. */
+/** Resolves the requested files. Throws BlobNotFound for samples that are not in the manifest. */
 function filesOf(
   { manifest, dataRoot }: ServedData,
   { dataDigest, set, rows }: SamplesRequest__Output,
@@ -98,13 +97,13 @@ function filesOf(
   const notFound = (found: string, expected: string): ThawError =>
     new ThawError('BlobNotFound', `found ${found}; expected ${expected}`);
   if (dataDigest !== manifest.digest)
-    throw notFound(`samples of the data ${dataDigest}`, `those of ${manifest.digest}`);
+    throw notFound(`a request for dataset ${dataDigest}`, `dataset ${manifest.digest}`);
   if (rows.length > requestRowsMax) throw notFound(`${rows.length} samples in a call`, `at most ${requestRowsMax}`);
   const name = setNames.find((known): known is SetName => known === set && manifest.sets[known] !== undefined);
-  if (!name) throw notFound(`samples of a set "${set}"`, 'a set of the job');
+  if (!name) throw notFound(`a request for the split "${set}"`, "one of the job's splits");
   const count = manifest.sets[name]?.ids.length ?? 0;
   return rows.map((row) => {
-    if (row >= count) throw notFound(`row ${row} of the set ${set}`, `one of its ${count}`);
+    if (row >= count) throw notFound(`row ${row} of the ${set} split`, `a row below ${count}`);
     const { paths, looks } = columnsOf(manifest, name);
     const listed = { row, path: paths.at(row) as string, look: looks?.at(row) };
     return { ...sampleFile(manifest, dataRoot, { set: name, index: row }), ...listed };
@@ -166,7 +165,7 @@ async function* largeParts(file: WantedFile, offset: number): AsyncGenerator<Mes
   }
 }
 
-/** Reports an unreadable sample with the error that trainers would meet if the file were on their machine. */
+/** Reports an unreadable sample with the error that a trainer would get for a local file. */
 function unreadablePart({ row }: WantedFile, thrown: unknown): Part {
   const { code, message } = toThawError(thrown);
   return { row, totalBytes: 0, data: Buffer.alloc(0), unreadable: { code, message } };

@@ -1,5 +1,5 @@
-// Control streams of trainers. A stream belongs to the incarnation that its hello names, and a newer stream of the same
-// incarnation replaces it. Everything a trainer sends goes to `handlers`; nothing is decided here.
+// The trainers' control streams. A stream belongs to the trainer incarnation in its Hello, and a newer stream from
+// the same incarnation replaces it. All messages are forwarded to `handlers`.
 
 import type { ServerDuplexStream } from '@grpc/grpc-js';
 import type { CoordinatorMessage } from '@thaw/proto/gen/thaw/v1/CoordinatorMessage.ts';
@@ -35,7 +35,7 @@ export function createSessionService(handlers: SessionHandlers): SessionService 
           refuse(
             stream,
             'ProtocolViolation',
-            `found ${found} ("${incarnation}") first; expected a hello with 16 hex digits`,
+            `found ${found} ("${incarnation}") as the first message; expected a hello with 16 hex digits`,
           );
           return;
         }

@@ -1,5 +1,5 @@
-// Snapshots in the job's blob store, which are written while the job trains and found again after a stop. The newest
-// restore point whose files are all undamaged is used; messages name what is wrong with newer ones.
+// Stores checkpoints in the job's blob store and finds them on resume. The newest restore point with intact files is
+// used, and the problems of newer ones are reported.
 
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { decodeSnapshot, encodeSnapshot } from '../core/state/snapshot.ts';
@@ -26,8 +26,8 @@ export function snapshotStore(blobs: BlobStore): SnapshotStore {
 }
 
 /**
- * Reads the newest undamaged snapshot. `points`: newest first; without any there is no snapshot. Throws BlobCorrupt
- * when all are damaged, and VersionUnknown.
+ * Reads the newest intact checkpoint, or none if `points` (newest first) is empty. Throws BlobCorrupt if all are
+ * corrupt, and VersionUnknown.
  */
 export async function findSnapshot(blobs: BlobStore, points: readonly RestorePoint[]): Promise<FoundSnapshot> {
   const damaged: string[] = [];
@@ -35,17 +35,17 @@ export async function findSnapshot(blobs: BlobStore, points: readonly RestorePoi
     try {
       for (const digest of point.states) await blobs.verify(digest);
       const text = new TextDecoder().decode(await blobs.read(point.digest));
-      const { snapshot, badSamples } = decodeSnapshot(text, `the snapshot after step ${point.step}`);
+      const { snapshot, badSamples } = decodeSnapshot(text, `the checkpoint at step ${point.step}`);
       return { snapshot, badSamples, restorePoints: points.slice(i), damaged };
     } catch (thrown) {
       const { code, message } = toThawError(thrown);
       if (code !== 'BlobCorrupt' && code !== 'BlobNotFound') throw thrown;
-      damaged.push(`the snapshot after step ${point.step} cannot be used: ${message}`);
+      damaged.push(`the checkpoint at step ${point.step} cannot be used: ${message}`);
     }
   }
   if (points.length === 0) return { snapshot: null, badSamples: [], restorePoints: [], damaged };
   throw new ThawError(
     'BlobCorrupt',
-    `${damaged.join('; ')}. There is no other to go on from; --overwrite begins anew, after the stages that are kept in the cache`,
+    `${damaged.join('; ')}. No other checkpoint exists; use --overwrite to restart (cached stages are reused)`,
   );
 }

@@ -1,6 +1,6 @@
-// The coordinator's core: a job's state and one event in, the next state and what to do about it out. Pure: no clock,
-// no socket, no promise; `now` is wall time in milliseconds, written into records and never compared. The runtime
-// stores the state, then lets the effects leave.
+// The coordinator's state machine: maps a job state and an event to the next state and a list of effects. Pure: no
+// clock, socket or promise. `now` is wall time in milliseconds, which is recorded but never compared. The runtime
+// persists the state before it runs the effects.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import { onSnapshotKept, onSnapshotTaken, openSnapshotPlan } from './checkpoints/snapshots.ts';
@@ -22,7 +22,7 @@ import { isTerminal, type JobState } from './state/state.ts';
 
 export function decide(state: JobState, event: CoreEvent, now: number): Decision {
   const decision = settleMembers(state, decided(state, event, now), now);
-  // Blobs that a resumed job has no use for were deleted before it began.
+  // Blobs that a resumed job does not need were deleted before it started.
   if (event.kind === 'resumed') return decision;
   return { ...decision, effects: [...decision.effects, ...discards(state, decision.state)] };
 }
@@ -84,7 +84,7 @@ function decided(state: JobState, event: CoreEvent, now: number): Decision {
   }
 }
 
-/** Goes on with an ordered end, or with whatever else halted training, once all that was trained is stored. */
+/** Completes a graceful shutdown, suspension or wait once all progress is checkpointed. */
 function onMoved(before: JobState, state: JobState, now: number): Decision {
   const isMoved = state.restorePoints !== before.restorePoints;
   return isMoved && state.stopping !== null && isAllStored(state) ? onStoodStill(state, now) : nothing(state);

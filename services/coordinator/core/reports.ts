@@ -1,5 +1,5 @@
-// What members report, checked against each other: equal states after an epoch, every part of an evaluation once, a
-// digest from the member that was asked to store. Any difference stops the job and names who differs.
+// Cross-checks the members' reports: states must be identical after an epoch, every part of an evaluation must appear
+// once, and the storing member must report a digest. Any mismatch fails the job and names the trainer.
 
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -83,17 +83,17 @@ function withFeatureWork(state: JobState): JobState {
   return { ...state, featureGain: addFeatureWork(state.featureGain ?? noFeatureGain, works) };
 }
 
-/** What is wrong with a report by itself, in words that follow the trainer's name. */
+/** Validates a single report. Returns the problem as a phrase to follow the trainer's name, or null. */
 function reportProblem(state: JobState, work: Work, member: number, report: Report__Output): string | null {
   switch (work.kind) {
     case 'train':
       if (report.halted && state.openPlan?.kind === 'halt') return null;
-      if (!report.trained) return `answered ${report.result}; expected trained`;
-      if (!report.trained.sums) return 'reports the end of an epoch without its sums';
+      if (!report.trained) return `reported ${report.result}; expected trained`;
+      if (!report.trained.sums) return 'reported the end of an epoch without its sums';
       if (report.trained.appliedStep === work.train.lastStep) return null;
-      return `reports step ${report.trained.appliedStep} at the end of an epoch that ends with ${work.train.lastStep}`;
+      return `reported step ${report.trained.appliedStep} at the end of an epoch that ends with ${work.train.lastStep}`;
     case 'evaluate': {
-      if (!report.evaluated) return `answered ${report.result}; expected evaluated`;
+      if (!report.evaluated) return `reported ${report.result}; expected evaluated`;
       const { objective, outputs } = evaluatedNetwork(state.plan, work.split);
       const samples = state.plan.samples[work.split] ?? 0;
       const { partOwners, temperatures } = work;
@@ -103,15 +103,15 @@ function reportProblem(state: JobState, work: Work, member: number, report: Repo
       );
     }
     case 'pass':
-      return report.prepared ? null : `answered ${report.result}; expected prepared`;
+      return report.prepared ? null : `reported ${report.result}; expected prepared`;
     case 'halt':
-      return report.halted ? null : `answered ${report.result}; expected halted`;
+      return report.halted ? null : `reported ${report.result}; expected halted`;
     case 'store':
     case 'storeHalted':
-      if (!report.stored) return `answered ${report.result}; expected stored`;
+      if (!report.stored) return `reported ${report.result}; expected stored`;
       return member === work.member && report.stored.digest === '' ? 'stored no state when asked to' : null;
     case 'rank':
-      return report.ranked ? normsProblem(report.ranked) : `answered ${report.result}; expected ranked`;
+      return report.ranked ? normsProblem(report.ranked) : `reported ${report.result}; expected ranked`;
     case 'finish':
       return null;
     default:
@@ -159,7 +159,7 @@ function onTrained(state: JobState, now: number, lastStep: number, trained: read
   const names = generation.members.map(({ name }) => name);
   const touched = names.filter((_, i) => !trained[i]?.frozenIntact);
   if (touched.length > 0) {
-    const message = `after step ${lastStep}, frozen tensors differ from the source on ${touched.join(', ')}`;
+    const message = `after step ${lastStep}, frozen tensors differ from the pretrained weights on ${touched.join(', ')}`;
     return fail(state, now, { code: 'FrozenChanged', message, trainer: touched[0] as string, step: lastStep });
   }
   const difference = whoDiffers(names, trained.map(stateSaid));
@@ -258,11 +258,11 @@ function onOldTask(state: JobState, now: number, results: readonly Result[]): De
   return onMeasured(withStage(state, { epochs: [...epochs.slice(0, -1), { ...last, retention }] }), now);
 }
 
-/** Judges an epoch once its last evaluation is there. */
+/** Applies best-epoch selection and early stopping once all evaluations of an epoch are done. */
 function onMeasured(state: JobState, now: number): Decision {
   const stage = currentStage(state);
   const { epoch, validation, retention } = stage.epochs.at(-1) as EpochRecord;
-  invariant(validation !== null, 'an epoch is judged once it is validated');
+  invariant(validation !== null, 'an epoch must be validated before it is judged');
   const { maxDrop = null } = state.plan.retention ?? {};
   const { isBest, best, plateau, ended } = judgeEpoch(stagePlan(state, stage.stage), stage, {
     epoch: state.cursor.epoch,
@@ -306,8 +306,8 @@ function onStored(state: JobState, now: number, work: Extract<Work, { kind: 'sto
 }
 
 /**
- * Checks that all members measured the same norms. Integer sums and equal weights give equal norms, so a member that
- * differs computes other bits.
+ * Checks that all members measured the same norms. Integer sums and equal weights give equal norms, so any difference
+ * means that a member's results are not bitwise identical.
  */
 function onRanked(state: JobState, now: number, results: readonly Result[]): Decision {
   const names = state.generation?.members.map(({ name }) => name) ?? [];
@@ -316,7 +316,7 @@ function onRanked(state: JobState, now: number, results: readonly Result[]): Dec
   const differs = measured.findIndex((one) => canonicalJson(one) !== canonicalJson(first));
   if (differs < 0) return goOnRanked(state, now, rankBlocks(first));
   const trainer = names[differs] as string;
-  const message = `${trainer} and ${names[0]} measured other norms of the same blocks`;
+  const message = `${trainer} and ${names[0]} measured different norms for the same blocks`;
   return fail(state, now, { code: 'StateDiverged', message, trainer });
 }
 
@@ -344,7 +344,7 @@ function onServedTested(state: JobState, now: number, results: readonly Result[]
   return afterLastStage(record({ ...state, servedTest: test }, now, { kind: 'servedTested', run, test }), now);
 }
 
-/** The tokens written after each prompt, each by one member; a prompt that no member answered has none. */
+/** The tokens generated for each prompt, each by one member. A prompt without a completion gets an empty list. */
 function completionsIn({ prompts = [] }: JobPlan, results: readonly Result[]): Completions {
   const written = new Map(
     results.flatMap(({ completions = [] }) => completions).map(({ prompt, tokens }) => [prompt, tokens]),

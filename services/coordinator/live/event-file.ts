@@ -1,5 +1,5 @@
-// Reads OUT/events.jsonl as it grows: first everything, including what earlier coordinators have written, and then only
-// new events. It reads in pieces, so that a long log never keeps the coordinator from its work.
+// Tails OUT/events.jsonl from the start, including the events of earlier coordinators. Reads in chunks, so that a long
+// log does not block the event loop.
 
 import { type FileHandle, open } from 'node:fs/promises';
 import { type JobEvent, newEvents } from '@thaw/common/results/job-event.ts';
@@ -7,7 +7,7 @@ import { type JobEvent, newEvents } from '@thaw/common/results/job-event.ts';
 const pieceBytes = 256 * 1024;
 
 export interface EventFile {
-  /** Calls `tell` with each event since the last call, oldest first; with none while there is no file. */
+  /** Calls `tell` with each event since the last call, oldest first. Does nothing if the file does not exist. */
   readNew(tell: (event: JobEvent) => void): Promise<void>;
 }
 

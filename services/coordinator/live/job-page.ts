@@ -1,5 +1,5 @@
-// The live page of one job, made from its coordinator's state and its event log. However many people ask for it, one
-// page is made at a time, and at most one a second for those who only load it.
+// Renders a job's live page from the coordinator's state and the event log. Concurrent requests share one render, and
+// page loads reuse a render for one second.
 
 import type { Clock } from '@thaw/common/system/clock.ts';
 import { runHistory } from '@thaw/pages/run-history.ts';
@@ -33,11 +33,11 @@ export interface JobPageOptions {
 }
 
 export interface JobPage {
-  /** Notes the current heartbeats, which are not repeated later; has to be called once a second. */
+  /** Samples the current heartbeats. Must be called once per second. */
   note(): void;
-  /** Makes the page from the current state of the run. */
+  /** Renders the page from the current state of the run. */
   make(): Promise<LivePage>;
-  /** The last page if it was made within a second; otherwise another one. */
+  /** Returns the last page if it is less than a second old, and otherwise renders a new one. */
   recent(): Promise<LivePage>;
 }
 
@@ -97,7 +97,7 @@ export function openJobPage({ job, eventsFile, out, isOutElsewhere, clock }: Job
 
 type Epochs = Pick<LiveData, 'lastEpoch' | 'epochCharts'>;
 
-/** Returns a function that draws the charts of epochs again only when something has changed in them. */
+/** Returns a function that redraws the epoch charts only when their data has changed. */
 function drawnEpochs(log: RunLog): (state: JobState) => Epochs {
   let drawn: Epochs = { lastEpoch: null, epochCharts: null };
   let of: { readonly stages: JobState['stages']; readonly length: number } | null = null;

@@ -1,4 +1,4 @@
-// The data that the live page is made from; it shows nothing else.
+// The input data of the live page.
 
 import type { Point } from '@thaw/pages/chart/thin-points.ts';
 import type { EpochCharts } from '@thaw/pages/epoch-charts.ts';
@@ -17,14 +17,14 @@ export interface LiveData {
   /** The last heartbeat of a trainer, by its incarnation. */
   readonly heartbeat: (incarnation: string) => Heartbeat__Output | null;
   readonly log: RunLog;
-  /** Figures of the newest trained epoch; null before the first. */
+  /** Metrics of the newest trained epoch; null before the first. */
   readonly lastEpoch: EpochFigures | null;
   /** Charts over the epochs; null before the first epoch's end. */
   readonly epochCharts: EpochCharts | null;
   /** Training losses of the steps that this coordinator has seen. */
   readonly losses: readonly Point[];
   readonly awaited: Awaited | null;
-  /** The output folder. `isOutElsewhere`: its user can see it only through `thaw results`. */
+  /** The output folder. If `isOutElsewhere` is set, the user can access it only through `thaw results`. */
   readonly out: string;
   readonly isOutElsewhere: boolean;
 }

@@ -1,5 +1,5 @@
-// The page of a run that is under way: as a complete document, and as single sections, so that only changed ones have
-// to be sent. Pure.
+// Renders the live page as a full document and as separate sections, so that only changed sections need to be sent.
+// Pure.
 
 import { contentPolicy } from '@thaw/pages/content-policy.ts';
 import { type Markup, markup, trusted } from '@thaw/pages/markup.ts';
@@ -26,8 +26,8 @@ export interface LivePage {
   readonly isOver: boolean;
 }
 
-const lost = 'Connection lost: this is how the run was. Trying again.';
-const forwarded = 'If kubectl port-forward has ended, start it again.';
+const lost = 'Connection lost. Showing the last known state and reconnecting.';
+const forwarded = 'If kubectl port-forward has exited, restart it.';
 
 export function livePage(data: LiveData): LivePage {
   const top = isTerminal(data.state) ? endingMarkup(data) : nowMarkup(data);
@@ -65,7 +65,7 @@ export function liveDocument({ name, title, sections, lost: whenLost }: LivePage
 <body>
 <header><p class="kind">Thaw, live</p><h1>${name}</h1></header>
 <main>${sections.map(trusted)}</main>
-<footer>This page only shows the run. <code>thaw scale</code>, <code>suspend</code> and <code>cancel</code> steer it.</footer>
+<footer>This page is read-only. Control the run with <code>thaw scale</code>, <code>suspend</code> and <code>cancel</code>.</footer>
 <p id="connection" role="status" data-lost="${whenLost}"></p>
 <script>${trusted(liveScript)}</script>
 </body>

@@ -1,6 +1,5 @@
-// The live page's only script. It updates changed sections without touching what is the same in them, so that open
-// details, focus, selections and scroll positions stay; it also says when the connection is lost, and tries to restore
-// it. Without the script the page stays as it was when it was loaded.
+// The live page's only script. It patches the DOM of changed sections, preserving open details, focus, selection and
+// scroll position. It also reports a lost connection and reconnects. Without the script, the page is static.
 
 /** Time without data after which the connection counts as lost; the server is never silent for that long. */
 const silenceMilliseconds = 15_000;
@@ -11,14 +10,14 @@ const connection = document.getElementById('connection');
 const clock = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium' });
 const day = new Intl.DateTimeFormat(undefined, { dateStyle: 'short', timeStyle: 'medium' });
 
-function inOwnTime(root) {
+function localizeTimes(root) {
   for (const time of root.querySelectorAll('time')) {
     const at = new Date(time.dateTime);
     time.textContent = (at.toDateString() === new Date().toDateString() ? clock : day).format(at);
   }
 }
 
-function become(old, next) {
+function patch(old, next) {
   if (old.nodeName !== next.nodeName) return old.replaceWith(next);
   if (old.nodeType === Node.TEXT_NODE) {
     if (old.data !== next.data) old.data = next.data;
@@ -32,7 +31,7 @@ function become(old, next) {
   }
   const before = [...old.childNodes];
   const after = [...next.childNodes];
-  after.forEach((child, i) => (i < before.length ? become(before[i], child) : old.append(child)));
+  after.forEach((child, i) => (i < before.length ? patch(before[i], child) : old.append(child)));
   for (const child of before.slice(after.length)) child.remove();
 }
 
@@ -42,20 +41,20 @@ function show({ title, sections }) {
     const template = document.createElement('template');
     template.innerHTML = html;
     const next = template.content.firstElementChild;
-    inOwnTime(next);
-    become(document.getElementById(next.id), next);
+    localizeTimes(next);
+    patch(document.getElementById(next.id), next);
   }
 }
 
 async function follow() {
   const aborting = new AbortController();
   let silence;
-  const heard = () => {
+  const resetTimeout = () => {
     clearTimeout(silence);
     silence = setTimeout(() => aborting.abort(), ${silenceMilliseconds});
   };
   try {
-    heard();
+    resetTimeout();
     const response = await fetch('updates', { signal: aborting.signal, cache: 'no-store' });
     if (!response.ok) return await response.text();
     connection.textContent = '';
@@ -63,7 +62,7 @@ async function follow() {
     for (let text = ''; ; ) {
       const { done, value } = await reader.read();
       if (done) return '';
-      heard();
+      resetTimeout();
       const lines = (text + value).split('\\n');
       text = lines.pop();
       for (const line of lines) {
@@ -93,6 +92,6 @@ async function followUntilOver() {
   }
 }
 
-inOwnTime(document);
+localizeTimes(document);
 followUntilOver();
 `;

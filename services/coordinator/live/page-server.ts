@@ -1,5 +1,5 @@
-// Serves the live page over HTTP, to read and nothing else. On the loopback interface it answers only to host names of
-// that interface, so that a foreign page whose name was made to resolve to this machine cannot read it.
+// Read-only HTTP server for the live page. On the loopback interface it accepts only loopback host names, to prevent
+// DNS rebinding.
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { hostOf, isLoopback } from '@thaw/common/environment/address.ts';
@@ -13,15 +13,14 @@ export interface PageServerOptions {
   readonly listen: string;
   readonly document: () => Promise<string>;
   /**
-   * Called when somebody begins to watch, with a promise that resolves when the connection closes. Returns null, or why
-   * it is refused.
+   * Called when a client subscribes to updates. `closed` resolves on disconnect. Returns a rejection reason, or null.
    */
   readonly watch: (watcher: Watcher, closed: Promise<void>) => string | null;
 }
 
 export interface PageServer {
   readonly port: number;
-  /** Stops the server, after watchers had a moment to read what was written last. */
+  /** Stops the server after a short grace period for watchers to read the last update. */
   close(): Promise<void>;
 }
 
@@ -37,7 +36,7 @@ const headers = {
   'cross-origin-resource-policy': 'same-origin',
 } as const;
 
-/** Starts the server. Throws SetupMissing when the address cannot be listened on. */
+/** Starts the server. Throws SettingInvalid when the address cannot be listened on. */
 export async function startPageServer(options: PageServerOptions): Promise<PageServer> {
   const { listen } = options;
   const isLocal = isLoopback(hostOf(listen));
@@ -69,7 +68,7 @@ interface Refusal {
 
 function refusalOf({ method, headers: { host } }: IncomingMessage, isLocal: boolean): Refusal | null {
   if (method !== 'GET' && method !== 'HEAD') {
-    return { status: 405, text: `found ${method}; expected GET or HEAD: this page only shows` };
+    return { status: 405, text: `found ${method}; expected GET or HEAD: this page is read-only` };
   }
   const foreign = isLocal ? foreignHost(host) : null;
   return foreign === null ? null : { status: 403, text: foreign };
@@ -87,7 +86,7 @@ async function serve(options: PageServerOptions, { url, method }: IncomingMessag
     const problem = options.watch(response, closed);
     if (problem !== null) return answer(response, { status: 503, text: problem });
     response.writeHead(200, { ...headers, ...type }).flushHeaders();
-  } else answer(response, { status: 404, text: 'found nothing here; the page is at /' });
+  } else answer(response, { status: 404, text: 'not found; the page is at /' });
 }
 
 function answer(response: ServerResponse, { status, text }: Refusal): void {

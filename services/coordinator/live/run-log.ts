@@ -1,5 +1,5 @@
-// Summarises the events of a run for a page: its epochs, and what happened to it in words. Everything but the epochs is
-// bounded.
+// Summarizes a run's events for the live page: epoch metrics and event descriptions. All but the epochs are limited in
+// size.
 
 import { type EventText, eventText } from '@thaw/common/results/event-text.ts';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';

@@ -1,6 +1,5 @@
-// Serves the live page of a coordinator. Every second it notes the trainers' heartbeats and, if somebody watches, makes
-// the page once for all watchers. It decides nothing; an error here becomes a line in the log and does not harm the
-// run.
+// Serves a coordinator's live page. Every second it samples the heartbeats and, if there are watchers, renders the page
+// once for all of them. Errors are logged and do not affect the run.
 
 import { dialled } from '@thaw/common/environment/address.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -32,7 +31,7 @@ export interface ServedPage {
 const watchersMax = 200;
 const pageMilliseconds = 1000;
 
-/** Starts to serve the page. Throws SetupMissing when the address cannot be listened on. */
+/** Starts to serve the page. Throws SettingInvalid when the address cannot be listened on. */
 export async function serveLivePage({ listen, log, ...shown }: LivePageOptions): Promise<ServedPage> {
   const { clock, out } = shown;
   const page = openJobPage({ ...shown, eventsFile: resultFiles(out).events });
@@ -41,16 +40,16 @@ export async function serveLivePage({ listen, log, ...shown }: LivePageOptions):
     if (watchers.count > 0) watchers.show(await page.make(), clock.monotonic());
   };
   let isBroken = false;
-  /** Logs an error once, because it would come again every second. */
+  /** Logs only the first error, because it would repeat every second. */
   const failed = (error: unknown): void => {
-    if (!isBroken) log.warn({ err: error }, 'the live page could not be made');
+    if (!isBroken) log.warn({ err: error }, 'could not render the live page');
     isBroken = true;
   };
   const server = await startPageServer({
     listen,
     document: async () => liveDocument(await page.recent()),
     watch(watcher, closed) {
-      if (watchers.count >= watchersMax) return `${watchersMax} others watch this run; expected at most that many`;
+      if (watchers.count >= watchersMax) return `too many viewers; the limit is ${watchersMax}`;
       watchers.add(watcher);
       void closed.then(() => watchers.remove(watcher));
       return null;
@@ -64,7 +63,7 @@ export async function serveLivePage({ listen, log, ...shown }: LivePageOptions):
     address: dialled(listen, server.port),
     async close() {
       clearInterval(timer);
-      // A page that is being made at this moment may be from before the end.
+      // A render that is already in progress may predate the end of the run, so render twice.
       await show().catch(failed);
       await show().catch(failed);
       watchers.end();

@@ -1,12 +1,12 @@
-// Training losses by step, for a curve that grows within an epoch. However long a run is, there are at most pointsMax
-// points: when there are more, each two are replaced by their mean, and from then on as many steps make one point.
+// Training loss per step, downsampled to at most pointsMax points. At the limit, adjacent pairs are averaged and the
+// number of steps per point doubles.
 
 import type { Point } from '@thaw/pages/chart/thin-points.ts';
 
 export const pointsMax = 400;
 
 export interface StepLosses {
-  /** Notes the loss of a step. Nothing changes if the step was noted before or the loss is unknown. */
+  /** Records the loss of a step. Nothing changes if the step was noted before or the loss is unknown. */
   note(step: number, loss: number): void;
   points(): readonly Point[];
 }
@@ -32,7 +32,7 @@ export function createStepLosses(): StepLosses {
   };
 }
 
-/** The mean loss of some points, at the place of the last one. */
+/** The mean loss of the points, at the step of the last one. */
 function meanOf(points: readonly Point[]): Point {
   return { x: points.at(-1)?.x ?? 0, y: points.reduce((sum, { y }) => sum + y, 0) / points.length };
 }

@@ -1,5 +1,5 @@
-// Finds the trainer that the others wait for, from heartbeats once a second. Only a look at many seconds tells a slow
-// trainer from one that happened to be the last.
+// Detects a straggler from heartbeats sampled once per second. Many samples are needed to distinguish a slow trainer
+// from one that happened to finish last.
 
 export interface Look {
   readonly trainer: string;
@@ -14,9 +14,9 @@ export interface Awaited {
 }
 
 export interface Waits {
-  /** Notes the heartbeats of all members in one second. */
+  /** Records the heartbeats of all members in one second. */
   note(looks: readonly Look[]): void;
-  /** The trainer that the others wait for most; null where they wait little, or too little was seen. */
+  /** The trainer that the others wait for most. Null if they rarely wait or there are too few observations. */
   longest(): Awaited | null;
 }
 
@@ -30,7 +30,7 @@ export function createWaits(): Waits {
   return {
     note(looks) {
       const now = looks.map(({ trainer }) => trainer).join();
-      // Other members have other shards, so earlier observations say nothing about them.
+      // A membership change reassigns shards, which invalidates earlier observations.
       if (now !== members) seconds = [];
       members = now;
       seconds = [...seconds, looks].slice(-looksMax);

@@ -1,6 +1,5 @@
-// Sends changes of the page to everybody who watches it, written once for all. A watcher that reads slower than the
-// page changes is skipped until it has read everything, and then gets the current page; nothing is kept for it
-// meanwhile.
+// Broadcasts page updates as server-sent events, encoded once for all watchers. A slow watcher is skipped until its
+// buffer drains and then gets the whole current page, so no updates queue up.
 
 import type { LivePage } from './live-page.ts';
 
@@ -24,9 +23,9 @@ export interface Watchers {
   end(): void;
 }
 
-/** Time after which a watcher that has read nothing counts as gone, though its connection does not say so. */
+/** Time after which a watcher that reads nothing is disconnected. */
 const stalledMilliseconds = 30_000;
-/** Longest time without data, by which watchers can tell that the connection lives. */
+/** Keep-alive interval. */
 const silenceMilliseconds = 5000;
 
 interface Reading {
@@ -78,7 +77,7 @@ export function createWatchers(): Watchers {
   };
 }
 
-/** A server-sent event without data, which only shows that the connection lives. */
+/** A server-sent event without data, used as a keep-alive. */
 const alive = Buffer.from(': alive\n\n');
 
 function frameOf({ title, sections, isOver }: LivePage): Buffer {

@@ -17,13 +17,13 @@ function progressMetrics(registry: Registry, coordinator: Coordinator): void {
   const gauge = readGauges(registry);
   const state = () => coordinator.state;
   const progress = () => coordinator.status().progress;
-  gauge('thaw_coordinator_phase', `What the job does: ${phases.map((name, i) => `${i} ${name}`).join(', ')}.`, () =>
+  gauge('thaw_coordinator_phase', `Job phase: ${phases.map((name, i) => `${i} ${name}`).join(', ')}.`, () =>
     phases.indexOf(state().phase),
   );
   gauge('thaw_coordinator_stage', 'Index of the stage, from 0.', () => state().cursor.stage);
   readLabelledGauge(registry, {
     name: 'thaw_coordinator_stage_info',
-    help: '1 for the stage that is trained now, by its name; absent before and after.',
+    help: '1 for the stage that is being trained, by name. Absent before and after training.',
     labelNames: ['stage'],
     read: () => {
       const stage = state().stages.at(-1);
@@ -31,36 +31,36 @@ function progressMetrics(registry: Registry, coordinator: Coordinator): void {
     },
   });
   gauge('thaw_coordinator_stages', 'Number of stages.', () => state().plan.stages.length);
-  gauge('thaw_coordinator_stages_reused', 'Stages that were trained before, by this job or another.', () => {
+  gauge('thaw_coordinator_stages_reused', 'Stages reused from the stage cache.', () => {
     return state().stages.filter(({ reused }) => reused !== null).length;
   });
   gauge('thaw_coordinator_epoch', 'Job-global epoch, from 0.', () => state().cursor.epoch);
-  gauge('thaw_coordinator_stage_epochs_max', 'Most epochs that the current stage may take.', () => {
+  gauge('thaw_coordinator_stage_epochs_max', 'Maximum number of epochs of the current stage.', () => {
     const { plan, cursor } = state();
     const stage = plan.stages[cursor.stage];
     return stage ? epochsOf(stage) : 0;
   });
-  gauge('thaw_coordinator_step', 'Last step that some trainer reports.', () => Number(progress()?.step ?? 0));
-  gauge('thaw_coordinator_steps_max', 'Most steps that the job may take.', () => totalSteps(state().plan));
-  gauge('thaw_coordinator_progress_ratio', 'Done part of the job, 0..1, at its upper bounds.', () => {
+  gauge('thaw_coordinator_step', 'Latest step reported by any trainer.', () => Number(progress()?.step ?? 0));
+  gauge('thaw_coordinator_steps_max', 'Maximum number of steps of the job.', () => totalSteps(state().plan));
+  gauge('thaw_coordinator_progress_ratio', 'Job progress as a fraction of the maximum steps, 0..1.', () => {
     return progress()?.ratio ?? null;
   });
   gauge(
     'thaw_coordinator_features_ratio',
-    'Done part of the pass of the frozen layers, 0..1; 1 between passes.',
+    'Progress of feature extraction by the frozen layers, 0..1; 1 between passes.',
     () => {
       const { phase = '', phaseDone = 0, phaseTotal = 0, step = 0 } = progress() ?? {};
       if (phase === 'features' && phaseTotal > 0) return Math.min(1, phaseDone / phaseTotal);
       return Number(step > 0);
     },
   );
-  gauge('thaw_coordinator_remaining_seconds', 'Estimate at the upper bounds; absent until there is one.', () => {
+  gauge('thaw_coordinator_remaining_seconds', 'Estimated remaining time. Absent until an estimate exists.', () => {
     const { remainingSeconds: seconds = 0 } = progress() ?? {};
     return seconds > 0 || progress()?.ratio === 1 ? seconds : null;
   });
   readLabelledGauge(registry, {
     name: 'thaw_coordinator_failure',
-    help: '1 once the job has failed, with the code of the error.',
+    help: '1 once the job has failed, by error code.',
     labelNames: ['code'],
     read: () => (state().failure ? [[{ code: state().failure?.code ?? '' }, 1]] : []),
   });
@@ -70,57 +70,61 @@ function snapshotMetrics(registry: Registry, coordinator: Coordinator): void {
   const gauge = readGauges(registry);
   const counter = readCounters(registry);
   const state = () => coordinator.state;
-  gauge('thaw_coordinator_restore_point_step', 'Step that the job would go on after; 0 without a snapshot.', () => {
+  gauge('thaw_coordinator_restore_point_step', 'Step of the latest checkpoint; 0 without a checkpoint.', () => {
     return state().restorePoints[0]?.step ?? 0;
   });
-  gauge('thaw_coordinator_resumes', 'How often the job was taken up again after a stop.', () => state().resumed.times);
-  gauge('thaw_coordinator_steps_redone', 'Steps that were done before a stop and again after it.', () => {
+  gauge('thaw_coordinator_resumes', 'Number of times the job was resumed.', () => state().resumed.times);
+  gauge('thaw_coordinator_steps_redone', 'Steps that were repeated after restoring a checkpoint.', () => {
     return state().resumed.stepsRedone;
   });
-  counter('thaw_coordinator_snapshots_stored_total', 'Snapshots that this process has stored.', () => {
+  counter('thaw_coordinator_snapshots_stored_total', 'Checkpoints saved by this process.', () => {
     return coordinator.snapshotsStored;
   });
   gauge(
     'thaw_coordinator_snapshot_age_seconds',
-    'Since the last one was stored, or the coordinator began; absent unless the job trains or evaluates.',
+    'Time since the last checkpoint or the coordinator start. Absent unless the job is training or evaluating.',
     () => (['Training', 'Evaluating', 'Storing'].includes(state().phase) ? coordinator.snapshotAgeSeconds : null),
   );
-  gauge('thaw_coordinator_snapshot_interval_seconds', 'How often one is wanted.', () => state().plan.snapshotSeconds);
+  gauge(
+    'thaw_coordinator_snapshot_interval_seconds',
+    'Configured checkpoint interval.',
+    () => state().plan.snapshotSeconds,
+  );
 }
 
 function badSampleMetrics(registry: Registry, coordinator: Coordinator): void {
   const labelNames = ['set'] as const;
   readLabelledGauge(registry, {
     name: 'thaw_coordinator_bad_samples',
-    help: 'Unreadable samples found so far, by set.',
+    help: 'Unreadable samples found so far, by split.',
     labelNames,
     read: () => Object.entries(coordinator.state.badSamples.counts).map(([set, count]) => [{ set }, count]),
   });
-  readGauges(registry)('thaw_coordinator_missing_samples', 'Samples that a list names and nobody has.', () => {
-    return coordinator.state.plan.missingSamples ?? 0;
-  });
+  readGauges(registry)(
+    'thaw_coordinator_missing_samples',
+    'Samples listed in the dataset whose files are missing.',
+    () => {
+      return coordinator.state.plan.missingSamples ?? 0;
+    },
+  );
   readLabelledGauge(registry, {
     name: 'thaw_coordinator_samples',
-    help: 'Samples of the job, by set.',
+    help: 'Number of samples, by split.',
     labelNames,
     read: () => Object.entries(coordinator.state.plan.samples).map(([set, count]) => [{ set }, count]),
   });
 }
 
-/** Metrics for people who operate coordinators. */
+/** Metrics of the coordinator's internals. */
 function innerMetrics(registry: Registry, coordinator: Coordinator): void {
   const gauge = readGauges(registry);
   const counter = readCounters(registry);
-  gauge('thaw_coordinator_term', 'Term under which this coordinator holds the job.', () => coordinator.state.term);
-  gauge('thaw_coordinator_inbox_depth', 'Events that wait for a decision.', () => coordinator.inboxDepth);
-  gauge('thaw_coordinator_outbox_depth', 'Events that wait for the stream.', () => coordinator.state.outbox.length);
-  counter(
-    'thaw_coordinator_directives_resent_total',
-    'Directives said again because they were not acknowledged.',
-    () => {
-      return coordinator.directivesResent;
-    },
-  );
+  gauge('thaw_coordinator_term', 'Leadership term of this coordinator.', () => coordinator.state.term);
+  gauge('thaw_coordinator_inbox_depth', 'Events waiting to be processed.', () => coordinator.inboxDepth);
+  gauge('thaw_coordinator_outbox_depth', 'Events waiting to be published.', () => coordinator.state.outbox.length);
+  counter('thaw_coordinator_directives_resent_total', 'Directives resent because they were not acknowledged.', () => {
+    return coordinator.directivesResent;
+  });
   counter('thaw_coordinator_state_writes_total', "Writes of the job's state, renewals included.", () => {
     return coordinator.stateWrites;
   });

@@ -1,4 +1,4 @@
-// Metrics of the trainers: which train, with which part of the data, and which are gone for what reason.
+// Membership metrics: trainer counts, shard assignment and trainer exits.
 
 import { readCounters, readGauges, readLabelledCounter, readLabelledGauge } from '@thaw/common/metrics/read-figures.ts';
 import type { Registry } from 'prom-client';
@@ -8,33 +8,33 @@ import type { Coordinator } from '../runtime/coordinator.ts';
 export function memberMetrics(registry: Registry, coordinator: Coordinator): void {
   const gauge = readGauges(registry);
   const state = () => coordinator.state;
-  gauge('thaw_coordinator_generation', 'Number of the current generation.', () => state().generation?.number ?? 0);
-  gauge('thaw_coordinator_trainers_ready', 'Trainers that passed the probe.', () => {
+  gauge('thaw_coordinator_generation', 'Number of the current trainer group.', () => state().generation?.number ?? 0);
+  gauge('thaw_coordinator_trainers_ready', 'Trainers that passed the determinism check.', () => {
     return state().members.filter(({ ready }) => ready).length;
   });
-  gauge('thaw_coordinator_trainers_wanted', 'Trainers that the job waits for.', () => wantedNow(state()));
-  gauge('thaw_coordinator_trainers_min', 'Fewer do not train.', () => state().plan.trainersMin);
+  gauge('thaw_coordinator_trainers_wanted', 'Desired number of trainers.', () => wantedNow(state()));
+  gauge('thaw_coordinator_trainers_min', 'Minimum number of trainers needed to train.', () => state().plan.trainersMin);
   readLabelledGauge(registry, {
     name: 'thaw_coordinator_trainer_shards',
-    help: 'Shards of the data, by the trainer that computes them.',
+    help: 'Number of data shards assigned to each trainer.',
     labelNames: ['trainer'],
     read: () => {
       const { members, shardOwners } = state().generation ?? { members: [], shardOwners: [] };
       return members.map(({ name }, i) => [{ trainer: name }, shardOwners.filter((owner) => owner === i).length]);
     },
   });
-  readCounters(registry)('thaw_coordinator_trainers_lost_total', 'Trainers that went without a word.', () =>
+  readCounters(registry)('thaw_coordinator_trainers_lost_total', 'Trainers that were lost without notice.', () =>
     coordinator.departures.reduce((sum, { how, count }) => sum + (how === 'lost' ? count : 0), 0),
   );
   readLabelledCounter(registry, {
     name: 'thaw_coordinator_trainers_gone_total',
-    help: 'Trainers that were lost, left when asked, or were refused, with the reason: in words, or the code of an error.',
+    help: 'Trainers that were lost, left gracefully or were refused, by reason (a description or an error code).',
     labelNames: ['trainer', 'how', 'reason'],
     read: () => coordinator.departures.map(({ count, ...labels }) => [labels, count]),
   });
   readLabelledGauge(registry, {
     name: 'thaw_coordinator_engine_info',
-    help: '1: what computes, on every trainer.',
+    help: 'Always 1. The labels identify the engine and device of all trainers.',
     labelNames: ['engine', 'version', 'device'],
     read: () => {
       const { engineClass } = state().engine ?? {};

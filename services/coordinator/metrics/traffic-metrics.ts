@@ -1,4 +1,4 @@
-// Metrics of what trainers fetch, send and ask for, counted as it happens.
+// Counters for blob traffic, sample traffic and rejected calls.
 
 import type { CallerOptions } from '@thaw/common/wire/server/check-callers.ts';
 import { Counter, type Registry } from 'prom-client';
@@ -30,7 +30,7 @@ export function sampleMetrics(registry: Registry): SampleTraffic {
   });
   const bytes = new Counter({
     name: 'thaw_coordinator_sample_served_bytes_total',
-    help: 'Their bytes.',
+    help: 'Sample bytes sent to trainers.',
     registers,
   });
   return {
@@ -45,7 +45,7 @@ export function sampleMetrics(registry: Registry): SampleTraffic {
 export function callMetrics(registry: Registry): Pick<CallerOptions, 'refused'> {
   const refused = new Counter({
     name: 'thaw_coordinator_calls_refused_total',
-    help: 'Calls refused for who made them, by what was wrong: method, role, job, token.',
+    help: 'Unauthorized calls, by the check that failed: method, role, job or token.',
     labelNames: ['reason'],
     registers: [registry],
   });

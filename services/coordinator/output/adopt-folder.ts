@@ -1,6 +1,5 @@
-// The output folder of a job on a cluster, where a coordinator's pod may be the first or a later one: what the folder
-// holds decides whether the job begins or is taken over. The result of an earlier job of the same name is set aside,
-// never removed.
+// Adopts a job's output folder on a cluster. The folder's contents determine whether the coordinator pod starts the job
+// or takes it over. The output of an earlier job with the same name is renamed, never removed.
 
 import { access, rename } from 'node:fs/promises';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
@@ -9,7 +8,7 @@ import { readMark } from './output-folder.ts';
 
 const earlierMax = 10_000;
 
-/** Returns whether a coordinator of this very job was here before. Throws StorageFailed. */
+/** Returns whether a coordinator with the same job uid has used this folder. Throws StorageFailed. */
 export async function adoptFolder(out: string, uid: string): Promise<boolean> {
   const { jobMark, givenJob } = resultFiles(out);
   const mark = await readMark(jobMark);
@@ -19,17 +18,21 @@ export async function adoptFolder(out: string, uid: string): Promise<boolean> {
   return false;
 }
 
-/** Renames an earlier result, for example `jobs/team/digits` to `jobs/team/digits.1`: names of jobs have no dots. */
+/** Renames an earlier output folder, such as `jobs/team/digits` to `jobs/team/digits.1`. Job names contain no dots. */
 export async function setAside(out: string): Promise<void> {
   for (let number = 1; number < earlierMax; number++) {
     const place = `${out}.${number}`;
     if (await exists(place)) continue;
     await rename(out, place).catch((thrown: unknown) => {
-      throw storageFailed(thrown, out, 'setting the result of an earlier job aside');
+      throw storageFailed(thrown, out, "renaming an earlier job's output folder");
     });
     return;
   }
-  throw storageFailed(new Error(`${earlierMax} earlier results lie beside it`), out, 'setting the last one aside');
+  throw storageFailed(
+    new Error(`${earlierMax} earlier output folders already exist`),
+    out,
+    'renaming the last output folder',
+  );
 }
 
 function exists(file: string): Promise<boolean> {

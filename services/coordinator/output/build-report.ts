@@ -34,15 +34,15 @@ export interface ReportFacts {
   /** Ids of the test set's samples, by their row. */
   readonly testIds: Column<string>;
   readonly testRegions?: Column<Uint8Array>;
-  /** The points of each object, where the network finds some. */
+  /** The keypoint definition, for pose models. */
   readonly skeleton?: Skeleton | undefined;
   readonly classes: readonly string[];
-  /** Number of samples of each class, by set. */
+  /** Number of samples per class, by split. */
   readonly classSamples?: Readonly<Record<SplitName, readonly number[]>>;
   readonly nearDuplicates?: SplitCheck;
   readonly missingSamples?: MissingSamples;
   readonly completions?: readonly Completion[];
-  /** When the job ended, in milliseconds since 1970. */
+  /** When the job ended, in Unix milliseconds. */
   readonly endedAt: number;
 }
 
@@ -142,7 +142,7 @@ function testReport(state: JobState, facts: ReportFacts): TestReport {
   };
 }
 
-/** What the test has counted. `names`: the class names. */
+/** The test totals of one cross-validation fold. `names` are the class names. */
 export function testedFold({ plan, pending }: JobState, names: readonly string[]): TestedFold {
   const { objective: _objective, ...network } = evaluatedNetwork(plan, 'test');
   invariant(pending.testSums !== null, 'the test set was evaluated');

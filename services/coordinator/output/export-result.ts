@@ -1,5 +1,5 @@
-// Writes the result into OUT: the model in the wanted formats, labels, preprocessing, a model card, and last, because
-// its presence says that all is there, the report. Needs no TensorFlow.
+// Exports the trained model to OUT in the requested formats, with labels, preprocessing and a model card. The report is
+// written last, because its presence marks the export as complete. Does not need TensorFlow.
 
 import { countsByClass } from '@thaw/common/data/class-counts.ts';
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
@@ -45,7 +45,7 @@ export interface ExportOptions {
   readonly prepared: PreparedJob;
   readonly blobs: BlobStore;
   readonly clock: Pick<Clock, 'wall'>;
-  /** Absent where nobody looks. */
+  /** The near-duplicate search, if enabled. */
   readonly lookalikes?: Pick<Search, 'conclude'>;
 }
 
@@ -129,12 +129,12 @@ async function writeResult(state: JobState, trained: Weights, options: ExportOpt
     'writing the model card',
   );
   if (job.data.split.kind === 'hash' && job.data.split.fold)
-    await writeJsonWhole(files.testedFold, testedFold(state, manifest.classes), 'writing what the fold has tested');
+    await writeJsonWhole(files.testedFold, testedFold(state, manifest.classes), "writing the fold's test results");
   const page = await makeReportPage({
     ...{ report, ...prepared, eventsFile: files.events, endedAt: facts.endedAt },
     kept: state.pending.testSums?.kept.mistakes?.samples ?? [],
   });
-  await writeFileWhole(files.page, page, 'writing the report as a page');
+  await writeFileWhole(files.page, page, 'writing the HTML report');
   await writeJsonWhole(files.report, report, 'writing the report');
   return { weightsDigest: facts.weightsDigest };
 }

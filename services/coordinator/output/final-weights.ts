@@ -1,4 +1,4 @@
-// The weights of the job's result: the source's values, replaced by those of the trained state with the same names.
+// The final weights: the pretrained weights, overridden by the trained tensors of the same names.
 
 import { createHash } from 'node:crypto';
 import type { Digest } from '@thaw/common/data/digest.ts';
@@ -10,13 +10,16 @@ import { bytePieces } from '@thaw/common/tensors/large-tensor.ts';
 import { averagePrefix, slotPrefix } from '@thaw/common/tensors/state-names.ts';
 import { foundOnce } from '@thaw/common/tensors/weight-findings.ts';
 
-/** Combines the source's weights with the tensors of a trained `state`. Throws ModelInvalid when they do not fit the graph. */
+/**
+ * Combines the pretrained weights with the tensors of a trained `state`. Throws ModelInvalid if they do not fit the
+ * graph.
+ */
 export function finalWeights(graph: Graph, source: Weights, state: Weights, what: string): Weights {
   const specs = graph.layers.flatMap(({ weights }) => weights);
   const final = new Map<string, Tensor>();
   for (const { name } of specs) {
     const tensor = source.get(name);
-    if (!tensor) throw new ThawError('ModelInvalid', `${name} has no value in the source weights`);
+    if (!tensor) throw new ThawError('ModelInvalid', `${name} is missing from the pretrained weights`);
     final.set(name, tensor);
   }
   for (const [name, tensor] of trainedTensors(state)) {
@@ -34,7 +37,7 @@ export function finalWeights(graph: Graph, source: Weights, state: Weights, what
   return final;
 }
 
-/** The tensors of a state that answers are computed with: no slots of the optimizer, and averages in place of theirs. */
+/** The tensors of a state that inference uses. Optimizer slots are dropped, and EMA weights replace the raw ones. */
 export function trainedTensors<T>(state: ReadonlyMap<string, T>): Map<string, T> {
   const trained = new Map(
     [...state].filter(([name]) => !name.startsWith(slotPrefix) && !name.startsWith(averagePrefix)),

@@ -1,5 +1,5 @@
-// Keeps the job file in the output folder, so that a run can be resumed without it, and the job that it was resolved
-// to, so that a changed job is refused by the name of the changed field.
+// Saves the job file in the output folder, so that a run can resume without the original. Also saves the resolved job,
+// so that a changed job can be rejected with the name of the changed field.
 
 import { readFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -15,7 +15,7 @@ export interface JobText {
   readonly jobText: string;
   /** Name of the job file, as error messages show it. */
   readonly fileName: string;
-  /** Fields set on the command line in place of those in the file. */
+  /** Fields overridden on the command line. */
   readonly set?: readonly string[];
   /** Folder where relative `file:` sources start. */
   readonly baseDir: string;
@@ -26,7 +26,7 @@ export interface GivenJob extends JobText {
   readonly jobDigest: string;
   readonly resolved: ResolvedJob;
   readonly modelDigest: string;
-  /** Commit of a model from a hub. A resumed run goes on with this commit, whatever its branch has become. */
+  /** Commit of a hub model. A resumed run uses this commit even if the branch has moved. */
   readonly modelCommit?: string;
   readonly dataDigest: string;
 }
@@ -43,20 +43,20 @@ export async function writeGivenJob(out: string, text: JobText, prepared: Prepar
   };
   const file = { jobText, fileName, baseDir, ...(set && { set }) };
   const given: GivenJob = { version: givenJobVersion, ...file, resolved: job, ...digests };
-  await writeJsonWhole(resultFiles(out).givenJob, given, 'keeping the job file in the output folder');
+  await writeJsonWhole(resultFiles(out).givenJob, given, 'saving the job file in the output folder');
 }
 
 /** Reads the job file of an earlier run. Throws OutputConflict when the folder holds none that could be resumed. */
 export async function readGivenJob(out: string): Promise<GivenJob> {
   const file = resultFiles(out).givenJob;
   const text = await readFile(file, 'utf8').catch((cause: unknown) => {
-    throw new ThawError('OutputConflict', `${out} holds no run that could be taken up: there is no ${file}`, { cause });
+    throw new ThawError('OutputConflict', `${out} contains no run to resume: ${file} does not exist`, { cause });
   });
   const given = JSON.parse(text) as GivenJob;
   if (given.version === givenJobVersion) return given;
   throw new ThawError(
     'VersionUnknown',
-    `${file} has version ${given.version}; this Thaw knows version ${givenJobVersion}`,
+    `${file} has version ${given.version}; this Thaw supports version ${givenJobVersion}`,
   );
 }
 
@@ -64,7 +64,7 @@ export async function readGivenJob(out: string): Promise<GivenJob> {
 export function requireSameJob(given: GivenJob, { job, jobDigest, modelDigest, manifest }: PreparedJob): void {
   if (jobDigest === given.jobDigest) return;
   const refuse = (message: string): never => {
-    throw new ThawError('OutputConflict', `${message}; a run is taken up with the job that it was begun with`, {
+    throw new ThawError('OutputConflict', `${message}; a run can be resumed only with its original job`, {
       data: { held: given.jobDigest, wanted: jobDigest },
     });
   };
@@ -78,10 +78,10 @@ export function requireSameJob(given: GivenJob, { job, jobDigest, modelDigest, m
   if (modelDigest !== given.modelDigest) {
     refuse(`the model ${job.model.source} has changed: found ${modelDigest}; expected ${given.modelDigest}`);
   }
-  refuse(`the data ${job.data.source} has changed: found ${manifest.digest}; expected ${given.dataDigest}`);
+  refuse(`the dataset ${job.data.source} has changed: found ${manifest.digest}; expected ${given.dataDigest}`);
 }
 
-/** Places of decisive fields in a job file, for those that are not under their own names. */
+/** Job file paths of the digest fields whose names differ from their paths. */
 const placesInFile: Readonly<Record<string, string>> = {
   threads: 'trainers.threads',
   engine: 'trainers.engine',

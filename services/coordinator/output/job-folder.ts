@@ -1,5 +1,4 @@
-// Finds the folder where the relative sources of a stopped run begin. A project may have been moved since, with the run
-// in it.
+// Finds the base folder for a stopped run's relative paths. The project may have been moved together with the run.
 
 import { existsSync } from 'node:fs';
 import path from 'node:path';
@@ -9,21 +8,21 @@ import { parseJobFile } from '@thaw/common/job/parse.ts';
 import { shellWord } from '@thaw/common/text/shell-word.ts';
 import type { JobText } from './given-job.ts';
 
-/** The folder for a run. `out`: where its output folder is now. */
+/** Returns the base folder of the run whose output folder is now at `out`. */
 export function jobFolder({ jobText, fileName, set, baseDir }: JobText, out: string): string {
   const locations = writtenSources(parseJobFile(jobText, fileName, set)).map(({ location }) => location);
   return folderWith(locations, { baseDir, out });
 }
 
 interface RunPlace {
-  /** The folder when the run was begun. */
+  /** The base folder when the run started. */
   readonly baseDir: string;
   readonly out: string;
 }
 
 /**
- * The folder as it was, or where that lacks a file, the nearest one around the output folder that holds all. Whether
- * they are the same is told by their digests.
+ * Returns the original base folder or, if a file is missing there, the nearest ancestor of the output folder that has
+ * all files. Digests verify later that the files are unchanged.
  */
 export function folderWith(locations: readonly string[], { baseDir, out }: RunPlace): string {
   const holdsAll = (folder: string): boolean => locations.every((one) => existsSync(path.resolve(folder, one)));
@@ -33,9 +32,9 @@ export function folderWith(locations: readonly string[], { baseDir, out }: RunPl
   return baseDir;
 }
 
-/** The error, and where a source of the run is not there any more, how to say its new place. */
+/** Adds advice for a moved model or dataset to a SourceNotFound error. */
 export function orMoved(thrown: unknown, out: string): unknown {
   if (!(thrown instanceof ThawError) || thrown.code !== 'SourceNotFound') return thrown;
-  const remedy = `if it was moved, \`thaw run JOB --resume ${shellWord(out)}\` goes on with a job file that names the new place`;
+  const remedy = `if it was moved, update the path in the job file and run \`thaw run JOB --resume ${shellWord(out)}\``;
   return new ThawError(thrown.code, `${thrown.message}; ${remedy}`, { cause: thrown });
 }

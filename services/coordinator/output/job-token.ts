@@ -1,5 +1,5 @@
-// The job's token, which every participant has to show. It lies in the output folder, can be read by its owner only,
-// and stays the same for as long as the folder belongs to this run.
+// The job's access token, which every participant must present. It is stored in the output folder, readable only by its
+// owner, and does not change during the run.
 
 import { randomBytes } from 'node:crypto';
 import { chmod, readFile, writeFile } from 'node:fs/promises';
@@ -11,14 +11,14 @@ const tokenBytes = 32;
 const secretMode = 0o600;
 
 /**
- * Returns the job's token. `given`: one that trainers have received already; null takes the folder's, or makes one.
- * Throws StorageFailed.
+ * Returns the job's token: `given` if trainers already have one, otherwise the stored or a new one. Throws
+ * StorageFailed.
  */
 export async function openToken(out: string, given: string | null = null): Promise<string> {
   const held = await readToken(out);
   if (held !== null && (given === null || given === held)) return held;
   const token = given ?? randomBytes(tokenBytes).toString('base64url');
-  await writeFileBy(resultFiles(out).token, "keeping the job's token", async (temporary) => {
+  await writeFileBy(resultFiles(out).token, "saving the job's token", async (temporary) => {
     await writeFile(temporary, `${token}\n`, { flag: 'wx', mode: secretMode });
     await chmod(temporary, secretMode);
   });
@@ -26,7 +26,7 @@ export async function openToken(out: string, given: string | null = null): Promi
 }
 
 /**
- * The token in an output folder; null where there is none. Throws StorageFailed, also when it belongs to another user.
+ * The token in an output folder; null if there is none. Throws StorageFailed, also when it belongs to another user.
  */
 export async function readToken(out: string): Promise<string | null> {
   const { token: file } = resultFiles(out);

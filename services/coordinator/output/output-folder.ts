@@ -1,6 +1,5 @@
-// An output folder belongs to one job, which claims it before anything is written there. A folder that holds another
-// job, the same job's finished result, or a run that is still going, is left alone; so is a stopped run, unless it is
-// resumed or the user allows it to be overwritten.
+// A job claims its output folder with a marker file before writing to it. A folder in use by a running job is never
+// touched. A folder with another job, a finished run or a stopped run is reused only to resume or with --overwrite.
 
 import { readdir, readFile, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -22,7 +21,7 @@ export interface JobMark {
   readonly jobDigest: string;
   /** Process id of the coordinator; null once it has ended. */
   readonly pid: number | null;
-  /** What tells this process from a later one with the same id; absent where the system does not say. */
+  /** Distinguishes this process from a later one with the same pid. Absent if the OS does not provide it. */
   readonly process?: string;
   readonly state: string;
 }
@@ -36,13 +35,13 @@ export interface ClaimOptions {
 }
 
 /**
- * Claims a folder for a job that begins. Of several claims at once, one succeeds. Throws OutputConflict or
+ * Claims a folder for a new run. Only one of several concurrent claims succeeds. Throws OutputConflict or
  * StorageFailed.
  */
 export async function claimOutput(out: string, claim: ClaimOptions): Promise<void> {
   const { jobMark } = resultFiles(out);
   const folder = path.dirname(jobMark);
-  // This comes before anything is written: not even a lock belongs into somebody else's folder.
+  // Check before writing anything: not even a lock file belongs in an unrelated folder.
   if ((await readMark(jobMark)) === null) await refuseForeign(out, path.basename(folder));
   await makeFolder(folder).catch((thrown: unknown) => {
     throw storageFailed(thrown, out, 'preparing the output folder');
@@ -50,9 +49,7 @@ export async function claimOutput(out: string, claim: ClaimOptions): Promise<voi
   await withLockFile(path.join(folder, 'claim'), () => claimLocked(out, claim));
 }
 
-/**
- * Claims the folder of a stopped run to resume it; what it has stored stays. Throws OutputConflict or StorageFailed.
- */
+/** Claims a stopped run's folder to resume it, keeping its checkpoints. Throws OutputConflict or StorageFailed. */
 export async function reclaimOutput(out: string): Promise<JobMark> {
   const files = resultFiles(out);
   const held = await runningMark(out);
@@ -63,7 +60,7 @@ export async function reclaimOutput(out: string): Promise<JobMark> {
       const { name, jobDigest } = mark;
       throw conflict(
         out,
-        `the run of "${name}" (${jobDigest}) in ${out} is finished, see ${files.report}; there is nothing to take up`,
+        `the run of "${name}" (${jobDigest}) in ${out} is finished, so there is nothing to resume; see ${files.report}`,
       );
     }
     await removeTemporary(files.blobs).catch((thrown: unknown) => {
@@ -75,11 +72,11 @@ export async function reclaimOutput(out: string): Promise<JobMark> {
   });
 }
 
-/** The mark of the run that a folder holds, whoever runs it. Throws OutputConflict where there is none. */
+/** Reads the marker of the run in a folder. Throws OutputConflict if there is none. */
 export async function runningMark(out: string): Promise<JobMark> {
   const held = await readMark(resultFiles(out).jobMark);
   if (held) return held;
-  throw conflict(out, `${out} holds no run that could be taken up; expected the output folder of an earlier one`);
+  throw conflict(out, `${out} contains no run to resume; expected the output folder of an earlier run`);
 }
 
 async function removeTemporary(folder: string): Promise<void> {
@@ -89,7 +86,7 @@ async function removeTemporary(folder: string): Promise<void> {
   }
 }
 
-/** Claims the folder while holding its lock, so that the mark cannot change between reading and writing it. */
+/** Claims the folder while holding its lock, so that the marker cannot change between reading and writing it. */
 async function claimLocked(out: string, claim: ClaimOptions): Promise<void> {
   const files = resultFiles(out);
   const held = await readMark(files.jobMark);
@@ -104,10 +101,7 @@ async function claimLocked(out: string, claim: ClaimOptions): Promise<void> {
   await writeMark(out, { ...claim, pid: process.pid, state: 'Running' });
 }
 
-/**
- * Removes what an earlier run left in this folder, so that nobody takes it for this run's. Blobs stay: they are named
- * by their content.
- */
+/** Removes an earlier run's files so that they are not mistaken for this run's. Content-addressed blobs stay. */
 async function removeEarlier(out: string): Promise<void> {
   await withdrawResult(out);
   const { events, logs, broker, givenJob, coordinator, token } = resultFiles(out);
@@ -115,7 +109,7 @@ async function removeEarlier(out: string): Promise<void> {
     await rm(left, { recursive: true, force: true });
 }
 
-/** Removes the result, and the report first, because its presence says that all is there. */
+/** Removes the exported files. The report goes first, because its presence marks the export as complete. */
 export async function withdrawResult(out: string): Promise<void> {
   const { report, page, card, labels, preprocessing, calibration, thresholds, questions, ...more } = resultFiles(out);
   const beside = [page, card, labels, preprocessing, calibration, thresholds, questions];
@@ -124,9 +118,7 @@ export async function withdrawResult(out: string): Promise<void> {
   }
 }
 
-/**
- * Removes what only a run that goes on needs, which for a large network are gigabytes. The result has the model itself.
- */
+/** Removes the checkpoints and other blobs, which are needed only to resume and can take gigabytes. */
 export async function removeStates(out: string): Promise<void> {
   await rm(resultFiles(out).blobs, { recursive: true, force: true });
 }
@@ -136,7 +128,7 @@ export async function writeMark(out: string, mark: Omit<JobMark, 'version'>): Pr
   const identity = mark.process ?? (pid === null ? null : processIdentity(pid));
   const who = { pid, ...(identity !== null && { process: identity }) };
   const versioned: JobMark = { version: markVersion, uid, name, jobDigest, ...who, state };
-  await writeJsonWhole(resultFiles(out).jobMark, versioned, "marking the output folder as the job's");
+  await writeJsonWhole(resultFiles(out).jobMark, versioned, 'claiming the output folder');
 }
 
 export async function readMark(file: string): Promise<JobMark | null> {
@@ -146,14 +138,17 @@ export async function readMark(file: string): Promise<JobMark | null> {
   } catch (thrown) {
     const { code } = thrown as NodeJS.ErrnoException;
     if (code === 'ENOENT' || code === 'ENOTDIR') return null;
-    throw storageFailed(thrown, file, 'reading which job the output folder holds');
+    throw storageFailed(thrown, file, "reading the output folder's job marker");
   }
   const mark = JSON.parse(text) as JobMark;
   if (mark.version === markVersion) return mark;
-  throw new ThawError('VersionUnknown', `${file} has version ${mark.version}; this Thaw knows version ${markVersion}`);
+  throw new ThawError(
+    'VersionUnknown',
+    `${file} has version ${mark.version}; this Thaw supports version ${markVersion}`,
+  );
 }
 
-/** Refuses a folder with somebody else's files, which is never written into, whatever the user allows. */
+/** Rejects a folder with unrelated files, even with --overwrite. */
 async function refuseForeign(out: string, own: string): Promise<void> {
   const entries = await readdir(out).catch((thrown: NodeJS.ErrnoException) => {
     if (thrown.code === 'ENOENT') return [];
@@ -163,7 +158,8 @@ async function refuseForeign(out: string, own: string): Promise<void> {
   if (entry === undefined) return;
   throw new ThawError(
     'OutputConflict',
-    `${out} is not empty (it holds "${entry}") and no result of Thaw; expected a new, an empty or an earlier output folder: give another with --out`,
+    `${out} is not empty (it contains "${entry}") and is not a Thaw output folder; ` +
+      'choose a new or empty folder, or an earlier output folder, with --out',
     { data: { out } },
   );
 }
@@ -172,12 +168,14 @@ function conflict(out: string, message: string, data: Readonly<Record<string, un
   return new ThawError('OutputConflict', message, { data: { out, ...data } });
 }
 
-/** How a run stands: Running, Succeeded, Failed or Cancelled, or Stopped where its process has ended without a word. */
+/**
+ * The state of a run: Running, Succeeded, Failed, Cancelled, or Stopped if its process exited without recording one.
+ */
 export function stateOf(mark: JobMark): string {
   return mark.state === 'Running' && !isUnderWay(mark) ? 'Stopped' : mark.state;
 }
 
-/** Whether the process that wrote the mark still runs. */
+/** Whether the process that wrote the marker still runs. */
 export function isUnderWay({ pid, process: identity }: Pick<JobMark, 'pid' | 'process'>): boolean {
   return pid !== null && isRunning(pid, identity);
 }
@@ -198,26 +196,26 @@ async function refuseConflict(out: string, held: JobMark, claim: ClaimOptions): 
   if (held.jobDigest !== claim.jobDigest) {
     const found =
       held.name === claim.name
-        ? `a run of "${held.name}" with another job file, model or data (${held.jobDigest}, now ${claim.jobDigest})`
+        ? `a run of "${held.name}" with a different job file, model or dataset (${held.jobDigest}, now ${claim.jobDigest})`
         : `another job: found "${held.name}" (${held.jobDigest}), expected "${claim.name}" (${claim.jobDigest})`;
     const advice =
-      'give another folder with --out, or --overwrite to replace this one; stages that did not change are taken from the cache';
-    throw conflict(out, `${out} holds ${found}; ${advice}`, data);
+      'choose another folder with --out, or replace this one with --overwrite (unchanged stages are reused from the cache)';
+    throw conflict(out, `${out} contains ${found}; ${advice}`, data);
   }
   if (held.state === 'Succeeded') {
     throw conflict(
       out,
-      `${out} holds the finished result of just this job (${held.jobDigest}), see ${resultFiles(out).report}; ` +
-        `\`thaw model export ${shellWord(out)} --format NAME\` writes it in another format, and to train it again give ` +
-        'another folder with --out, or --overwrite to replace this one',
+      `${out} already contains the finished run of this job (${held.jobDigest}); see ${resultFiles(out).report}. ` +
+        `To export another format, run \`thaw model export ${shellWord(out)} --format NAME\`. ` +
+        'To train again, choose another folder with --out or replace this one with --overwrite',
       data,
     );
   }
   if (await isBegun(out)) {
     throw conflict(
       out,
-      `${out} holds an unfinished run of just this job (it ended as ${held.state}); ` +
-        `go on with \`thaw run --resume ${shellWord(out)}\`, or begin anew with --overwrite`,
+      `${out} contains an unfinished run of this job (last state: ${held.state}); ` +
+        `resume it with \`thaw run --resume ${shellWord(out)}\`, or restart with --overwrite`,
       data,
     );
   }

@@ -1,4 +1,4 @@
-// Converts what a model wrote before and after training from tokens to texts.
+// Decodes the completions that a language model generated before and after training.
 
 import { turnsBefore } from '@thaw/common/modalities/texts/conversation.ts';
 import {
@@ -12,7 +12,7 @@ import type { Report } from '@thaw/common/results/report.ts';
 import type { PreparedJob } from '@thaw/plan/prepared-job.ts';
 import type { JobState } from '../core/state/state.ts';
 
-/** The texts; none for a job that was begun by a version of Thaw without them. */
+/** Returns the decoded completions, or none if the run did not record any. */
 export async function readCompletions(
   { plan, baseline, test }: Pick<JobState, 'plan' | 'baseline' | 'test'>,
   { tokenizer, job }: Pick<PreparedJob, 'tokenizer' | 'job'>,
@@ -26,7 +26,7 @@ export async function readCompletions(
   const textOf = (tokens: readonly number[] = []): string => {
     const ended = tokens.findIndex((token) => ends.includes(token));
     const isCut = chat !== undefined && ended < 0 && tokens.length === most;
-    return `${decode(ended < 0 ? tokens : tokens.slice(0, ended))}${isCut ? ` … (cut after ${most} tokens)` : ''}`;
+    return `${decode(ended < 0 ? tokens : tokens.slice(0, ended))}${isCut ? ` … (truncated after ${most} tokens)` : ''}`;
   };
   const askedIn = chat ? await questionReader(tokenizer, chat) : (text: string): string => text;
   const { completions: after } = test;
@@ -38,9 +38,7 @@ export async function readCompletions(
   return { completions };
 }
 
-/**
- * Returns a function that leaves out what the chat template writes before a first question, and behind the last one.
- */
+/** Returns a function that strips the chat template's text before the first user message and after the last one. */
 async function questionReader(
   tokenizer: NonNullable<PreparedJob['tokenizer']>,
   chat: ChatSettings,

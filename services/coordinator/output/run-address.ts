@@ -1,6 +1,5 @@
-// The address where the coordinator of an output folder listens, for commands that talk to a run under way. The file
-// exists for as long as the coordinator does, but a killed one leaves it behind, so that its reader has to check who
-// answers.
+// Records the coordinator's address in the output folder, for commands that control a running job. A killed coordinator
+// leaves the file behind, so readers must verify which job responds.
 
 import { readFile, rm } from 'node:fs/promises';
 import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
@@ -14,23 +13,23 @@ export interface RunAddress {
   readonly version: typeof addressVersion;
   /** Address of the gRPC server, as host:port. */
   readonly address: string;
-  /** Address of the live page; absent where there is none. */
+  /** Address of the live page; absent if there is none. */
   readonly page?: string;
   /** Process id of the coordinator. */
   readonly pid: number;
   /** Uid of the job, which stays the same in a resumed run. */
   readonly uid: string;
-  /** Folder of certificates, which clients need; absent where the coordinator listens in the clear. */
+  /** Folder of the certificates that clients need. Absent if the coordinator does not use TLS. */
   readonly certificates?: string;
 }
 
 /** Writes the address into the output folder. Throws StorageFailed. */
 export async function writeRunAddress(out: string, where: Omit<RunAddress, 'version'>): Promise<void> {
   const versioned: RunAddress = { version: addressVersion, ...where };
-  await writeJsonWhole(resultFiles(out).coordinator, versioned, 'saying where the coordinator listens');
+  await writeJsonWhole(resultFiles(out).coordinator, versioned, "recording the coordinator's address");
 }
 
-/** Reads the address; null where there is none. Throws StorageFailed or VersionUnknown. */
+/** Reads the address; null if there is none. Throws StorageFailed or VersionUnknown. */
 export async function readRunAddress(out: string): Promise<RunAddress | null> {
   const file = resultFiles(out).coordinator;
   const text = await readFile(file, 'utf8').catch((thrown: NodeJS.ErrnoException) => {
@@ -42,7 +41,7 @@ export async function readRunAddress(out: string): Promise<RunAddress | null> {
   if (found.version === addressVersion) return found;
   throw new ThawError(
     'VersionUnknown',
-    `${file} has version ${found.version}; this Thaw knows version ${addressVersion}`,
+    `${file} has version ${found.version}; this Thaw supports version ${addressVersion}`,
   );
 }
 

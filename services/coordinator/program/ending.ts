@@ -1,4 +1,4 @@
-// How a coordinator ends: what it says last, and its exit status.
+// The coordinator's final output and exit status.
 
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobEnd } from '@thaw/common/results/phase.ts';
@@ -8,7 +8,7 @@ export const exitStatus = { succeeded: 0, failed: 1, cancelled: 130 } as const;
 
 type Outputs = Pick<NodeJS.Process, 'stdout' | 'stderr'>;
 
-/** Says how the job has ended. Returns the exit status. */
+/** Reports the job's outcome and returns the exit status. */
 export function reportEnd(own: Outputs, { phase, failure }: JobEnd): number {
   say(own, { ended: { phase, failure } satisfies JobEnd });
   if (phase === 'Succeeded') return exitStatus.succeeded;
@@ -16,7 +16,7 @@ export function reportEnd(own: Outputs, { phase, failure }: JobEnd): number {
   return phase === 'Cancelled' ? exitStatus.cancelled : exitStatus.failed;
 }
 
-/** Says why the job could not be served. Returns the exit status. */
+/** Reports why the job could not run and returns the exit status. */
 export function reportError(own: Outputs, thrown: unknown): number {
   const { code, message } = toThawError(thrown);
   say(own, { ready: false, code, message });

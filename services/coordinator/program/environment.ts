@@ -1,4 +1,4 @@
-// Reads from the environment what a launcher or the operator tells a coordinator.
+// Reads the coordinator's settings from the environment variables that a launcher or the operator sets.
 
 import path from 'node:path';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
@@ -26,7 +26,7 @@ export interface Environment {
     readonly trainers?: number;
     readonly set?: readonly string[];
     readonly overwrite?: boolean;
-    /** True trains every stage; a time in milliseconds since 1970 those that were trained before it. */
+    /** True retrains every stage. A time in Unix milliseconds retrains the stages that were cached before it. */
     readonly fresh?: boolean | number;
     readonly resume?: boolean;
     readonly takeOver?: boolean;
@@ -38,35 +38,33 @@ export interface Environment {
   readonly cacheDirectory: string;
   readonly s3: S3Environment;
   readonly hub: HubEnvironment;
-  /** Where runs are shown in MLflow; null where they are not. */
+  /** MLflow settings, or null to disable MLflow logging. */
   readonly mlflow: MlflowEnvironment | null;
   readonly stageBytes: number;
   /** host:port that gRPC listens on. */
   readonly listen: string;
   /** host:port that metrics are served at. */
   readonly metricsListen: string;
-  /**
-   * Address on the loopback interface, as host:port, where everybody may see the job's status; null serves it nowhere.
-   */
+  /** Loopback host:port of the unauthenticated status server, or null to disable it. */
   readonly viewListen: string | null;
   /** Address where the live page is served, as host:port. */
   readonly pageListen: string;
-  /** Folder of certificates; null connects in the clear. */
+  /** Folder of TLS certificates, or null for plaintext. */
   readonly certificates: string | null;
   readonly isPlaintextAllowed: boolean;
-  /** True when another process is started whenever this one ends, whatever the reason. */
+  /** True if this process is restarted whenever it exits, as a pod is. */
   readonly isReplaced: boolean;
-  /** Uid of the job; null makes one. */
+  /** The job's uid, or null to generate one. */
   readonly uid: string | null;
-  /** Token of the job; null makes one. */
+  /** The job's token, or null to generate one. */
   readonly token: string | null;
-  /** Folder where relative `file:` sources begin; null takes the job file's folder. */
+  /** Base folder of relative `file:` sources, or null for the job file's folder. */
   readonly sources: string | null;
-  /** Number of trainers that there is room for; undefined where it is unknown. */
+  /** Number of available trainer slots, or undefined if unknown. */
   readonly trainerPlaces: number | undefined;
 }
 
-/** Throws SetupMissing and AccessDenied. `env`: the process environment, read by main.ts only. */
+/** Throws SettingInvalid and AccessDenied. `env`: the process environment, read by main.ts only. */
 export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
   const required = (name: string, what: string): string => requiredIn(env, name, what);
   const overrides = JSON.parse(env.THAW_JOB_OVERRIDES || '{}') as Environment['overrides'];
@@ -76,7 +74,7 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
     jobFile: isGiven ? path.resolve(required('THAW_JOB_FILE', 'the path of a job file')) : null,
     out: path.resolve(required('THAW_OUT', 'the path of the output folder')),
     launched: env.THAW_LAUNCHED === '1',
-    natsUrls: env.THAW_LAUNCHED === '1' ? null : natsUrls(required('THAW_NATS_URL', 'the address of nats-server'), env),
+    natsUrls: env.THAW_LAUNCHED === '1' ? null : natsUrls(required('THAW_NATS_URL', 'the URL of nats-server'), env),
     overrides,
     logFile: env.THAW_LOG_FILE,
     logLevel: logLevelOf(env.THAW_LOG_LEVEL),
@@ -93,7 +91,7 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
     isPlaintextAllowed: env.THAW_INSECURE_PLAINTEXT === '1',
     isReplaced,
     // Without the job's uid, a result in the folder could be another job's, and would be overwritten.
-    uid: isReplaced ? required('THAW_JOB_UID', "the job's own, as THAW_REPLACED is 1") : env.THAW_JOB_UID || null,
+    uid: isReplaced ? required('THAW_JOB_UID', "the job's uid, because THAW_REPLACED is 1") : env.THAW_JOB_UID || null,
     token: env.THAW_TOKEN?.trim() || null,
     sources: env.THAW_SOURCES ? path.resolve(env.THAW_SOURCES) : null,
     trainerPlaces: trainerPlacesIn(env.THAW_TRAINER_PLACES),
@@ -107,5 +105,5 @@ function natsUrls(coordinator: string, { THAW_TRAINERS_NATS_URL }: NodeJS.Proces
 function trainerPlacesIn(text = ''): number | undefined {
   if (text === '') return undefined;
   if (/^[1-9]\d*$/.test(text)) return Number(text);
-  throw new ThawError('SetupMissing', `THAW_TRAINER_PLACES: found "${text}"; expected a whole number from 1 on`);
+  throw new ThawError('SettingInvalid', `THAW_TRAINER_PLACES: found "${text}"; expected a positive integer`);
 }

@@ -1,4 +1,5 @@
-// Speaks with the process that has started a coordinator: it hears lines of JSON on stdout, and answers on stdin.
+// Communicates with the launcher process, which reads JSON lines from the coordinator's stdout and replies on its
+// stdin.
 
 import { createInterface } from 'node:readline';
 import type { NatsUrls } from '../run-job.ts';

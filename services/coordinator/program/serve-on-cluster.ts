@@ -1,4 +1,4 @@
-// Serves a job on a cluster, where what it names may be uploaded after the coordinator has started.
+// Serves a job on a cluster, where the model and dataset may be uploaded after the coordinator has started.
 
 import type { JobState } from '../core/state/state.ts';
 import { orNotUploaded, requireUploads } from '../require-uploads.ts';
@@ -9,15 +9,15 @@ import { leaveToNextOne } from './signals.ts';
 
 interface Serving {
   readonly serve: typeof serveJob;
-  /** How often a coordinator looks for files that are missing. */
+  /** Polling interval for missing files. */
   readonly lookMilliseconds: number;
-  /** How often it asks a hub that it could not reach. */
+  /** Retry interval for an unreachable hub. */
   readonly askMilliseconds: number;
 }
 
 const usual: Serving = { serve: serveJob, lookMilliseconds: 2000, askMilliseconds: 30_000 };
 
-/** Serves the job once all that it names is there. */
+/** Serves the job once all of its sources are available. */
 export async function serveOnCluster(
   own: NodeJS.Process,
   options: ServeOptions,

@@ -1,5 +1,5 @@
-// Makes the options of serveJob() from a coordinator's environment: it reads the files that are named there, and ties
-// the job to the launcher and to the signals of the process.
+// Builds the options of serveJob() from the environment: reads the referenced files and connects the job to the
+// launcher and to process signals.
 
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -20,14 +20,14 @@ import { readLauncher, say } from './launcher.ts';
 import { endWhenAsked } from './signals.ts';
 
 /**
- * How long a broker's pod may have to wait for a node, its volume and its image. After that, the next coordinator waits
- * for it.
+ * How long to wait for the broker's pod to get a node, volume and image. After that, the next coordinator keeps
+ * waiting.
  */
 const podMilliseconds = 600_000;
 
 /**
- * On a cluster this sets the result of an earlier job aside. Throws SetupMissing, AccessDenied, SourceNotFound and
- * StorageFailed.
+ * Builds the options. On a cluster, also renames an earlier job's output folder. Throws SettingInvalid, AccessDenied,
+ * SourceNotFound and StorageFailed.
  */
 export async function serveOptions(own: NodeJS.Process, found: Environment): Promise<ServeOptions> {
   const { jobFile, logFile, logLevel, overrides, certificates: folder, ...environment } = found;
@@ -42,7 +42,7 @@ export async function serveOptions(own: NodeJS.Process, found: Environment): Pro
     secured,
     given,
     overrides,
-    // What lies in the folder is left from an earlier attempt of this job.
+    // On a cluster, any files in the folder are left over from an earlier attempt of this job.
     overwrite: isReplaced || (overrides.overwrite ?? false),
     stagesSince: overrides.fresh === true ? Date.now() : Number(overrides.fresh ?? 0),
     resume: overrides.resume ?? false,
@@ -60,7 +60,7 @@ export async function serveOptions(own: NodeJS.Process, found: Environment): Pro
     async openNats() {
       say(own, { claimed: true });
       const urls = launcher ? await launcher.natsUrls : environment.natsUrls;
-      invariant(urls !== null, 'the environment or a launcher says where nats-server is');
+      invariant(urls !== null, 'the environment or a launcher must provide the nats-server URL');
       return urls;
     },
     ready: (announcement) => say(own, { ready: true, ...announcement }),
@@ -68,7 +68,7 @@ export async function serveOptions(own: NodeJS.Process, found: Environment): Pro
   };
 }
 
-/** File that keeps a copy of the log, because a pod takes its log with it when it ends. */
+/** Path for a copy of the log, because a pod's log is deleted with the pod. */
 function keptLog({ isReplaced, out }: Pick<Environment, 'isReplaced' | 'out'>): string | undefined {
   return isReplaced ? path.join(resultFiles(out).logs, 'coordinator.jsonl') : undefined;
 }
@@ -95,7 +95,7 @@ async function readJobFile(
   };
 }
 
-/** The job file's path, relative to the current folder where it lies below it, as its user typed it. */
+/** The job file's path for messages: relative if the file is inside the working directory. */
 function asTyped(file: string, cwd: string): string {
   const relative = path.relative(cwd, file);
   return leadsOut(relative) ? file : relative;

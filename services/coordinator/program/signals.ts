@@ -1,4 +1,4 @@
-// What a coordinator does when it gets a signal, or loses its launcher.
+// Handles signals and the exit of the launcher.
 
 import type { WaysToEnd } from '../run-job.ts';
 import { exitStatus } from './ending.ts';
@@ -7,8 +7,8 @@ import type { Launcher } from './launcher.ts';
 type Signalled = Pick<NodeJS.Process, 'on' | 'exit'>;
 
 /**
- * Ends the job in good order on SIGTERM and SIGINT, and at once on a second signal. When the launcher is gone, so are
- * the trainers that it had started, and nobody could take a snapshot; then the job is cancelled.
+ * Shuts down gracefully on SIGTERM or SIGINT, and immediately on a second signal. If the launcher exits, its trainers
+ * are gone too and cannot save a checkpoint, so the job is cancelled.
  */
 export function endWhenAsked(own: Signalled, { stop, cancel }: WaysToEnd, launcher: Launcher | null): void {
   let signals = 0;
@@ -19,12 +19,11 @@ export function endWhenAsked(own: Signalled, { stop, cancel }: WaysToEnd, launch
       stop(signal);
     });
   }
-  void launcher?.gone.then(() => cancel('the launcher is gone'));
+  void launcher?.gone.then(() => cancel('the launcher exited'));
 }
 
 /**
- * Exits at once on a signal. All decisions are stored and trainers go on meanwhile, so there is nothing to put in
- * order.
+ * Exits immediately on a signal. No cleanup is needed, because all decisions are stored and the trainers keep running.
  */
 export function leaveToNextOne(own: Signalled): void {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) own.on(signal, () => own.exit(exitStatus.succeeded));

@@ -1,5 +1,5 @@
-// What follows a run of a job that repeats: its model is served if its report says so, and old runs are removed. Both
-// may be done twice, as by a coordinator that takes over a run that is over.
+// Finalizes a run of a recurring job: promotes its model if the report approves it, and removes old runs. Both steps
+// are idempotent, because a coordinator can take over a finished run.
 
 import { readdir, readFile, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -18,7 +18,9 @@ export interface EndedRun {
   readonly log: Pick<Logger, 'warn'>;
 }
 
-/** A folder gets this ending before it is removed, so that no half of a run ever looks like one. */
+/**
+ * A folder is renamed with this suffix before removal, so that a half-deleted run is never mistaken for a complete one.
+ */
 const removedSuffix = '.removed';
 
 /** Does nothing for a job that does not repeat. Throws StorageFailed where the model cannot be served. */
@@ -31,10 +33,10 @@ export async function concludeRun(out: string, { job: { repeat }, hasSucceeded, 
     const isCompared = (await servedRun(link)) === (serving?.before?.run ?? null);
     if (serving?.isServed && isCompared) await serveRun(link, path.basename(out));
   }
-  await removeOldRuns(link, repeat.keep, out).catch((err: unknown) => log.warn({ err }, 'old runs are still there'));
+  await removeOldRuns(link, repeat.keep, out).catch((err: unknown) => log.warn({ err }, 'could not remove old runs'));
 }
 
-/** The names of the job's runs, which lie beside its link. A folder that only has such a name is none of them. */
+/** Lists the job's runs, which are siblings of its symlink. Folders that only match the naming pattern are ignored. */
 export async function runsOf(link: string): Promise<string[]> {
   const folder = path.dirname(link);
   const named = (await readdir(folder).catch(() => [])).filter((name) => jobOfRun(name) === path.basename(link));

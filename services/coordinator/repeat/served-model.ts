@@ -1,5 +1,5 @@
-// The served model of a job that repeats, as a later run tests it. Both have the same frozen layers, so that the model
-// is no more than a state of trained tensors, and its test costs no pass over the data.
+// Loads the served model of a recurring job so that a later run can test it. Both have the same frozen layers, so only
+// the trained tensors are loaded and the test needs no extra feature pass.
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -22,16 +22,17 @@ import { finalWeights, trainedTensors } from '../output/final-weights.ts';
 import { firstDifference, readGivenJob } from '../output/given-job.ts';
 import { requireLinkPlace, servedRun } from './served-link.ts';
 
-/** Keeps what later runs need to test this run's model. `state`: the chosen one. */
+/** Saves the trained tensors of the selected `state`, which later runs need to test this model. */
 export async function keepTrained(out: string, state: Uint8Array): Promise<void> {
   const { tensors, metadata } = readSafetensors(state, 'the chosen state');
-  // The mark also keeps these bytes apart from every state that a run stores, and deletes again.
+  // The `of` metadata also gives these bytes a digest that differs from every state that a run stores and later
+  // deletes.
   const { kind = '', version = '' } = metadata;
   const bytes = writeSafetensors(trainedTensors(tensors), { kind, version, of: 'served' });
-  await writeFileWhole(resultFiles(out).trained, bytes, 'keeping the trained tensors');
+  await writeFileWhole(resultFiles(out).trained, bytes, 'saving the trained tensors');
 }
 
-/** Adds the served model to a run of a job that repeats. Other jobs stay as they are. */
+/** Adds the served model to a run of a recurring job. Other jobs stay as they are. */
 export async function withServed(prepared: PreparedJob, out: string): Promise<PreparedJob> {
   const { repeat, output } = prepared.job;
   const link = jobOfRun(out);
@@ -53,7 +54,7 @@ export async function withServed(prepared: PreparedJob, out: string): Promise<Pr
   }
 }
 
-/** Throws why the model in the folder cannot be tested in this run. */
+/** Loads the model in the folder. Throws if it cannot be tested in this run. */
 async function openServed(folder: string, prepared: PreparedJob) {
   const { graph, weights, manifest, plan } = prepared;
   const files = resultFiles(folder);
@@ -62,13 +63,13 @@ async function openServed(folder: string, prepared: PreparedJob) {
   const changed = firstDifference(networkOf(given.resolved), networkOf(prepared.job));
   const unlike = (how: string): ThawError => new ThawError('ModelInvalid', how);
   if (!isDeepStrictEqual(classes, [...manifest.classes])) throw unlike(otherClasses(classes, manifest.classes));
-  if (given.modelDigest !== prepared.modelDigest) throw unlike('it began with another pretrained model');
+  if (given.modelDigest !== prepared.modelDigest) throw unlike('it was trained from a different pretrained model');
   if (changed)
     throw unlike(`its ${changed.path} is ${JSON.stringify(changed.before)}, not ${JSON.stringify(changed.now)}`);
   const kept = await readFile(files.trained).catch((cause: unknown) => {
     throw unlike(`its trained tensors cannot be read: ${cause}`);
   });
-  // This refuses tensors that the network does not have.
+  // Rejects tensors that the model does not have.
   finalWeights(graph, weights, readFloatTensors(kept, files.trained), files.trained);
   const scale = given.resolved.model.head.find((layer) => layer.kind === 'rescaling');
   const state = scale ? atScaleOf(graph, kept, scale) : kept;
@@ -77,7 +78,7 @@ async function openServed(folder: string, prepared: PreparedJob) {
   return { state, thresholds: classes.map((name) => thresholds[name] ?? 0.5) };
 }
 
-/** What has to be the same for the tensors of one run to mean the same in another. */
+/** The settings that must match for the tensors of two runs to be interchangeable. */
 function networkOf({ task, model: { source: _source, weights: _weights, head, ...model } }: ResolvedJob): object {
   return { task, model: { ...model, head: head.filter(({ kind }) => kind !== 'rescaling') } };
 }
@@ -85,13 +86,15 @@ function networkOf({ task, model: { source: _source, weights: _weights, head, ..
 function otherClasses(before: readonly string[], now: readonly string[]): string {
   const [known, wanted] = [new Set(before), new Set(now)];
   const [added, gone] = [now.find((name) => !known.has(name)), before.find((name) => !wanted.has(name))];
-  if (added !== undefined) return `it does not know the class "${added}"`;
-  return gone === undefined ? 'it has its classes in another order' : `the data have lost its class "${gone}"`;
+  if (added !== undefined) return `it was not trained on the class "${added}"`;
+  return gone === undefined
+    ? 'its classes are in a different order'
+    : `its class "${gone}" is no longer in the dataset`;
 }
 
 /**
- * A network for numbers answers in deviations of its own training labels, which every run has others of. The layer
- * before the scale takes up the difference, so that the answers stay the same.
+ * A regression model predicts targets standardized by its own training labels, which differ between runs. Folds the
+ * difference into the layer before the rescaling, so that the predictions stay the same.
  */
 function atScaleOf(graph: Graph, state: Uint8Array, from: OutputScale): Uint8Array {
   const { scale: to } = networkOutput(graph);
@@ -101,7 +104,7 @@ function atScaleOf(graph: Graph, state: Uint8Array, from: OutputScale): Uint8Arr
   const last = graph.layers.find((layer) => layer.path === outputLayer(graph)?.inputs[0]);
   for (const { name, shape } of last?.weights ?? []) {
     const values = tensors.get(name)?.data;
-    if (!values) throw new ThawError('ModelInvalid', `it has other labels, and no stage trains ${name}`);
+    if (!values) throw new ThawError('ModelInvalid', `its labels have a different scale, and no stage trains ${name}`);
     const shift = shape.length === 1 ? (from.offset - to.offset) / to.scale : 0;
     tensors.set(name, { shape, data: values.map((value) => (value * from.scale) / to.scale + shift) });
   }

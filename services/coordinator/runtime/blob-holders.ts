@@ -1,7 +1,6 @@
-// Which trainers hold which blob, and from which peer each of them fetches it. Many trainers that start at once can
-// thus fetch a blob from each other while they are still receiving it, and the coordinator sends about one copy.
-// Trainers repeat what they hold, and what is not repeated is forgotten; nothing is stored. No trainer fetches from a
-// peer that depends on it, directly or through others: such a ring would wait for ever.
+// Tracker for peer-to-peer blob distribution. Trainers that start together download a blob from each other while they
+// are still receiving it, so the coordinator sends about one copy. Entries are in memory and expire unless trainers
+// refresh them. A trainer never downloads from a peer that depends on it, because such a cycle would deadlock.
 
 export interface Holder {
   readonly incarnation: string;
@@ -13,18 +12,15 @@ export interface Holder {
 }
 
 export interface BlobHolders {
-  /**
-   * The peer to fetch a blob from; null stands for the coordinator. From then on, the asking trainer counts as a holder
-   * itself.
-   */
+  /** Returns the peer to download a blob from, or null for the coordinator. The caller then counts as a holder too. */
   locate(digest: string, asker: Holder, asked: Asked): Holder | null;
   hold(holder: Holder, said: Said): void;
 }
 
 export interface Asked {
-  /** Incarnations of the peers that were tried in vain. */
+  /** Incarnations of the peers that have already failed. */
   readonly failed: readonly string[];
-  /** Time of the question, in milliseconds. */
+  /** Time of the request in milliseconds. */
   readonly now: number;
   /** True when the asking trainer runs on the coordinator's own machine. */
   readonly isLocal: boolean;
@@ -36,17 +32,17 @@ export interface Said {
   readonly now: number;
 }
 
-/** Time after which a holder is forgotten: three times the interval at which trainers repeat what they hold. */
+/** Expiry time of a holder: three times the trainers' refresh interval. */
 export const holdMilliseconds = 30_000;
-/** Most trainers that fetch from one holder at a time. */
+/** Maximum number of trainers that fetch from one holder at a time. */
 export const childrenMax = 2;
-/** Most holders that are remembered of one blob. Others can fetch, but serve nobody. */
+/** Maximum number of tracked holders per blob. Further trainers can download but do not serve. */
 const holdersMax = 1024;
 
 interface Entry {
   readonly holder: Holder;
   readonly isWhole: boolean;
-  /** Incarnation of the peer that the trainer fetches from; null: the coordinator, or nobody any more. */
+  /** Incarnation of the peer that the trainer downloads from. Null for the coordinator or a finished download. */
   readonly source: string | null;
   readonly saidAt: number;
 }
@@ -80,7 +76,7 @@ export function createBlobHolders(): BlobHolders {
     },
     hold(holder, { held, fetching, now }) {
       for (const digest of held) put(entriesOf(digest, now), { holder, isWhole: true, source: null, saidAt: now });
-      // Nobody knows from which peer an unknown trainer fetches, so it serves nobody until it asks.
+      // An untracked trainer's source is unknown, so it serves no peer until it calls `locate`.
       for (const digest of fetching) {
         const entries = entriesOf(digest, now);
         const entry = entries.get(holder.incarnation);

@@ -1,5 +1,5 @@
-// The loop around the core: take all waiting events, decide, store the state, then carry out the effects. Beside it run
-// the outbox (events to the stream) and one timer (renewal, resending, liveness). Only the core decides.
+// The event loop around the core: drain the inbox, decide, store the state, then run the effects. The outbox publisher
+// and one timer (renewal, resending, liveness) run alongside it. Only the core makes decisions.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { assertNever, invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -49,29 +49,29 @@ export interface CoordinatorPorts {
   readonly stream: EventStream;
   readonly sessions: Sessions;
   readonly exporter: ResultExporter;
-  /** Removes what the exporter has written. */
+  /** Removes the exported files. */
   withdraw(): Promise<void>;
-  /** Results of stages that were trained before. */
+  /** The stage cache. */
   readonly stages: StageResults;
   readonly snapshots: SnapshotStore;
-  /** Returns a function that deletes a stored state to which nothing refers, unless it is stored again before. */
+  /** Returns a function that deletes an unreferenced state, unless the state has been stored again in the meantime. */
   discard(digest: string): () => Promise<void>;
-  /** Finds what the job can go on from when no trainer holds its state; deletes every blob not needed for that. */
+  /** Loads the checkpoint to resume from when no trainer holds the state, and deletes all unneeded blobs. */
   takeUp(state: JobState): Promise<TakenUp>;
   readonly natsUrl: string;
-  /** Trainers that there is room for where they are started; absent where as many may come as the job allows. */
+  /** Number of trainer slots on this machine. Absent if only the job limits the number of trainers. */
   readonly trainerPlaces?: number | undefined;
-  /** True when another process follows this one, which then ends if the broker is lost; the job waits meanwhile. */
+  /** True if this process is restarted when it exits. It then exits on losing the broker instead of failing the job. */
   readonly isReplaced?: boolean;
 }
 
-/** The event with which the loop begins. */
+/** The event with which the loop starts. */
 export type FirstEvent = Extract<CoreEvent, { readonly kind: 'started' | 'resumed' | 'tookOver' }>;
 
-/** What an earlier process of this job has seen and logged. */
+/** Data inherited from an earlier coordinator process of this job. */
 export interface Before {
   readonly badSamples: SeenSamples;
-  /** The last lines of the event log, for people who watch the job. */
+  /** The last lines of the event log, for watchers. */
   readonly lines: readonly string[];
 }
 
@@ -97,25 +97,25 @@ export class Coordinator {
   readonly #departures: Departures;
   #state: JobState;
   #storedAt: number;
-  /** When the last snapshot was asked for, or training began. */
-  #snapshotAt: number;
-  /** When the last snapshot was stored, or this process began. */
-  #snapshotKeptAt: number;
+  /** When the last checkpoint was asked for, or training started. */
+  #checkpointAt: number;
+  /** When the last checkpoint was stored, or this process started. */
+  #checkpointStoredAt: number;
   #over = false;
   #ended = false;
-  /** Why another process goes on with the job, while this one ends. */
-  #leftBecause: ThawError | null = null;
-  /** True when the broker is gone, so that the state cannot be stored; trainers are still told of the end. */
+  /** Why this process exits and leaves the job to another one. */
+  #exitReason: ThawError | null = null;
+  /** True if the state cannot be stored because the broker is gone. Trainers are still directed to finish. */
   #unstorable = false;
-  /** The export that is under way or done; null when there was none. */
+  /** The export that is in progress or done; null when there was none. */
   #exporting: Promise<void> | null = null;
-  /** Work on stored states, one after the other, so that a stage is kept before its states may be deleted. */
+  /** Serializes work on stored states, so that a stage is cached before its states can be deleted. */
   #housekeeping: Promise<void> = Promise.resolve();
   stateWrites = 0;
   stateWriteSeconds = 0;
   snapshotsStored = 0;
 
-  /** `taken`: the state as it is stored under the job's key. `firstEvent`: the event with which the loop begins. */
+  /** `taken`: the state as it is stored under the job's key. `firstEvent`: the event with which the loop starts. */
   constructor(
     taken: JobState,
     ports: CoordinatorPorts,
@@ -126,8 +126,8 @@ export class Coordinator {
     this.#state = taken;
     this.#seenSamples = createSeenSamples(before.badSamples);
     this.#storedAt = ports.clock.monotonic();
-    this.#snapshotAt = this.#storedAt;
-    this.#snapshotKeptAt = this.#storedAt;
+    this.#checkpointAt = this.#storedAt;
+    this.#checkpointStoredAt = this.#storedAt;
     this.#directives = createDirectives(ports.sessions);
     this.#advisor = scaleAdvisor(ports.trainerPlaces);
     const handlers: PublisherHandlers = {
@@ -143,28 +143,28 @@ export class Coordinator {
     if (firstEvent.kind === 'tookOver') {
       for (const { incarnation } of taken.members) this.#liveness.expect(incarnation, this.#storedAt);
     }
-    // This event is posted at once, so that whatever arrives while the ports open, even a signal, is decided after it.
+    // Posted immediately, so that it precedes any event or signal that arrives while the servers start.
     this.post(firstEvent);
   }
 
-  /** Runs the job and resolves when it is over and trainers know it. Throws why another process goes on with it. */
+  /** Resolves when the job has ended and the trainers are notified. Throws if another process continues the job. */
   async run(): Promise<JobState> {
     const timer = this.#startTimer();
     try {
-      while (!this.#over && !this.#leftBecause) {
+      while (!this.#over && !this.#exitReason) {
         await this.#inbox.filled();
         await this.#turn(this.#inbox.drain());
       }
     } finally {
       clearInterval(timer);
     }
-    if (this.#leftBecause) throw this.#leftBecause;
+    if (this.#exitReason) throw this.#exitReason;
     await this.#publisher.idle();
     await this.#exporting;
     await this.#housekeeping;
     if (this.#state.phase !== 'Succeeded') await this.#withdraw();
     this.#ended = true;
-    await this.#farewell();
+    await this.#drainSessions();
     return this.#state;
   }
 
@@ -180,19 +180,19 @@ export class Coordinator {
     if (event) this.post(event);
   }
 
-  /** Ends the job in good order, with a snapshot where there is something to store. */
+  /** Shuts down gracefully, with a checkpoint if there is unsaved progress. */
   stop(reason: string): void {
     this.post({ kind: 'stop', reason });
   }
 
-  /** Asks for another number of trainers; returns what is wrong with it, or null. */
+  /** Sets the number of trainers. Returns an error message if the number is invalid, or null. */
   scale(replicas: number): string | null {
     const problem = scaleProblem(this.#state, replicas);
     if (problem === null) this.post({ kind: 'scale', replicas });
     return problem;
   }
 
-  /** Suspends the job, which releases its trainers until `resume`; returns why it cannot be, or null. */
+  /** Suspends the job and releases its trainers until `resume`. Returns the reason if that is not possible, or null. */
   suspend(reason: string): string | null {
     const problem = suspendProblem(this.#state);
     if (problem === null) this.post({ kind: 'suspend', reason });
@@ -221,10 +221,10 @@ export class Coordinator {
     return this.#directives.resent;
   }
 
-  /** Why this process can do no more for the job, in words; null while it can. */
+  /** Why this process is unhealthy, or null if it is healthy. */
   get unhealthy(): string | null {
     const { phase, reason } = this.#state;
-    if (isTerminal(this.#state)) return `the job is over: ${phase}: ${reason}`;
+    if (isTerminal(this.#state)) return `the job has ended: ${phase}: ${reason}`;
     return this.#unstorable ? "the job's state cannot be stored" : null;
   }
 
@@ -242,7 +242,7 @@ export class Coordinator {
     return this.#heartbeats.of(incarnation);
   }
 
-  /** The newest figures of how well the job learns, by set and metric. */
+  /** The latest training and evaluation metrics, by split and name. */
   figures(): LearnedFigures {
     return learnedFigures(asSeen(this.#state), this.#beats());
   }
@@ -251,9 +251,9 @@ export class Coordinator {
     return this.#departures.all();
   }
 
-  /** Seconds since the last snapshot was stored, or this process began. */
+  /** Seconds since the last checkpoint was stored, or this process started. */
   get snapshotAgeSeconds(): number {
-    return (this.#ports.clock.monotonic() - this.#snapshotKeptAt) / 1000;
+    return (this.#ports.clock.monotonic() - this.#checkpointStoredAt) / 1000;
   }
 
   eventLines(from: number): ReturnType<Publisher['lines']> {
@@ -267,7 +267,7 @@ export class Coordinator {
   async #turn(events: readonly CoreEvent[]): Promise<void> {
     const broken = events.find((event) => event.kind === 'broken' && event.code === 'BrokerLost');
     if (this.#ports.isReplaced && broken?.kind === 'broken') {
-      this.#leftBecause = new ThawError('BrokerLost', broken.message);
+      this.#exitReason = new ThawError('BrokerLost', broken.message);
       return;
     }
     try {
@@ -291,7 +291,7 @@ export class Coordinator {
       effects.push(...decision.effects);
       this.#unstorable ||= event.kind === 'broken' && event.code === 'BrokerLost';
     }
-    invariant(state.outbox.length <= outboxEventsMax, `${state.outbox.length} events wait for the stream`);
+    invariant(state.outbox.length <= outboxEventsMax, `${state.outbox.length} events are waiting to be published`);
     return { state, effects };
   }
 
@@ -316,7 +316,7 @@ export class Coordinator {
   #failedTurn(error: ThawError): void {
     this.#ports.log.error({ code: error.code, err: error }, error.message);
     if (error.code === 'TermSuperseded' || (this.#ports.isReplaced && error.code === 'BrokerLost')) {
-      this.#leftBecause = error;
+      this.#exitReason = error;
       return;
     }
     if (this.#unstorable) throw error;
@@ -339,7 +339,7 @@ export class Coordinator {
         sessions.disconnect(effect.to);
         return;
       case 'takeUp':
-        void this.#takeUp();
+        void this.#reloadCheckpoint();
         return;
       case 'refuse':
         this.#liveness.forget(effect.to);
@@ -352,7 +352,7 @@ export class Coordinator {
         for (const to of effect.to) this.#directives.sendPlan(this.#state, to);
         return;
       case 'keepSnapshot':
-        void this.#keepSnapshot(effect.snapshot);
+        void this.#storeCheckpoint(effect.snapshot);
         return;
       case 'export':
         // If the same turn has also ended the job, nothing is written any more.
@@ -366,10 +366,10 @@ export class Coordinator {
         void this.#findStages();
         return;
       case 'keepStage':
-        this.#keepStage(effect.result);
+        this.#cacheStage(effect.result);
         return;
       case 'superseded':
-        this.#leftBecause = new ThawError(
+        this.#exitReason = new ThawError(
           'TermSuperseded',
           `a trainer has seen term ${effect.term}; this coordinator has term ${this.#state.term}`,
         );
@@ -382,10 +382,10 @@ export class Coordinator {
     }
   }
 
-  /** Reads what the job can go on from, because no trainer holds its state any more. */
-  async #takeUp(): Promise<void> {
+  /** Reloads the newest checkpoint because no trainer holds the state. */
+  async #reloadCheckpoint(): Promise<void> {
     try {
-      // A snapshot counts once the core knows that its file is stored. Until then it would be deleted as a leftover.
+      // A checkpoint counts once the core knows that its file is stored. Until then it would be deleted as a leftover.
       while (this.#state.pending.writing.length > 0 && !this.#over) await delay(turnPollMilliseconds);
       await this.#housekeeping;
       const { plan, runToken } = this.#state;
@@ -408,17 +408,17 @@ export class Coordinator {
     this.post({ kind: 'stagesFound', ...stages, badSamples: this.#seenSamples.firstSeen(found.badSamples) });
   }
 
-  #keepStage(result: StageResult): void {
+  #cacheStage(result: StageResult): void {
     const badSamples = this.#seenSamples.all();
     this.#housekeeping = this.#housekeeping.then(() => this.#ports.stages.keep(result, badSamples));
   }
 
-  async #keepSnapshot(snapshot: Snapshot): Promise<void> {
-    this.#snapshotAt = this.#ports.clock.monotonic();
+  async #storeCheckpoint(snapshot: Snapshot): Promise<void> {
+    this.#checkpointAt = this.#ports.clock.monotonic();
     try {
       const digest = await this.#ports.snapshots.keep(snapshot, this.#seenSamples.all());
       this.snapshotsStored += 1;
-      this.#snapshotKeptAt = this.#ports.clock.monotonic();
+      this.#checkpointStoredAt = this.#ports.clock.monotonic();
       this.post({ kind: 'snapshotKept', digest, snapshot });
     } catch (thrown) {
       const { code, message } = toThawError(thrown);
@@ -431,7 +431,7 @@ export class Coordinator {
     const remove = this.#ports.discard(digest);
     this.#housekeeping = this.#housekeeping
       .then(() => (referenced(this.#state).has(digest) ? undefined : remove()))
-      .catch((error: unknown) => log.warn({ err: error }, 'an old state stays on disk'));
+      .catch((error: unknown) => log.warn({ err: error }, 'could not delete an old training state'));
   }
 
   async #export(): Promise<void> {
@@ -444,14 +444,16 @@ export class Coordinator {
     }
   }
 
-  /** Removes what was exported of a job that has ended otherwise, because the report says that all is well. */
+  /** Removes the export of a job that did not succeed, because a report would imply success. */
   async #withdraw(): Promise<void> {
     if (!this.#exporting) return;
     const { withdraw, log } = this.#ports;
-    await withdraw().catch((error: unknown) => log.error({ err: error }, 'a result stays that is none'));
+    await withdraw().catch((error: unknown) =>
+      log.error({ err: error }, 'could not remove the export of an unsuccessful job'),
+    );
   }
 
-  /** Starts the timer, which only posts and repeats: it never decides, and what arrived before it is decided first. */
+  /** Starts the timer, which only posts events and resends messages. Earlier events are processed first. */
   #startTimer(): NodeJS.Timeout {
     const { clock } = this.#ports;
     let tickedAt = clock.monotonic();
@@ -469,25 +471,25 @@ export class Coordinator {
       }
       this.#advisor.observe(this.#state, this.#beats());
       if (now - this.#storedAt >= renewMilliseconds) this.#renew();
-      if (now - this.#snapshotAt >= this.#state.plan.snapshotSeconds * 1000) this.#snapshotDue(now);
+      if (now - this.#checkpointAt >= this.#state.plan.snapshotSeconds * 1000) this.#checkpointDue(now);
     }, tickMilliseconds);
   }
 
-  /** Has the state written every second, together with the newest step that any heartbeat reports. */
+  /** Triggers a state write every second, including the latest step in any heartbeat. */
   #renew(): void {
     const step = Math.max(0, ...this.#beats().map((beat) => beat.step));
     if (step > this.#state.reachedStep) this.post({ kind: 'reached', step });
     else this.#inbox.wake();
   }
 
-  #snapshotDue(now: number): void {
+  #checkpointDue(now: number): void {
     if (this.#state.directive?.work.kind !== 'train') return;
-    this.#snapshotAt = now;
+    this.#checkpointAt = now;
     this.post({ kind: 'snapshotDue' });
   }
 
-  /** Waits a while until every trainer has left, then closes what is open. */
-  async #farewell(): Promise<void> {
+  /** Waits briefly for the trainers to disconnect, then closes the remaining sessions. */
+  async #drainSessions(): Promise<void> {
     const { clock, sessions } = this.#ports;
     const until = clock.monotonic() + farewellMilliseconds;
     while (sessions.open() > 0 && clock.monotonic() < until) await delay(farewellPollMilliseconds);

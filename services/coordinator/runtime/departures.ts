@@ -1,4 +1,4 @@
-// Counts the trainers that are gone by name and reason, for people who watch the job.
+// Counts trainer exits by name and reason, for Prometheus.
 
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
 import type { LogEntry } from '@thaw/common/results/job-event.ts';
@@ -6,7 +6,7 @@ import type { LogEntry } from '@thaw/common/results/job-event.ts';
 export interface Departure {
   readonly trainer: string;
   readonly how: 'lost' | 'left' | 'refused';
-  /** The reason in words, or the code of an error. */
+  /** A description or an error code. */
   readonly reason: string;
   readonly count: number;
 }
@@ -16,9 +16,7 @@ export interface Departures {
   all(): readonly Departure[];
 }
 
-/**
- * Most kinds of departures that are counted separately. Trainers that come and go for a week must not fill the metrics.
- */
+/** Limit on label cardinality, for long jobs with many trainer exits. */
 const kindsMax = 100;
 const reasonCharactersMax = 200;
 const others = 'others';
@@ -57,7 +55,10 @@ function departureOf(entry: LogEntry): Omit<Departure, 'count'> | null {
   }
 }
 
-/** The reason as metrics show it. Anybody may read these, and the message of an error may name a user's files. */
+/**
+ * The reason label. Metrics are unauthenticated and error messages can contain file names, so errors show only their
+ * code.
+ */
 function shownReason(reason: string): string {
   const code = reason.match(/\w+/g)?.find((word) => Object.hasOwn(errorCatalogue, word));
   return code ?? reason.slice(0, reasonCharactersMax);

@@ -1,5 +1,5 @@
 // Repeats the current directive to every member until it is acknowledged, and the open plan until it is carried out:
-// once a second, and whenever the core asks. Acknowledgements are not stored; after a restart everything is simply sent
+// once a second, and whenever the core asks. Acknowledgments are not stored; after a restart everything is simply sent
 // again.
 
 import { planMessage } from '../core/checkpoints/snapshots.ts';
@@ -10,7 +10,7 @@ import type { Sessions } from './ports.ts';
 export interface Directives {
   send(state: JobState, to: string): void;
   sendPlan(state: JobState, to: string): void;
-  /** Sends a last directive to a trainer that is no member any more. */
+  /** Sends a final directive to a former member. */
   release(to: string, finish: Released): void;
   acknowledged(from: string, revision: number): void;
   /** Sends the current directive again to members that have not acknowledged it. */

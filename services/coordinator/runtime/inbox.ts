@@ -1,6 +1,5 @@
-// Events wait here until the loop takes them all at once. The number is bounded: when the inbox is full, one last event
-// ends the job with the reason, and later ones are dropped. Posting never throws, because handlers of sockets and
-// timers do it.
+// A bounded event queue that the loop drains in batches. On overflow, one final event fails the job and later events
+// are dropped. Posting never throws, because socket and timer handlers call it.
 
 import type { CoreEvent } from '../core/state/events.ts';
 
@@ -20,7 +19,7 @@ export interface Inbox {
 const overflow: CoreEvent = {
   kind: 'broken',
   code: 'Internal',
-  message: `the coordinator's inbox holds ${inboxEventsMax} events and takes no more: they come faster than they are decided`,
+  message: `the coordinator's event queue is full (${inboxEventsMax} events): events arrive faster than they are processed`,
 };
 
 export function createInbox(): Inbox {

@@ -1,5 +1,5 @@
-// Converts a trainer's message into an event of the core. Heartbeats and acknowledgements become none, because no
-// decision depends on them.
+// Converts a trainer's message into a core event. Heartbeats and acknowledgments produce no event, because no decision
+// depends on them.
 
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 import type { TrainerMessage__Output } from '@thaw/proto/gen/thaw/v1/TrainerMessage.ts';

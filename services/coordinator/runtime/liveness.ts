@@ -1,36 +1,35 @@
-// Which trainers are alive, by monotonic time. Nothing here is stored. When the coordinator itself was late, trainers
-// get that time added. A trainer that waits for another one is never lost for standing still.
+// Failure detector for trainers, in memory and based on monotonic time. If the coordinator itself stalls, the deadlines
+// are extended by that time. A trainer that waits for another one never counts as hung.
 
-/** How long a trainer whose session closed has to come back. */
+/** Time for a trainer to reconnect after its session closes. */
 export const reconnectMilliseconds = 1000;
-/** How long known trainers have to come back to a coordinator that has just started. */
+/** Time for known trainers to reconnect to a new coordinator. */
 export const returnMilliseconds = 10_000;
-/** Longest silence of a living trainer. Any message counts, and trainers send heartbeats every second. */
+/** Heartbeat timeout. Any message resets it, and trainers send a heartbeat every second. */
 export const silenceMilliseconds = 5000;
-/** A trainer hangs if its ticks stand still for this long, and for ten times its slowest one. */
+/** A trainer is hung if its tick counter stalls for this long and for ten times its slowest tick. */
 export const hungMilliseconds = 60_000;
 const hungSlowestTicks = 10;
 
 /**
- * Phases in which a trainer ticks, once for each micro-batch or block. In the others (loading, exchange, apply, idle)
- * no tick is expected. The blocks of the probe tick while loading, which tells how long a block takes before the first
- * one is expected.
+ * Phases in which a trainer ticks once per micro-batch or block. No tick is expected in loading, exchange, apply or
+ * idle. The determinism check ticks during loading, which provides the first estimate of a block's duration.
  */
 const tickingPhases: readonly string[] = ['features', 'compute', 'evaluate'];
 
-/** What a heartbeat says of a trainer's work. */
+/** The progress fields of a heartbeat. */
 export interface Work {
   readonly phase: string;
   readonly ticks: number;
-  /** Name of the trainer that this one waits for; empty while it waits for nobody. */
+  /** Name of the trainer that this one waits for, or empty. */
   readonly waitingFor: string;
 }
 
 export interface Liveness {
-  /** Notes any message of a trainer; `work` is given when it was a heartbeat. */
+  /** Records any message of a trainer; `work` is given when it was a heartbeat. */
   heard(incarnation: string, now: number, work?: Work | null): void;
   closed(incarnation: string, now: number): void;
-  /** Expects a trainer that is a member but has not been heard by this process yet. */
+  /** Registers a member that has not contacted this process yet. */
   expect(incarnation: string, now: number): void;
   forget(incarnation: string): void;
   /** Trainers that are lost, with the reason. `late`: milliseconds by which this check itself came too late. */
@@ -41,7 +40,7 @@ interface Signs {
   heardAt: number;
   closedAt: number | null;
   work: Work | null;
-  /** When the work last moved, or when no movement was expected. */
+  /** When the trainer last made progress, or was last not expected to. */
   movedAt: number;
   /** When the trainer last ticked in its current phase. */
   tickedAt: number | null;
@@ -103,7 +102,7 @@ function noteWork(sign: Signs, work: Work, now: number): void {
   sign.movedAt = now;
 }
 
-/** Notes the time between two ticks of one phase, which is that of one block, whatever the phase. */
+/** Records the time between two ticks of one phase, which is that of one block, whatever the phase. */
 function noteTicks(
   sign: Signs,
   { before, work, now }: { readonly before: Work | null; readonly work: Work; readonly now: number },
@@ -126,7 +125,7 @@ function isExpectedToTick({ phase, waitingFor }: Work): boolean {
 function reasonOf(sign: Signs, now: number): string | null {
   const { heardAt, closedAt, work, movedAt, slowestTickMilliseconds } = sign;
   if (closedAt !== null && now - closedAt >= reconnectMilliseconds) {
-    return `its session closed and did not come back within ${reconnectMilliseconds / 1000} s`;
+    return `its session closed and it did not reconnect within ${reconnectMilliseconds / 1000} s`;
   }
   if (now - heardAt >= silenceMilliseconds) return `no heartbeat for ${silenceMilliseconds / 1000} s`;
   const stillMax = Math.max(hungMilliseconds, hungSlowestTicks * slowestTickMilliseconds);

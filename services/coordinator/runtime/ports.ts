@@ -1,4 +1,4 @@
-// What the runtime needs from the world, as small interfaces; adapters/ has the real ones, tests bring their own.
+// Interfaces for the runtime's I/O. The implementations are in adapters/, and tests provide fakes.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
@@ -8,14 +8,14 @@ import type { JobState, OutboxEvent, RestorePoint, SeenSamples, Snapshot, StageR
 
 /** The job's key, written by compare-and-set. */
 export interface StateStore {
-  /** Throws TermSuperseded when another coordinator wrote, BrokerLost when nothing was answered for too long. */
+  /** Throws TermSuperseded if another coordinator has written, and BrokerLost on timeout. */
   save(state: JobState): Promise<void>;
 }
 
 export interface EventStream {
   /** Resolves when the stream holds the event; one that it holds already is not added again. */
   append(event: OutboxEvent): Promise<void>;
-  /** Writes the event to OUT/events.jsonl alone, unless it is there: for the end of a job whose stream is gone. */
+  /** Writes the event to OUT/events.jsonl only, idempotently. Records the end of a job whose stream is gone. */
   project(event: OutboxEvent): Promise<void>;
 }
 
@@ -32,43 +32,40 @@ export interface Sessions {
 }
 
 export interface ResultExporter {
-  /** Writes OUT/model, labels, report and card. Returns the digest over the final weights. */
+  /** Writes OUT/model, the labels, the report and the model card. Returns the digest of the final weights. */
   export(state: JobState): Promise<{ readonly weightsDigest: string }>;
 }
 
-/** Results of stages that were trained before, by any job. Neither function throws: failures are logged. */
+/** The stage cache, shared by all jobs. Failures are logged, never thrown. */
 export interface StageResults {
-  /**
-   * The job's first stages with stored results, in order. The states that the job goes on with are in its own blob store when
-   * this resolves.
-   */
+  /** Returns the job's leading cached stages in order, after copying the required states into the job's blob store. */
   find(keys: StageKeys): Promise<FoundStages>;
-  /** Stores the result of a stage. `badSamples`: all unreadable samples that the job has met so far. */
+  /** Stores the result of a stage. `badSamples`: all unreadable samples that the job has encountered so far. */
   keep(result: StageResult, badSamples: BadSamples__Output['samples']): Promise<void>;
 }
 
-/** The keys to look for after the stages that were found so far; null where there is none. */
+/** The keys to look for after the stages that were found so far; null if there is none. */
 export interface StageKeys {
   /** The key of the next stage. */
   next(found: readonly StageResult[]): string | null;
-  /** The key of the next stage's epochs, under which a shorter one is kept too. */
+  /** The key of the next stage's epochs, under which a shorter run of that stage is also cached. */
   nextEpochs(found: readonly StageResult[]): string | null;
 }
 
 export interface SnapshotStore {
   /**
-   * Stores a snapshot. Resolves once its file is on disk and the state that it refers to was read back. Throws
+   * Stores a checkpoint. Resolves once its file is on disk and the state that it refers to was read back. Throws
    * StorageFailed or BlobCorrupt.
    */
   keep(snapshot: Snapshot, badSamples: SeenSamples): Promise<Digest>;
 }
 
-/** The newest undamaged restore point, and what was read from it. */
+/** The newest intact restore point, and what was read from it. */
 export interface TakenUp {
-  /** The snapshot to go on from; null where there is none. */
+  /** The checkpoint to resume from, or null. */
   readonly snapshot: Snapshot | null;
   readonly restorePoints: readonly RestorePoint[];
-  /** All unreadable samples that were met up to the snapshot. */
+  /** All unreadable samples that were encountered up to the checkpoint. */
   readonly badSamples: SeenSamples;
   /** Why newer restore points cannot be used, one sentence each. */
   readonly damaged: readonly string[];
@@ -76,8 +73,8 @@ export interface TakenUp {
 
 export interface FoundStages {
   readonly results: readonly StageResult[];
-  /** The next stage as it was trained for fewer epochs; absent where nobody has. */
+  /** A cached run of the next stage with fewer epochs, if any. */
   readonly shorter?: StageResult;
-  /** Unreadable samples that were met up to the end of the last stage. */
+  /** Unreadable samples that were encountered up to the end of the last stage. */
   readonly badSamples: BadSamples__Output['samples'];
 }

@@ -1,6 +1,5 @@
-// Carries outbox entries to the event stream, one after the other, oldest first. It retries while the broker is away;
-// only the broker's own deadline ends the job. When the stream takes no more, entries still go to the file, which thus
-// tells how a job ended whatever happened to the broker.
+// Publishes outbox entries to the event stream in order. It retries while the broker is unreachable; only the broker
+// timeout ends the job. If the stream fails, entries still go to the file, so the file always records the outcome.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -9,7 +8,7 @@ import type { OutboxEvent } from '../core/state/state.ts';
 import type { EventStream } from './ports.ts';
 
 export interface Publisher {
-  /** Publishes the entries of the stored outbox; those that are under way already are skipped. */
+  /** Publishes the entries of the stored outbox; those that are in progress already are skipped. */
   offer(outbox: readonly OutboxEvent[]): void;
   /** Called when the job ends without a broker: later entries go to the file only. */
   streamGone(): void;
@@ -25,7 +24,7 @@ export interface PublisherHandlers {
 }
 
 export const linesMax = 1000;
-/** Most attempts to publish an entry, which last longer than a lost broker is waited for. */
+/** Maximum attempts to publish an entry. Together they outlast the broker timeout. */
 const attemptsMax = 200;
 const retryMilliseconds = 250;
 
@@ -67,7 +66,7 @@ export function createPublisher(
   const publish = async (event: OutboxEvent): Promise<void> => {
     const isPublished = await append(event);
     if (!isPublished && takes === 'file') {
-      // No event may follow a gap in the file. The reason why the job ends has been given already.
+      // Stop writing so that the file has no gap. The job's failure has already been reported.
       await stream.project(event).catch(() => {
         takes = 'none';
       });

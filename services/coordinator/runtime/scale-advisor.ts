@@ -1,5 +1,5 @@
-// Advises on the number of trainers. The advice is worked out from heartbeats, four times a second, and never stored.
-// Whoever starts trainers may follow it; nothing else depends on it.
+// Recommends a number of trainers, computed from heartbeats four times per second and never stored. The launcher or
+// operator may follow the advice; nothing else depends on it.
 
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 import { wantedNow } from '../core/membership/choose-members.ts';
@@ -8,18 +8,18 @@ import { adviseOnPass, adviseOnSteps, partsOf, type Room, type ScaleAdvice } fro
 import type { JobState, TrainWork } from '../core/state/state.ts';
 
 export interface ScaleAdvisor {
-  /** Notes the newest heartbeats. `beats`: one for each trainer that trains. */
+  /** Records the newest heartbeats. `beats`: one for each trainer that trains. */
   observe(state: JobState, beats: readonly Heartbeat__Output[]): void;
   /** The current advice; null while the number is right, or nothing is known. */
   readonly advice: ScaleAdvice | null;
 }
 
-/** Seconds after which a pace can be trusted. */
+/** Seconds after which a throughput measurement is reliable. */
 const settledSeconds = 3;
 const startSecondsMin = 2;
 const startSecondsMax = 600;
 
-/** `places`: number of trainers that this machine has room for; absent where they are started on others. */
+/** `places` is the number of trainer slots on this machine. Absent if trainers run elsewhere. */
 export function scaleAdvisor(places?: number): ScaleAdvisor {
   let advice: ScaleAdvice | null = null;
   /** The work and stage that the advice and the times of steps belong to. */
@@ -39,7 +39,7 @@ export function scaleAdvisor(places?: number): ScaleAdvisor {
     const reached = Math.max(...beats.map(({ step }) => step));
     const left = (stages[train.stage]?.steps ?? 0) - (reached - train.stageFirstStep + 1);
     const advised = adviseOnSteps(beats, room, { shards, left, tried });
-    // A trainer that takes over samples of others finds their features only where these are shared.
+    // Scaling down forces feature recomputation unless the feature cache is shared.
     const isFewer = advised !== null && advised.trainers < beats.length;
     return isFewer && state.plan.artifacts.sharedFolder === undefined ? null : advised;
   };
@@ -57,7 +57,7 @@ export function scaleAdvisor(places?: number): ScaleAdvisor {
         [subject, advice, tried] = [now, null, new Map()];
       }
       const members = state.generation?.members.length ?? 0;
-      // While trainers are still coming or going, the pace says nothing of the number that is wanted.
+      // While trainers join or leave, the throughput does not reflect the desired number of trainers.
       const isSettled = members === beats.length && members >= wantedNow(state);
       if (isSettled) advice = adviseNow(state, work.train, beats);
     },

@@ -1,5 +1,5 @@
-// Lets the job count each unreadable sample once, although it is met again in every epoch, view and process. The number
-// is bounded; a job with more has failed long before.
+// Deduplicates unreadable samples, which recur in every epoch, view and process. The set is bounded; a job fails long
+// before it reaches the limit.
 
 import type { BadSamples__Output } from '@thaw/proto/gen/thaw/v1/BadSamples.ts';
 
@@ -13,7 +13,7 @@ export interface SeenSamples {
   all(): Samples;
 }
 
-/** `before`: samples that were met in an earlier run of the job. */
+/** `before`: samples that were encountered in an earlier run of the job. */
 export function createSeenSamples(before: Samples = []): SeenSamples {
   const seen = new Map<string, Samples[number]>();
   const firstSeen = (samples: Samples): Samples =>

@@ -1,4 +1,4 @@
-// Builders for tests of the core: plans, trainers that behave, and a player that takes a job through real decisions.
+// Test builders for the core: plans, well-behaved trainers, and a driver that runs a job through real decisions.
 
 import assert from 'node:assert/strict';
 import { sparseOf } from '@thaw/common/evaluation/sparse-counts.ts';
@@ -104,13 +104,13 @@ export function aTrained(lastStep: number, changes: Partial<Trained__Output> = {
   };
 }
 
-/** Sums over an epoch up to a step; each step has its own, by which tests can tell them apart. */
+/** Epoch sums up to a step. They differ for each step, so tests can distinguish them. */
 export function sumsAfter(step: number): EpochSums__Output {
   const totals = { loss: step, penalty: 0, correct: step };
   return { count: 10 * step, stepsSkipped: 0, learningRate: 0.01, totals };
 }
 
-/** A member's answer to a snapshot in the current epoch; member 0 stores the state. */
+/** A member's checkpoint report in the current epoch. Member 0 stores the state. */
 export function aTaken(
   { term, directive }: JobState,
   { step, member, ...changes }: Partial<SnapshotTaken__Output> & { readonly step: number; readonly member: number },
@@ -175,22 +175,22 @@ function atTemperatures(temperatures: readonly number[], evaluated: Evaluated__O
 }
 
 /**
- * Right predictions of ten in each part, for each epoch of the job; the last one is for all later epochs and the test.
+ * Correct predictions out of ten per part, for each epoch. The last entry also applies to later epochs and the test.
  */
 export type Script = readonly number[];
 
-/** A job under way, in which the real core makes every decision. */
+/** A job in progress, in which the real core makes every decision. */
 export class Play {
   state: JobState;
   readonly effects: Effect[] = [];
   now = 1_000_000;
-  readonly #kept: readonly StageResult[] | null;
-  /** Where halted members stand, by incarnation; by default they hold nothing. */
+  readonly #cached: readonly StageResult[] | null;
+  /** The positions that halted members report, by incarnation. By default they hold no state. */
   readonly places = new Map<string, Halted>();
 
-  /** `kept`: results of stages that the search finds, if they are the job's; null for a search that does not end. */
+  /** `kept` is the content of the stage cache, or null for a lookup that never finishes. */
   constructor(plan: JobPlan, kept: readonly StageResult[] | null = []) {
-    this.#kept = kept;
+    this.#cached = kept;
     this.state = initialState(plan, { uid: '01TEST', runToken: 'f'.repeat(16), reign: 'e'.repeat(16), term: 1 });
   }
 
@@ -198,7 +198,7 @@ export class Play {
     this.now += 1000;
     const effects = [...this.#decide(event)];
     const searches = effects.some(({ kind }) => kind === 'findStages');
-    if (searches && this.#kept) effects.push(...this.#decide({ kind: 'stagesFound', ...this.#found(this.#kept) }));
+    if (searches && this.#cached) effects.push(...this.#decide({ kind: 'stagesFound', ...this.#found(this.#cached) }));
     return effects;
   }
 
@@ -213,7 +213,7 @@ export class Play {
     const results: StageResult[] = [];
     for (;;) {
       const key = nextKey(this.state, results);
-      // A stage is kept a second time when blocks were ranked after it.
+      // A stage is cached a second time when blocks are ranked after it.
       const result = kept.findLast((one) => one.key === key);
       if (!result) {
         const same = nextEpochsKey(this.state, results);
@@ -224,7 +224,7 @@ export class Play {
     }
   }
 
-  /** Stages that this job has kept so far. */
+  /** The stages that this job has cached so far. */
   kept(): StageResult[] {
     return this.effects.flatMap((effect) => (effect.kind === 'keepStage' ? [effect.result] : []));
   }
@@ -264,7 +264,7 @@ export class Play {
     return this;
   }
 
-  /** Reports that new trainers have prepared: all that were told to, unless some are named. */
+  /** Reports that the given trainers, or by default all joining ones, have prepared. */
   prepared(...who: string[]): this {
     const { preparation, term } = this.state;
     const { joining = [], revision = 0 } = preparation ?? {};

@@ -1,4 +1,4 @@
-// What tests of the core do to a job that is played, and what they read off it.
+// Actions and queries on a driven job, for tests of the core.
 
 import assert from 'node:assert/strict';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
@@ -6,12 +6,12 @@ import type { LogEntry } from '@thaw/common/results/job-event.ts';
 import type { CoreEvent } from '../core/state/events.ts';
 import { aPlan, incarnationOf, Play, sumsAfter } from './builders.ts';
 
-/** A job whose trainers have just been told to train. */
+/** A job whose trainers have just received their first training directive. */
 export function training(trainers: number, changes: Partial<JobPlan> = {}): Play {
   return new Play(aPlan({ replicas: trainers, ...changes })).gather(trainers);
 }
 
-/** Sets the last step that each member has applied, by its number. Of others nothing is known. */
+/** Sets the last applied step of the members with these numbers. */
 export function stand(play: Play, steps: Readonly<Record<number, number>>): Play {
   for (const [index, step] of Object.entries(steps)) {
     const sums = step > 0 ? sumsAfter(step) : null;

@@ -1,4 +1,4 @@
-// A blob service for tests in which nobody asks for a blob.
+// A stub blob service for tests that request no blobs.
 
 import type { BlobsHandlers } from '@thaw/proto/gen/thaw/v1/Blobs.ts';
 

@@ -1,4 +1,4 @@
-// Access rules of a server that listens in the clear and asks for no token, for tests of something else.
+// Access settings without TLS or a token, for tests that are not about access control.
 
 import type { ServerAccess } from '../adapters/grpc-server.ts';
 

@@ -1,5 +1,4 @@
-// The services of a coordinator that does nothing, for tests of one of them: its job has no events and agrees to every
-// request.
+// Stub coordinator services for testing one service in isolation. The job has no events and accepts every request.
 
 import { createFeatureService } from '../adapters/feature-service.ts';
 import type { GrpcServices } from '../adapters/grpc-server.ts';

@@ -57,7 +57,7 @@ export function someData(changes: SomeChanges = {}): PageData {
   };
 }
 
-/** Test figures of named classes: each is recognised `hits` times and confused with the next class once. */
+/** Test metrics of named classes: each is recognized `hits` times and confused with the next class once. */
 export function someTest(names: readonly string[], hits = 9): Partial<TestReport> {
   const size = names.length;
   const confusion = names.map((_, row) =>

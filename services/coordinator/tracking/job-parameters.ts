@@ -1,4 +1,5 @@
-// A job's settings as a flat list, for tools that compare runs: everything that decides the result, and its sources. Pure.
+// Flattens a job's hyperparameters for experiment trackers: every setting that affects the trained model, plus the
+// sources.
 
 import { decisiveFields } from '@thaw/common/job/job-digest.ts';
 import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
@@ -6,7 +7,7 @@ import type { ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 export type ParameterValue = string | number | boolean;
 export type Parameters = Readonly<Record<string, ParameterValue>>;
 
-/** Names are paths, with stages by their names: `stages.head.learningRate`. What is empty is left out. */
+/** Keys are paths that refer to stages by name, as in `stages.head.learningRate`. Empty values are omitted. */
 export function jobParameters(job: ResolvedJob): Parameters {
   const { apiVersion: _version, model, data, ...others } = decisiveFields(job);
   const settings = {
@@ -17,7 +18,7 @@ export function jobParameters(job: ResolvedJob): Parameters {
   return Object.fromEntries(flat('', settings));
 }
 
-/** An address without the user's name, the password and the query, which may let others in. */
+/** Strips the user name, password and query from a URL, since they can contain credentials. */
 export function withoutAccess(text: string): string {
   return text.replace(/^([a-z][a-z0-9+.-]*:\/\/)[^/@]*@/i, '$1').replace(/^(https?:\/\/[^?#]*)[?#].*$/i, '$1');
 }
@@ -31,7 +32,7 @@ function flat(path: string, value: unknown): readonly (readonly [path: string, v
   return named.flatMap(([name, inner]) => flat(path === '' ? name : `${path}.${name}`, inner));
 }
 
-/** The items of a list by their names; null where they have none. */
+/** The items of a list by their names; null if they have none. */
 function byName(items: readonly unknown[]): readonly (readonly [string, unknown])[] | null {
   const named = items.map((item) => {
     const { name, ...others } = (item ?? {}) as { readonly name?: unknown };

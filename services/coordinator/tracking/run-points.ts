@@ -1,5 +1,5 @@
-// The figures of a run as points of curves, for tools that compare runs. An epoch is a whole job's, counted from 0, as Keras
-// counts. Pure.
+// Converts run events to metric points for experiment trackers. As in Keras, epochs count from 0 over the whole job.
+// Pure.
 
 import type { EpochRecord } from '@thaw/common/results/figures.ts';
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
@@ -12,11 +12,11 @@ export type MeasuredSet = (typeof measuredSets)[number];
 export interface RunPoint {
   readonly set: MeasuredSet;
   readonly epoch: number;
-  /** Figures by the names of the job's metrics, such as `loss` and `accuracy`, and `learning_rate`, as others write it. */
+  /** Values by metric name, such as `loss`, `accuracy` and the conventional `learning_rate`. */
   readonly figures: Readonly<Record<string, number>>;
 }
 
-/** The points that an event adds. `stages`: the job's, of which one that another run has trained, or begun, brings its epochs. */
+/** The points that an event adds. A reused or extended stage contributes its cached epochs from `stages`. */
 export function pointsOf(event: JobEvent, stages: readonly Pick<StageRecord, 'epochs'>[]): readonly RunPoint[] {
   switch (event.kind) {
     case 'epochTrained':

@@ -1,5 +1,4 @@
-// Which tools are told how a run goes: TensorBoard, by files in the output folder, and MLflow where the environment
-// names one.
+// Starts experiment tracking: TensorBoard files in the output folder, and MLflow if the environment configures it.
 
 import os from 'node:os';
 import path from 'node:path';
@@ -27,7 +26,7 @@ export interface TrackingOptions {
   readonly mlflow: MlflowEnvironment | null;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Shows a warning to who has started the run. */
+  /** Shows a warning to the user. */
   readonly warn: (message: string) => void;
 }
 
@@ -69,17 +68,18 @@ export function startTracking(options: TrackingOptions): Pick<TrackedRun, 'close
   };
 }
 
-/** Throws SetupMissing for a place that is neither a server nor a folder. */
+/** Opens the MLflow store. Throws SettingInvalid if the URI is neither a server nor a folder. */
 export async function openStore(mlflow: MlflowEnvironment, { wall }: Clock): Promise<MlflowStore> {
   const { trackingUri } = mlflow;
   if (/^https?:/.test(trackingUri)) return mlflowServer(mlflow);
   if (trackingUri.startsWith('file:')) return mlflowFolder(path.resolve(fileURLToPath(trackingUri)), wall);
-  // MLflow's own name for a workspace of Databricks, with or without a profile, is no folder.
+  // `databricks`, with or without a profile, refers to a Databricks workspace rather than a folder.
   const isFolder = !/^[a-z][a-z0-9+.-]*:/i.test(trackingUri) && trackingUri !== 'databricks';
   if (isFolder) return mlflowFolder(path.resolve(trackingUri), wall);
   throw new ThawError(
-    'SetupMissing',
-    `MLFLOW_TRACKING_URI: found ${withoutAccess(trackingUri)}; expected the address of a server (http:, https:) or a folder. For a database, start one: mlflow server --backend-store-uri …`,
+    'SettingInvalid',
+    `MLFLOW_TRACKING_URI: found ${withoutAccess(trackingUri)}; expected a server URL (http:, https:) or a folder. ` +
+      'To use a database, start a server: mlflow server --backend-store-uri …',
   );
 }
 

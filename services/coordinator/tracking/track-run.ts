@@ -1,5 +1,5 @@
-// Tells the tools that show runs how one goes. Every second it reads what is new in the event log, and notes the loss of the newest
-// step. It decides nothing: a tool that fails is left out with a warning, and the run goes on.
+// Feeds the experiment trackers. Every second it reads new events from the log and samples the latest step's loss. A
+// tracker that fails is disabled with a warning, and the run continues.
 
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import type { Clock } from '@thaw/common/system/clock.ts';
@@ -17,20 +17,20 @@ export interface TrackedJob {
 export interface TrackOptions {
   readonly job: TrackedJob;
   readonly eventsFile: string;
-  /** Opens each tool, by its name in the log. */
+  /** Factories of the trackers, keyed by the name used in warnings. */
   readonly trackers: Readonly<Record<string, () => Promise<Tracker>>>;
   readonly clock: Pick<Clock, 'wall'>;
   readonly warn: (message: string, error: unknown) => void;
 }
 
 export interface TrackedRun {
-  /** Tells what is new. */
+  /** Sends new events and losses to the trackers. */
   tell(): Promise<void>;
-  /** Tells the rest, and ends; a second call does nothing. */
+  /** Flushes and closes the trackers. Idempotent. */
   close(): Promise<void>;
 }
 
-/** After so many steps, losses are noted for one step in two, and so on: a long run has some thousand points. */
+/** After this many steps, the sampling interval of the loss grows, so a long run has only a few thousand points. */
 const stepsInFull = 1000;
 
 export function trackRun({ job, eventsFile, trackers, clock, warn }: TrackOptions): TrackedRun {
@@ -47,7 +47,7 @@ export function trackRun({ job, eventsFile, trackers, clock, warn }: TrackOption
       await work();
     } catch (error) {
       open.delete(name);
-      warn(`${name} is not told any more how the run goes`, error);
+      warn(`stopped logging to ${name}`, error);
     }
   };
   const newLosses = (): readonly StepLoss[] => {
@@ -66,7 +66,7 @@ export function trackRun({ job, eventsFile, trackers, clock, warn }: TrackOption
     if (events.length === 0 && losses.length === 0) return;
     await Promise.all([...open].map(([name, tracker]) => orFailed(name, () => tracker.add({ events, losses }))));
   };
-  /** Logs an error once, because it would come again every second. */
+  /** Logs only the first error, because it would repeat every second. */
   const unread = (error: unknown): void => {
     if (!isUnread) warn('the event log could not be read', error);
     isUnread = true;
@@ -92,8 +92,8 @@ export function trackRun({ job, eventsFile, trackers, clock, warn }: TrackOption
 }
 
 /**
- * Returns a function that adds to an event its points. A run that was stopped at the end of an epoch measures it once more, to the
- * same figures, which are told once.
+ * Returns a function that attaches points to an event. A run that was stopped at the end of an epoch evaluates it
+ * again, so duplicate points are dropped.
  */
 function trackedOnce(job: TrackedJob): (event: JobEvent) => TrackedEvent {
   const last = new Map<MeasuredSet, number>();

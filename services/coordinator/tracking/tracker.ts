@@ -1,11 +1,11 @@
-// What a tool that shows runs gets of one: its events, the points that they add to curves, and losses of steps in between.
+// The experiment tracker interface. A tracker receives a run's events, their metric points and per-step losses.
 
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import type { RunPoint } from './run-points.ts';
 
 export interface TrackedEvent {
   readonly event: JobEvent;
-  /** When it happened, in milliseconds since 1970. */
+  /** When it happened, in Unix milliseconds. */
   readonly at: number;
   readonly points: readonly RunPoint[];
 }
@@ -18,14 +18,14 @@ export interface StepLoss {
 }
 
 export interface RunNews {
-  /** New events, oldest first: a process begins with all that the run had before. */
+  /** New events, oldest first. Each process first replays all earlier events of the run. */
   readonly events: readonly TrackedEvent[];
   readonly losses: readonly StepLoss[];
 }
 
 export interface Tracker {
-  /** Takes what is new. It is not called again before it resolves; after it throws, never again. */
+  /** Logs an update. Never called concurrently, or again after it has thrown. */
   add(news: RunNews): Promise<void>;
-  /** Called once, after the last news. */
+  /** Called once, after the last update. */
   close(): Promise<void>;
 }

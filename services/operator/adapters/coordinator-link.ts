@@ -1,5 +1,5 @@
-// The connection to one job's coordinator, for as long as its pods are wanted: what it says, and what the operator asks
-// of it. A lost connection is always tried again, because a replaced pod has another address behind the same name.
+// The operator's gRPC connection to one job's coordinator: watches its status and sends requests. The link always
+// reconnects, because a replacement pod gets a new IP address behind the same Service.
 
 import type { ClientReadableStream, ServiceError } from '@grpc/grpc-js';
 import type { Certificates } from '@thaw/common/certificates/read-certificates.ts';
@@ -50,9 +50,9 @@ export function linkCoordinator({ address, certificates, token, changed }: LinkO
       if (isReachable) said = wordsOf(status);
       changed();
     });
-    opened.on('error', () => undefined); // its status follows
+    opened.on('error', () => undefined); // a 'status' event follows
     opened.once('status', () => {
-      // After the last status of a job that is over there is nothing more to hear.
+      // A job that has ended sends no further status.
       if (isClosed || (said && endStates.includes(said.state))) return;
       const hasAnswered = isReachable || waitsFor !== null;
       [isReachable, waitsFor] = [false, null];
@@ -91,7 +91,7 @@ function wordsOf(status: JobStatus__Output): CoordinatorWords {
     message,
     trainersReady,
     trainersWanted,
-    // A coordinator of 0.1.0 reports only the number that it wants.
+    // A 0.1.0 coordinator reports only trainersWanted.
     trainersAsked: trainersAsked || trainersWanted,
     trainersMax: trainersMax || Number.POSITIVE_INFINITY,
     advice,

@@ -1,5 +1,5 @@
-// Requests to the API server in a few lines of HTTP, because the generated client keeps 75 MB of classes for kinds that
-// the operator never uses. The client library only provides the server's address and the credentials.
+// A minimal HTTP client for the API server. The generated client would load 75 MB of classes for kinds that the
+// operator never uses, so the library supplies only the server URL and credentials.
 
 import https from 'node:https';
 import { text } from 'node:stream/consumers';
@@ -11,7 +11,7 @@ import { pathOf } from './resource-paths.ts';
 /** An error with which the API server refused a request. */
 export class ApiRefusal extends Error {
   readonly status: number;
-  /** The API server's word for the error, such as AlreadyExists, Conflict, Forbidden. */
+  /** The Status reason, such as AlreadyExists, Conflict or Forbidden. */
   readonly reason: string;
 
   constructor(status: number, reason: string, message: string) {
@@ -32,11 +32,11 @@ export interface KubernetesApi {
   /** Creates the object. Returns false if it exists already, and leaves that one as it is. */
   create(object: KubernetesObject): Promise<boolean>;
   patch<T>(path: string, body: unknown): Promise<T>;
-  /** Patches an object of Kubernetes' own kinds, merging lists of named things by their names. */
+  /** Applies a strategic merge patch, which works only for built-in kinds. */
   patchByName<T>(path: string, body: unknown): Promise<T>;
   replace<T>(path: string, body: unknown): Promise<T>;
   remove(path: string, options?: { readonly uid?: string }): Promise<void>;
-  /** Streams the body of an answer; `signal` ends it. */
+  /** Streams a response body until `signal` aborts. */
   stream(path: string, signal: AbortSignal): Promise<AsyncIterable<Buffer | string>>;
 }
 
@@ -44,7 +44,7 @@ const requestMilliseconds = 30_000;
 
 export function kubernetesApi(config: KubeConfig, budget: RequestBudget): KubernetesApi {
   const server = config.getCurrentCluster()?.server;
-  if (!server) throw new Error('found no cluster to speak to; expected a service account, or a KUBECONFIG');
+  if (!server) throw new Error('no cluster is configured; expected a service account or a KUBECONFIG');
   const agent = new https.Agent({ keepAlive: true });
 
   const open = async (method: string, path: string, options: RequestOptions = {}) => {
@@ -60,7 +60,7 @@ export function kubernetesApi(config: KubeConfig, budget: RequestBudget): Kubern
     };
     const request: https.RequestOptions = { method, headers, signal, ...(!options.isEndless && { agent }) };
     await config.applyToHTTPSOptions(request);
-    // The library brings an agent of its own with the certificates, which are in the options as well.
+    // The library sets its own agent. Replacing it is safe, because the certificates are also in the options.
     if (!options.isEndless) request.agent = agent;
     return new Promise<import('node:http').IncomingMessage>((resolve, reject) => {
       const sent = https.request(new URL(path, server), request, resolve);
@@ -119,6 +119,6 @@ function refusalOf(status: number, answer: string): ApiRefusal {
     const { reason = '', message = answer } = JSON.parse(answer) as { reason?: string; message?: string };
     return new ApiRefusal(status, reason, message);
   } catch {
-    return new ApiRefusal(status, '', `the API server answered ${status}: ${answer.slice(0, 200)}`);
+    return new ApiRefusal(status, '', `the API server returned ${status}: ${answer.slice(0, 200)}`);
   }
 }

@@ -1,5 +1,5 @@
-// Lets one operator work at a time: the one that holds the Lease. It is taken and renewed by compare-and-set on the
-// object's version, and an operator that could not renew it ends before another one may begin.
+// Leader election with a Kubernetes Lease, acquired and renewed by compare-and-set on its resourceVersion. An operator
+// that fails to renew it exits before another one can take over.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { systemClock } from '@thaw/common/system/clock.ts';
@@ -31,12 +31,12 @@ export interface LeaseOptions {
 export interface HeldLease {
   /** Resolves when the lease could not be renewed in time, even while a request for that hangs. */
   readonly lost: Promise<void>;
-  /** Gives the lease up, so that the next operator can begin at once. */
+  /** Releases the lease, so that the next operator can start immediately. */
   release(): Promise<void>;
 }
 
 const durationSeconds = 30;
-/** How long after the last renewal the holder gives up, which leaves it 10 s to end in. */
+/** Renewal deadline, which leaves the holder 10 s to exit before the lease expires. */
 const heldMilliseconds = 20_000;
 const renewMilliseconds = 5000;
 const retryMilliseconds = 2000;
@@ -44,8 +44,7 @@ const retryMilliseconds = 2000;
 /** Resolves once this process holds the lease. */
 export async function takeLease(options: LeaseOptions): Promise<HeldLease> {
   const { identity, log, signal } = options;
-  // A holder counts as gone when its lease has not changed for that long by this machine's clock: clocks of machines
-  // differ.
+  // Expiry is measured on the local clock from the last observed change, to tolerate clock skew.
   let seen = { version: '', at: 0 };
   for (;;) {
     signal.throwIfAborted();
@@ -56,10 +55,10 @@ export async function takeLease(options: LeaseOptions): Promise<HeldLease> {
       const holder = lease?.spec?.holderIdentity ?? '';
       const isFree = holder === '' || holder === identity || performance.now() - seen.at >= durationSeconds * 1000;
       if (isFree) return keep(options, await write(options, lease));
-      log.debug({ holder }, 'another operator is at work');
+      log.debug({ holder }, 'another operator holds the lease');
     } catch (thrown) {
       if (!(thrown instanceof ApiRefusal && thrown.status === 409))
-        log.warn({ err: thrown }, 'the lease was not taken');
+        log.warn({ err: thrown }, 'could not acquire the lease');
     }
     await delay(retryMilliseconds, undefined, { signal });
   }
@@ -74,7 +73,7 @@ function keep(options: LeaseOptions, taken: Lease): HeldLease {
   });
   let deadline = setTimeout(lose, heldMilliseconds);
   const renew = async (): Promise<void> => {
-    // Time counts from before the request, because nobody knows when the server accepted it.
+    // The deadline counts from before the request, because it is unknown when the server accepted it.
     const next = setTimeout(lose, heldMilliseconds);
     try {
       held = await write(options, held);
@@ -83,7 +82,7 @@ function keep(options: LeaseOptions, taken: Lease): HeldLease {
     } catch (thrown) {
       clearTimeout(next);
       if (thrown instanceof ApiRefusal && thrown.status === 409) return lose();
-      log.warn({ err: thrown }, 'the lease was not renewed');
+      log.warn({ err: thrown }, 'could not renew the lease');
     }
     renewLater();
   };
@@ -123,6 +122,6 @@ async function write(options: LeaseOptions, before: Lease | null, holder = optio
     },
   };
   if (before) return api.replace<Lease>(pathOf('Lease', namespace, name), lease);
-  if (!(await api.create(lease))) throw new ApiRefusal(409, 'AlreadyExists', 'another operator has made the lease');
+  if (!(await api.create(lease))) throw new ApiRefusal(409, 'AlreadyExists', 'another operator has created the lease');
   return (await read(options)) ?? lease;
 }

@@ -1,5 +1,5 @@
-// A copy of all objects of one kind, kept up to date by a watch. When the watch ends, reports an error, falls silent or
-// asks for too old a version, the whole list is read again: the copy may be late, but never wrong for long.
+// An informer-style cache of all objects of one kind, updated by a watch. If the watch fails, stalls or its
+// resourceVersion expires, the objects are listed again, so the cache is eventually consistent.
 
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
@@ -27,9 +27,9 @@ export interface Mirror<T> {
   readonly filled: Promise<void>;
 }
 
-/** Seconds after which the server ends a watch, and another one begins. */
+/** Seconds after which the server ends a watch, and another one starts. */
 const watchSeconds = 120;
-/** Longest silence of a live connection. A server may send nothing for a kind that never changes, but it ends the watch. */
+/** Idle timeout of a watch. Even without changes, a live server ends the watch before this time. */
 const silentMilliseconds = 150_000;
 const resyncMilliseconds = 600_000;
 const retryMilliseconds = 1000;
@@ -59,14 +59,14 @@ export function mirror<T extends KubernetesObject>(options: MirrorOptions<T>): M
     objects,
     filled,
     put(object) {
-      // Answers arrive on another connection than the watch, which may have reported a later change or the object's
-      // end.
+      // Responses use another connection than the watch, which may already have reported a later change or the
+      // deletion.
       if (isLater(object.metadata.resourceVersion, copy.told)) objects.set(keyOf(object), object);
     },
   };
 }
 
-/** Whether one resource version is later than another. Versions are whole numbers that only grow. */
+/** Whether one resourceVersion is later than another. Versions are increasing integers. */
 function isLater(one = '', other = ''): boolean {
   return one.length === other.length ? one > other : one.length > other.length;
 }
@@ -92,9 +92,9 @@ async function keep<T extends KubernetesObject>(
     } catch (thrown) {
       if (signal.aborted) return;
       failures += 1;
-      // Status 410 means that the server has forgotten the version to go on from.
+      // Status 410 (Gone) means that the resourceVersion has expired.
       if (!(thrown instanceof ApiRefusal && thrown.status === 410)) {
-        log.warn({ path, err: thrown }, 'a watch ended; its objects are read again');
+        log.warn({ path, err: thrown }, 'a watch failed; listing its objects again');
       }
       const milliseconds = Math.min(retryMillisecondsMax, retryMilliseconds * 2 ** failures);
       await delay(milliseconds * (0.5 + Math.random() / 2), undefined, { signal }).catch(() => undefined);
@@ -150,7 +150,7 @@ async function follow<T extends KubernetesObject>(
   });
   if (labelSelector) query.set('labelSelector', labelSelector);
   const silence = new AbortController();
-  const timer = setTimeout(() => silence.abort(new Error('the watch fell silent')), silentMilliseconds);
+  const timer = setTimeout(() => silence.abort(new Error('the watch timed out')), silentMilliseconds);
   try {
     const body = await api.stream(`${path}?${query}`, AbortSignal.any([signal, silence.signal]));
     for await (const line of createInterface({ input: Readable.from(body) })) {

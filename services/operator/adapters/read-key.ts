@@ -1,4 +1,4 @@
-// Reads the operator's key from the only Secret that it may read, and makes that Secret where there is none.
+// Reads the operator's key from the only Secret that it may read, creating the Secret if necessary.
 
 import { randomBytes } from 'node:crypto';
 import { labels, operatorKeyName } from '@thaw/common/cluster/names.ts';
@@ -8,19 +8,19 @@ import { keyBytes, type OperatorKey, operatorKey } from '../objects/operator-key
 import { ApiRefusal, type KubernetesApi } from './kubernetes-api.ts';
 import { pathOf } from './resource-paths.ts';
 
-/** Throws SetupMissing. */
+/** Throws SetupMissing if the Secret cannot be read or created, and SettingInvalid if its key is too short. */
 export async function readKey(api: KubernetesApi, namespace: string): Promise<OperatorKey> {
   const place = `Secret ${operatorKeyName} in ${namespace}`;
   const { data } = await heldOrMade(api, namespace).catch((thrown: unknown) => {
     if (!(thrown instanceof ApiRefusal)) throw thrown;
-    const expected = 'expected the Role thaw-operator of this version, which `thaw k8s install` and the chart bring';
+    const expected = "expected this version's Role thaw-operator; install it with `thaw k8s install` or the Helm chart";
     const remedy = thrown.status === 403 && !/quota/.test(thrown.message) ? `; ${expected}` : '';
     throw new ThawError('SetupMissing', `${place}: ${thrown.message}${remedy}`, { cause: thrown });
   });
   const secret = Buffer.from(data?.key ?? '', 'base64');
   if (secret.length >= keyBytes) return operatorKey(secret);
-  const expected = `expected ${keyBytes} or more; delete the Secret, and the operator makes another`;
-  throw new ThawError('SetupMissing', `${place}: key: found ${secret.length} bytes; ${expected}`);
+  const expected = `expected at least ${keyBytes}; delete the Secret, and the operator creates a new one`;
+  throw new ThawError('SettingInvalid', `${place}: key: found ${secret.length} bytes; ${expected}`);
 }
 
 async function heldOrMade(api: KubernetesApi, namespace: string): Promise<Secret> {
@@ -33,7 +33,7 @@ async function heldOrMade(api: KubernetesApi, namespace: string): Promise<Secret
       metadata: { name: operatorKeyName, namespace, labels: { [labels.partOf]: 'thaw' } },
       data: { key: randomBytes(keyBytes).toString('base64') },
     };
-    // Of two operators that start together, both take the key of the first.
+    // If two operators start together, both use the key that was created first.
     return (await api.create(made)) ? made : read();
   });
 }

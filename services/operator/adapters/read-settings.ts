@@ -1,5 +1,4 @@
-// Reads the operator's settings anew for each job that begins, so that a change of the ConfigMap takes effect without
-// restarting the operator.
+// Reads the operator's settings for each new job, so that ConfigMap changes take effect without a restart.
 
 import { managerName } from '@thaw/common/cluster/names.ts';
 import { podUsersApi } from '@thaw/common/cluster/restricted-pod.ts';
@@ -14,7 +13,7 @@ export interface SettingsPlace {
   readonly given: SettingsData;
 }
 
-/** Reads the settings. Throws SetupMissing for a value that cannot be used, and ApiRefusal. */
+/** Reads the settings. Throws SettingInvalid for an invalid value, and ApiRefusal. */
 export async function readSettings(api: KubernetesApi, { namespace, given }: SettingsPlace): Promise<Settings> {
   const { data = {} } = await api
     .get<{ readonly data?: SettingsData }>(pathOf('ConfigMap', namespace, managerName))
@@ -28,8 +27,8 @@ export async function readSettings(api: KubernetesApi, { namespace, given }: Set
 }
 
 /**
- * Whether the cluster has an API group. A failure is no answer: pods that are made on a wrong guess are never admitted,
- * whereas a job whose settings cannot be read is tried again. A cluster that forbids the question counts as one without.
+ * Whether the cluster has an API group; 403 counts as no. Other errors are thrown so that the job is retried, because
+ * pods created on a wrong guess would never be admitted.
  */
 function hasApi(api: KubernetesApi, path: string): Promise<boolean> {
   return api.get(path).then(

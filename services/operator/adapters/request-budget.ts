@@ -1,4 +1,4 @@
-// Keeps the operator from overwhelming the API server: requests above a rate per second wait.
+// Token bucket rate limiter for requests to the API server.
 
 import { setTimeout as delay } from 'node:timers/promises';
 

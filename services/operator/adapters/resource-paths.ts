@@ -19,7 +19,7 @@ const places: Readonly<Record<string, readonly [string, string]>> = {
   NetworkPolicy: ['apis/networking.k8s.io/v1', 'networkpolicies'],
   Lease: ['apis/coordination.k8s.io/v1', 'leases'],
   Workload: [kueueApi, 'workloads'],
-  // These two kinds belong to the cluster, not to a namespace.
+  // These two kinds are cluster-scoped.
   ResourceFlavor: [kueueApi, 'resourceflavors'],
   WorkloadPriorityClass: [kueueApi, 'workloadpriorityclasses'],
 };
@@ -27,7 +27,7 @@ const places: Readonly<Record<string, readonly [string, string]>> = {
 /** Path of a collection, in one namespace or in all (null), or of one object in it. */
 export function pathOf(kind: string, namespace: string | null, name?: string): string {
   const place = places[kind];
-  if (!place) throw new Error(`the operator knows no kind ${kind}`);
+  if (!place) throw new Error(`unknown resource kind ${kind}`);
   const [group, plural] = place;
   const inside = namespace === null ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
   return `/${group}${inside}/${plural}${name === undefined ? '' : `/${encodeURIComponent(name)}`}`;

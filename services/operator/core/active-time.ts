@@ -9,7 +9,7 @@ export function activeSeconds(status: Active | undefined, now: number): number {
   return before + (activeSince === undefined ? 0 : Math.max(0, (now - new Date(activeSince).getTime()) / 1000));
 }
 
-/** The running time as the job's status stores it from this look on. */
+/** The active time to store in the job's status after this reconciliation. */
 export function activeTime(status: Active | undefined, isActive: boolean, now: number): Active {
   if (isActive) {
     const since = status?.activeSince ?? new Date(now).toISOString();

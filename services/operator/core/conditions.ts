@@ -1,5 +1,5 @@
-// The conditions of a FineTuneJob: what programs wait for, and what `kubectl describe` shows a person. Each gives its
-// reason in one word and in a sentence.
+// Computes the status conditions of a FineTuneJob, which `kubectl wait` and `kubectl describe` use. Each has a reason
+// and a message.
 
 import {
   type Condition,
@@ -19,7 +19,7 @@ import { waitsForEarlier } from './wanted-pods.ts';
 
 export type Stated = Pick<Condition, 'status' | 'reason' | 'message'>;
 
-/** Coordinator states in which trainers are at work, or the result of their work is written. */
+/** Coordinator states in which the job is training, evaluating or exporting. */
 const workingStates: readonly string[] = ['Training', 'Evaluating', 'Storing', 'Exporting'];
 
 export function conditionsOf(facts: Facts, outcome: Outcome | null): readonly Condition[] {
@@ -33,7 +33,7 @@ export function conditionsOf(facts: Facts, outcome: Outcome | null): readonly Co
   return dated(facts.job, stated, facts.now);
 }
 
-/** The conditions of an object with their times. */
+/** Adds lastTransitionTime and observedGeneration to conditions. */
 export function dated(
   object: Conditioned,
   stated: Partial<Record<ConditionType, Stated>>,
@@ -44,10 +44,10 @@ export function dated(
   );
 }
 
-/** Reasons with which something begins that may take only a limited time. */
+/** Reasons that start a timeout. */
 const timed: readonly string[] = ['Suspending', 'Cancelling'];
 
-/** Adds the time of the last change of `status`; for timed reasons, the time since when the reason holds. */
+/** Sets lastTransitionTime to the last change of `status` or, for timed reasons, of `reason`. */
 function datedOne(
   object: Conditioned,
   type: ConditionType,
@@ -65,50 +65,53 @@ function datedOne(
 }
 
 function running(facts: Facts, outcome: Outcome | null): Stated {
-  if (outcome) return no(outcome.reason, 'the job is over');
+  if (outcome) return no(outcome.reason, 'the job has ended');
   const { said, isReachable } = facts.coordinator;
   if (facts.job.metadata.annotations?.[annotations.cancelled] !== undefined) {
-    return no('Cancelling', `training is stored, for ${storingSecondsMax} s at most; then the job ends`);
+    return no('Cancelling', `saving a checkpoint (up to ${storingSecondsMax} s) before the job ends`);
   }
   if (facts.job.spec.suspend) return no('Suspended', 'spec.suspend is true');
-  if (isHeld(facts)) return no('Paused', 'it waits while its sweep compares it with other trials');
+  if (isHeld(facts)) return no('Paused', 'paused while the sweep compares this trial with others');
   const refusal = notAdmitted(facts);
   if (refusal) return no(refusal.reason, refusal.message);
   if (waitsForEarlier(facts)) {
-    return no('EarlierJobEnding', `pods of the deleted job of this name are still ending: ${facts.earlier.join(', ')}`);
+    return no(
+      'EarlierJobEnding',
+      `pods of a deleted job with this name are still terminating: ${facts.earlier.join(', ')}`,
+    );
   }
   if (facts.isForeign) {
-    const cause = 'its credentials are those of an earlier version or of another operator';
-    return no('NewCredentials', `${cause}; training is stored, and goes on in new pods`);
+    const cause = "the job's credentials were issued by an earlier version or another operator";
+    return no('NewCredentials', `${cause}; training resumes from a checkpoint in new pods`);
   }
   const broker = problemOf(facts, 'broker');
   if (said && isReachable) {
-    // Trainers keep their state, and the coordinator its place, until there is a broker again.
-    if (broker) return no(broker.reason, `training stands still without its broker; ${broker.message}`);
+    // The trainers and the coordinator keep their state until the broker is back.
+    if (broker) return no(broker.reason, `training is stalled because the broker is down; ${broker.message}`);
     if (workingStates.includes(said.state)) return { status: 'True', reason: said.state, message: said.message };
     const problem = problemOf(facts, 'trainer');
     return problem
       ? no(problem.reason, `${said.message}; ${problem.message}`)
-      : no(said.state, said.message || 'the job is prepared');
+      : no(said.state, said.message || 'preparing the job');
   }
   const problem = broker ?? awaited(facts) ?? problemOf(facts, 'coordinator');
   if (problem) return no(problem.reason, problem.message);
   const isUp = podsOf(facts, 'coordinator').some(({ isRunning }) => isRunning);
   if (isKnownToRun(facts)) {
     const message = isUp
-      ? 'the coordinator does not answer; trainers go on with what they were told'
-      : 'the coordinator is started again; trainers go on with what they were told';
+      ? 'the coordinator is not responding; trainers continue their current work'
+      : 'the coordinator is restarting; trainers continue their current work';
     return { status: 'Unknown', reason: 'CoordinatorUnreachable', message };
   }
   return isUp
-    ? no('Preparing', 'the coordinator reads the model and the data')
-    : no('Starting', 'the pods of coordinator and broker are starting');
+    ? no('Preparing', 'the coordinator is loading the model and dataset')
+    : no('Starting', 'the coordinator and broker pods are starting');
 }
 
-/** How long it may take until a Service leads to a pod that is ready, and the coordinator has tried again. */
+/** Time allowed for a Service to route to a ready pod and for the coordinator to retry. */
 const reachMilliseconds = 10_000;
 
-/** What the coordinator says that it waits for. A broker whose pod is only starting cannot be reached either. */
+/** The wait that the coordinator reports. An unreachable broker is ignored while its pod is still starting. */
 function awaited(facts: Facts): Problem | undefined {
   const { waitsFor } = facts.coordinator;
   const hasBroker = podsOf(facts, 'broker').some(
@@ -119,24 +122,24 @@ function awaited(facts: Facts): Problem | undefined {
 }
 
 function suspended(facts: Facts, outcome: Outcome | null): Stated {
-  if (outcome) return no('Over', 'the job is over');
+  if (outcome) return no('Over', 'the job has ended');
   if (!isStopped(facts)) return no('NotAsked', 'spec.suspend is false');
   if (hasNoPods(facts))
-    return { status: 'True', reason: 'Suspended', message: 'training is stored and no pod is left' };
-  return no('Suspending', `training is stored, for ${storingSecondsMax} s at most; then the pods go`);
+    return { status: 'True', reason: 'Suspended', message: 'progress is saved and all pods have terminated' };
+  return no('Suspending', `saving a checkpoint (up to ${storingSecondsMax} s) before the pods terminate`);
 }
 
 function resizing(facts: Facts, outcome: Outcome | null): Stated {
   const { said, isReachable } = facts.coordinator;
   const wanted = trainersNeeded(facts);
   if (outcome || isStopped(facts) || !said || !isReachable || said.state === 'Exporting') {
-    return no('NotTraining', 'no trainers are wanted now');
+    return no('NotTraining', 'no trainers are needed now');
   }
   const ready = trainersAtWork(facts);
   const counted = `${ready} of ${wanted} trainers are ready`;
   const { replicas } = facts.job.spec.trainers;
   if (ready === wanted && trainersAdmitted(facts) < replicas) {
-    const message = `${counted}, as many as Kueue has let in; ${whyNoMoreRoom(facts)}`;
+    const message = `${counted}, as many as Kueue has admitted; ${whyNoMoreRoom(facts)}`;
     return { status: 'True', reason: 'WaitingForQuota', message };
   }
   if (ready === wanted) return no('AsWanted', counted);
@@ -146,23 +149,23 @@ function resizing(facts: Facts, outcome: Outcome | null): Stated {
 }
 
 function degraded(facts: Facts, outcome: Outcome | null): Stated {
-  if (outcome) return no('AllWell', 'no pod keeps failing');
+  if (outcome) return no('AllWell', 'no pod is failing repeatedly');
   const failing = facts.pods.find(({ problem, restarts }) => problem !== null && restarts > 0);
   if (!failing?.problem) return replaced(facts);
   const { name, restarts, problem } = failing;
   const times = restarts === 1 ? 'once' : `${restarts} times`;
-  return { status: 'True', reason: problem.reason, message: `${name} was started again ${times}: ${problem.message}` };
+  return { status: 'True', reason: problem.reason, message: `${name} restarted ${times}: ${problem.message}` };
 }
 
-/** Tells for a while why a pod was replaced. */
+/** Reports why a pod was recently replaced. */
 function replaced(facts: Facts): Stated {
   const [last] = facts.gone.filter((pod) => isNews(facts, pod));
-  if (!last) return no('AllWell', 'no pod keeps failing');
+  if (!last) return no('AllWell', 'no pod is failing repeatedly');
   const { reason, message } = last.problem;
   return { status: 'True', reason, message: `${last.name} had to be replaced: ${message}` };
 }
 
-/** Why a role lacks a working pod. Coordinators of earlier versions are started again to look for uploaded data. */
+/** Why a role has no working pod. Older coordinators restart to poll for uploaded data. */
 function problemOf(facts: Facts, role: PodRole): Problem | null {
   const refusal = facts.deployments.get(role)?.refusal ?? null;
   if (refusal) return refusal;

@@ -1,4 +1,4 @@
-// What the operator knows of one job at one moment: the object, the state of its pods, and what its coordinator says.
+// The observed state of one job: the FineTuneJob object, its pods and its coordinator's status.
 
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { PodRole } from '@thaw/common/cluster/names.ts';
@@ -9,25 +9,25 @@ import type { TrialStanding__Output } from '@thaw/proto/gen/thaw/v1/TrialStandin
 
 export interface Facts {
   readonly job: FineTuneJob;
-  /** The job's existing Deployments: how many pods each should keep, and why it cannot make one. */
+  /** The job's existing Deployments, with their replica counts and pod creation failures. */
   readonly deployments: ReadonlyMap<PodRole, DeploymentFacts>;
-  /** True when the job's credentials are not of this operator's key, so that it cannot speak to the coordinator. */
+  /** True if the job's credentials derive from another key, so this operator cannot connect to the coordinator. */
   readonly isForeign: boolean;
   readonly pods: readonly PodFacts[];
-  /** Pods that have ended though the API server still names them, newest first. Nobody waits for these. */
+  /** Terminated or lost pods that the API server still lists, newest first. The operator does not wait for them. */
   readonly gone: readonly GonePod[];
-  /** Names of pods that are still ending, of a deleted job with the same name, whose folder and devices they hold. */
+  /** Terminating pods of a deleted job with the same name. They still hold the output folder and devices. */
   readonly earlier: readonly string[];
   readonly coordinator: CoordinatorFacts;
-  /** What Kueue says of the job; null where it has no say. */
+  /** The job's Kueue state, or null if Kueue does not manage it. */
   readonly queue: QueueFacts | null;
-  /** Time at which these facts were read, in milliseconds since 1970. */
+  /** Time at which these facts were read, in Unix milliseconds. */
   readonly now: number;
 }
 
 export interface DeploymentFacts {
   readonly replicas: number;
-  /** Why Kubernetes refuses to make the Deployment's pods, such as a quota; null while it makes them. */
+  /** Why Kubernetes cannot create the Deployment's pods, such as a quota, or null. */
   readonly refusal: Problem | null;
 }
 
@@ -35,14 +35,14 @@ export interface PodFacts {
   readonly name: string;
   readonly role: PodRole;
   readonly isReady: boolean;
-  /** Since when the pod is ready, in milliseconds since 1970; absent where it is not. */
+  /** Since when the pod is ready, in Unix milliseconds; absent if it is not. */
   readonly readyAt?: number;
   readonly isRunning: boolean;
   readonly isDeleting: boolean;
   readonly restarts: number;
-  /** True when the last container ran for minutes at most, so that its end counts as one of a row of failures. */
+  /** True if the last container exited within minutes, which counts as a consecutive failure. */
   readonly hasEndedSoon: boolean;
-  /** True when the pod has no node, and may be waiting for the default workspace to be made. */
+  /** True if the pod is unscheduled and may be waiting for the default workspace to be created. */
   readonly awaitsWorkspace: boolean;
   /** What keeps the pod from running, or why its container ended last. */
   readonly problem: Problem | null;
@@ -51,16 +51,16 @@ export interface PodFacts {
 export interface GonePod {
   readonly name: string;
   readonly role: PodRole;
-  /** When the pod ended, in milliseconds since 1970. */
+  /** When the pod ended, in Unix milliseconds. */
   readonly at: number;
   readonly hasEndedSoon: boolean;
-  /** True when the pod exceeded a limit, which another one would do as well. */
+  /** True if the pod exceeded a resource limit, as its replacement would too. */
   readonly isOverLimit: boolean;
   readonly problem: Problem;
 }
 
 export interface Problem {
-  /** One word, as in the reason of a condition. */
+  /** A CamelCase condition reason. */
   readonly reason: string;
   readonly message: string;
 }
@@ -68,9 +68,9 @@ export interface Problem {
 export interface CoordinatorFacts {
   /** The coordinator's newest status; null before it has sent any. */
   readonly said: CoordinatorWords | null;
-  /** True while the coordinator answers. */
+  /** True while the coordinator responds. */
   readonly isReachable: boolean;
-  /** Why the coordinator cannot serve the job yet, while it says so. */
+  /** The coordinator's reported reason for not serving the job yet. */
   readonly waitsFor?: Problem;
 }
 
@@ -83,24 +83,24 @@ export interface CoordinatorWords {
   readonly trainersWanted: number;
   /** Number of trainers that the job was last scaled to. */
   readonly trainersAsked: number;
-  /** Most trainers that there is work for at this moment. */
+  /** Maximum number of trainers that the job can use now. */
   readonly trainersMax: number;
-  /** Number of trainers with which the job ends soonest; null while it has as many. */
+  /** The recommended number of trainers, or null if the current number is best. */
   readonly advice: ScaleAdvice__Output | null;
   readonly progress: ProgressWords | null;
   readonly weightsDigest: string;
-  /** What each trainer needs of its node; null where the coordinator does not say. */
+  /** Resources that each trainer needs, or null if the coordinator does not report them. */
   readonly trainerNeeds: TrainerNeeds__Output | null;
-  /** What a trial has come to where it pauses; null elsewhere. */
+  /** A trial's score at its pause point, otherwise null. */
   readonly standing: TrialStanding__Output | null;
-  /** What has become of the model of a run of a job that repeats; null elsewhere. */
+  /** Whether the model of a recurring job's run is served. Null for other jobs. */
   readonly serving: RunServing__Output | null;
 }
 
 export interface ProgressWords {
   /** What trainers are doing: features, compute, evaluate … */
   readonly phase: string;
-  /** Share of the phase that is done, 0 to 1; 0 where it is not counted. */
+  /** Share of the phase that is done, 0 to 1; 0 if it is not counted. */
   readonly phaseRatio: number;
   readonly stageName: string;
   readonly epochInStage: number;
@@ -112,53 +112,53 @@ export interface ProgressWords {
 }
 
 export interface QueueFacts {
-  /** The LocalQueue that the job names; null once it names none. */
+  /** The job's LocalQueue, or null if its queue label was removed. */
   readonly name: string | null;
-  /** What Kueue has decided for the job; null until it has a Workload. */
+  /** The state of the job's Workload, or null until it has one. */
   readonly workload: WorkloadFacts | null;
-  /** The Workloads by which the job asks for more trainers, oldest first. */
+  /** The additional Workloads that request more trainers, oldest first. */
   readonly additions: readonly AdditionFacts[];
 }
 
 export interface AdditionFacts extends Omit<WorkloadFacts, 'isAsAsked' | 'canGrow'> {
-  /** True when its room is on other nodes than those that the job's trainers are sent to. */
+  /** True if the quota was assigned on other nodes than those that the job's trainers use. */
   readonly isElsewhere: boolean;
 }
 
 export interface WorkloadFacts {
   readonly name: string;
-  /** `reserved`: there is room, but other checks are open. `evicted`: the room has to be given back. */
+  /** `reserved`: quota is reserved, but admission checks are pending. `evicted`: the quota must be released. */
   readonly state: 'waiting' | 'reserved' | 'admitted' | 'evicted' | 'finished';
-  /** False when a person keeps the job from being admitted. */
+  /** False if the Workload was deactivated (spec.active). */
   readonly isActive: boolean;
-  /** True when the Workload has the queue, the priority and the trainers that the job asks for at this moment. */
+  /** True if the Workload's queue, priority and trainer count match the job's current spec. */
   readonly isAsAsked: boolean;
   /** True while the Workload's PodsReady condition is true. */
   readonly hasStarted: boolean;
-  /** False when an admission check has tied the trainers to this Workload, so that others cannot add to its room. */
+  /** False if an admission check has bound the trainers to this Workload, so other Workloads cannot add quota. */
   readonly canGrow: boolean;
-  /** Number of trainers that there is room for. */
+  /** Number of trainers that the quota covers. */
   readonly trainers: number;
-  /** Why the job may have no pods, in Kueue's words. */
+  /** Kueue's reason why the job may not run pods. */
   readonly problem: Problem;
 }
 
-/** Whether the coordinator has ever answered this operator, or the one before it. */
+/** Whether the coordinator has ever responded to this operator or its predecessor. */
 export function isKnownToRun({ job, coordinator }: Facts): boolean {
   return coordinator.said !== null || (conditionOf(job, 'Running')?.status ?? 'False') !== 'False';
 }
 
-/** Number of trainers that take part. A pod may be gone before its coordinator has noticed, and the other way round. */
+/** Number of active trainers. The pod count and the coordinator's count can each lag behind the other. */
 export function trainersAtWork(facts: Facts): number {
   const { said, isReachable } = facts.coordinator;
   const pods = podsOf(facts, 'trainer').filter(({ isReady }) => isReady);
   return isReachable ? Math.min(said?.trainersReady ?? 0, pods.length) : 0;
 }
 
-/** How long a pod that is gone is still mentioned. */
+/** How long a terminated pod is still reported. */
 const newsMilliseconds = 600_000;
 
-/** The pod of a role that was lost a short while ago, unless another one works in its place. */
+/** A role's recently lost pod, unless a replacement is ready. */
 export function missedPod(facts: Facts, role: PodRole): GonePod | null {
   if (podsOf(facts, role).some(({ isReady }) => isReady)) return null;
   return facts.gone.find((pod) => pod.role === role && isNews(facts, pod)) ?? null;

@@ -1,17 +1,17 @@
-// Pods that have ended although the API server still lists them. One that was evicted, refused by its node or ended
-// with its node stays listed as Failed until somebody deletes it; one whose node does not answer stays listed as being
-// deleted until that node is back. Waiting for either could take for ever.
+// Finds pods that are gone although the API server still lists them. A pod that was evicted, rejected by its node or
+// shut down with it stays Failed until it is deleted. A pod on an unreachable node stays Terminating until the node
+// returns. Waiting for either could take forever.
 
 import { labels, type PodRole } from '@thaw/common/cluster/names.ts';
 import type { Pod } from '../objects/kubernetes.ts';
 import type { GonePod, PodFacts, Problem } from './facts.ts';
 import { hasEndedSoon, millisecondsOf, podFacts } from './pod-facts.ts';
 
-/** How long after its grace period a pod counts as lost: a node that is only busy has reported its end by then. */
+/** Time after the grace period at which a pod counts as lost. A merely busy node reports the termination sooner. */
 const overdueMilliseconds = 30_000;
 const endedPhases: readonly (string | undefined)[] = ['Failed', 'Succeeded'];
 
-/** Separates living pods from those that are gone. `now`: milliseconds since 1970. */
+/** Separates living pods from those that are gone. `now`: Unix milliseconds. */
 export function livingAndGone(
   pods: readonly Pod[],
   now: number,
@@ -25,14 +25,13 @@ export function livingAndGone(
 }
 
 /**
- * Whether a pod was deleted, by scaling, draining or by hand, and has ended for that reason. One that its node has
- * evicted has a reason of its own.
+ * Whether a pod terminated because it was deleted (by scaling, draining or a user). Evicted pods have a status reason.
  */
 function hasEndedAsAsked({ metadata, status }: Pod): boolean {
   return metadata.deletionTimestamp !== undefined && endedPhases.includes(status?.phase) && !status?.reason;
 }
 
-/** Whether a pod's node has failed to end it. `deletionTimestamp` is the end of the grace period. */
+/** Whether a pod's node has failed to terminate it. `deletionTimestamp` is the end of the grace period. */
 function isLost({ metadata: { deletionTimestamp } }: Pod, now: number): boolean {
   return deletionTimestamp !== undefined && now - millisecondsOf(deletionTimestamp) >= overdueMilliseconds;
 }
@@ -40,11 +39,13 @@ function isLost({ metadata: { deletionTimestamp } }: Pod, now: number): boolean 
 function gonePod(pod: Pod, now: number): GonePod {
   const { metadata, status } = pod;
   const isEnded = endedPhases.includes(status?.phase);
-  const problem = isEnded ? (podFacts(pod).problem ?? { reason: 'PodEnded', message: 'the pod ended' }) : lost(pod);
+  const problem = isEnded
+    ? (podFacts(pod).problem ?? { reason: 'PodEnded', message: 'the pod terminated' })
+    : lost(pod);
   return {
     name: metadata.name,
     role: (metadata.labels?.[labels.role] ?? 'trainer') as PodRole,
-    // The time of a lost pod is always the current one, because it is being lost for as long as it is listed.
+    // A lost pod gets the current time, so it is reported for as long as it is listed.
     at: isEnded ? endOf(pod) : now,
     hasEndedSoon: isEnded && hasEndedSoon(status?.startTime, new Date(endOf(pod)).toISOString()),
     // The kubelet writes "… exceeds the total limit of containers 4Gi" or "… exceeds the limit "4Gi"".
@@ -53,7 +54,7 @@ function gonePod(pod: Pod, now: number): GonePod {
   };
 }
 
-/** The time of the last thing that was reported of a pod, in milliseconds since 1970. */
+/** The latest timestamp in a pod's status, in Unix milliseconds. */
 function endOf({ metadata, status = {} }: Pod): number {
   const ends = (status.containerStatuses ?? []).map(({ state }) => state?.terminated?.finishedAt);
   const changes = (status.conditions ?? []).map(({ lastTransitionTime }) => lastTransitionTime);
@@ -63,13 +64,13 @@ function endOf({ metadata, status = {} }: Pod): number {
 
 function lost({ spec }: Pod): Problem {
   const node = spec?.nodeName ?? 'NODE';
-  const message = `its node ${node} does not answer`;
+  const message = `its node ${node} is not responding`;
   const hasVolume = spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim !== undefined);
   if (!hasVolume) return { reason: 'NodeLost', message };
   // Kubernetes cannot know whether the node still writes to the volume.
   const command = `kubectl taint node ${node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`;
   return {
     reason: 'NodeLost',
-    message: `${message}, and its volume may have to wait for it; if the node is off, \`${command}\` frees the volume`,
+    message: `${message}, and its volume may stay attached there; if the node is shut down, \`${command}\` releases the volume`,
   };
 }

@@ -1,6 +1,6 @@
-// Keeps two operators from carrying out the same job: a team's own operator goes before one that serves the team's
-// namespace from elsewhere. An operator speaks for the namespace that it runs in alone, or whoever may make a Deployment
-// somewhere could keep the jobs of others from starting.
+// Prevents two operators from managing the same job: an operator inside a namespace takes precedence over one that
+// watches it from outside. This applies only to an operator's own namespace; otherwise anyone who can create a
+// Deployment could block other teams' jobs.
 
 import { reachOf } from '@thaw/common/cluster/operator-reach.ts';
 import type { Deployment } from '../objects/kubernetes.ts';

@@ -1,5 +1,5 @@
-// Whether and how a job has ended: by what its coordinator says, or because it can never begin. A pod alone ends no
-// job, and an end is never taken back.
+// Determines whether and how a job has ended, from its coordinator's status or because it can never start. A single pod
+// failure does not end a job, and an outcome is final.
 
 import type { Condition } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/common/cluster/names.ts';
@@ -14,16 +14,16 @@ export interface Outcome {
   readonly message: string;
 }
 
-/** Failed starts of one trainer's pod in a row after which the job fails if no trainer takes part, as in `thaw run`. */
+/** Consecutive restarts of a trainer pod after which the job fails if no trainer is active, as in `thaw run`. */
 const restartsMax = 6;
-/** Errors with which trainers end because another process is away, which may come back. */
+/** Error codes of trainers that exit because another process is temporarily unreachable. */
 const othersAway: readonly string[] = ['BrokerLost', 'CoordinatorLost'];
 
 export function outcomeOf(facts: Facts): Outcome | null {
   return recorded(facts) ?? said(facts) ?? refused(facts) ?? trainersLost(facts) ?? late(facts) ?? cancelled(facts);
 }
 
-/** The end that the job's status holds. */
+/** The outcome recorded in the job's status. */
 export function recorded({ job }: Pick<Facts, 'job'>): Outcome | null {
   const isEnd = (condition: Condition): condition is Condition & Outcome =>
     (condition.type === 'Complete' || condition.type === 'Failed') && condition.status === 'True';
@@ -38,7 +38,7 @@ function said({ coordinator }: Facts): Outcome | null {
   return state === 'Failed' ? { type: 'Failed', reason, message } : null;
 }
 
-/** The end of a job whose coordinator failed with an error that would come again: a wrong job, a missing source. */
+/** Fails a job whose coordinator exited with a permanent error, such as an invalid job or a missing source. */
 function refused(facts: Facts): Outcome | null {
   if (facts.coordinator.isReachable) return null;
   const problem = podsOf(facts, 'coordinator').find((pod) => !pod.isRunning && isFinal(pod))?.problem;
@@ -48,7 +48,7 @@ function refused(facts: Facts): Outcome | null {
 function isFinal({ problem }: PodFacts): boolean {
   if (!problem || !Object.hasOwn(errorCatalogue, problem.reason)) return false;
   const code = errorCodeOf(problem.reason);
-  // Another coordinator has taken over the job, which goes on.
+  // Another coordinator has taken over the job, which continues.
   return !errorCatalogue[code].retryable && code !== 'TermSuperseded';
 }
 
@@ -64,10 +64,7 @@ function trainersLost(facts: Facts): Outcome | null {
   return { type: 'Failed', reason, message: `${worst.name} was started ${worst.restarts + 1} times: ${message}` };
 }
 
-/**
- * The end of a job whose trainers exceed a limit: each is evicted, and the next one would be too. Evictions for a
- * node's own reasons do not count.
- */
+/** Fails a job whose trainers are repeatedly evicted for exceeding a limit. Node-pressure evictions do not count. */
 function evictedAgain({ gone }: Facts): Outcome | null {
   const last = gone.filter(({ role }) => role === 'trainer').slice(0, restartsMax + 1);
   const [newest] = last;
@@ -80,18 +77,18 @@ function evictedAgain({ gone }: Facts): Outcome | null {
 function late({ job, now }: Facts): Outcome | null {
   const { activeDeadlineSeconds } = job.spec;
   if (activeDeadlineSeconds === undefined || activeSeconds(job.status, now) < activeDeadlineSeconds) return null;
-  const message = `it has run for longer than activeDeadlineSeconds, which is ${activeDeadlineSeconds}`;
+  const message = `the job exceeded activeDeadlineSeconds (${activeDeadlineSeconds})`;
   return { type: 'Failed', reason: 'DeadlineExceeded', message };
 }
 
 /**
- * The end of a cancelled job. A running one is asked to end and says when it has, unless it cannot: its broker may be
- * lost with its node.
+ * The outcome of a cancelled job. A running coordinator reports the cancellation itself, unless it times out, for
+ * example because its broker's node is lost.
  */
 function cancelled(facts: Facts): Outcome | null {
   const { job, deployments } = facts;
   const message = job.metadata.annotations?.[annotations.cancelled];
   if (message === undefined) return null;
   if ((deployments.get('coordinator')?.replicas ?? 0) > 0 && !isOverdue(facts, 'Running', 'Cancelling')) return null;
-  return { type: 'Failed', reason: 'Cancelled', message: message || 'cancelled by its user' };
+  return { type: 'Failed', reason: 'Cancelled', message: message || 'cancelled by the user' };
 }

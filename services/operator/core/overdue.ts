@@ -1,13 +1,12 @@
-// Limits how long the coordinator may take to store what was trained before its pods are removed. A condition records
-// since when it has been asked to.
+// Timeout for the checkpoint that precedes the removal of a job's pods, measured from a condition's lastTransitionTime.
 
 import { type ConditionType, conditionOf } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { Facts } from './facts.ts';
 
-/** Seconds that storing a state may take before the pods are removed all the same. */
+/** Seconds to wait for the checkpoint before removing the pods anyway. */
 export const storingSecondsMax = 60;
 
-/** Whether the condition has had this reason for longer than storing may take. */
+/** Whether the condition has had this reason for longer than the checkpoint timeout. */
 export function isOverdue({ job, now }: Facts, type: ConditionType, reason: string): boolean {
   const condition = conditionOf(job, type);
   if (condition?.reason !== reason) return false;

@@ -1,10 +1,10 @@
-// A trial of a sweep pauses where it is compared with the others: an annotation says where, and the coordinator suspends the
-// job there. Its pods go, as those of any suspended job, until the annotation names a later epoch or is gone.
+// A sweep trial pauses to be compared with other trials. An annotation sets the pause point, where the coordinator
+// suspends the job. Its pods are removed until the annotation moves to a later epoch or is deleted.
 
 import { type FineTuneJobStatus, pauseOf } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { Facts } from './facts.ts';
 
-/** What the job has come to where it pauses; undefined before that. */
+/** The job's score at its pause point, or undefined before it gets there. */
 export function pausedOf({ job, coordinator }: Pick<Facts, 'job' | 'coordinator'>): FineTuneJobStatus['paused'] {
   const at = pauseOf(job);
   if (at === null) return undefined;
@@ -14,7 +14,7 @@ export function pausedOf({ job, coordinator }: Pick<Facts, 'job' | 'coordinator'
   return { at, isTrained, ...(hasValue && { epochs, value, loss }) };
 }
 
-/** Whether the job may have no pods, because its user or its sweep holds it. */
+/** Whether the job must have no pods because it is suspended or paused by its sweep. */
 export function isHeld(facts: Pick<Facts, 'job' | 'coordinator'>): boolean {
   return facts.job.spec.suspend || pausedOf(facts) !== undefined;
 }

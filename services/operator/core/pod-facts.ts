@@ -1,5 +1,4 @@
-// Reads from pods and Deployments what a person wants to know: whether a pod runs, and if not, why, in the words of
-// whoever refused it. `kubectl describe` would say the same in fifty lines.
+// Summarizes pods and Deployments: whether a pod is running and, if not, the message of the component that blocks it.
 
 import { defaultClaim, labels, type PodRole } from '@thaw/common/cluster/names.ts';
 import { errorCatalogue } from '@thaw/common/errors/catalogue.ts';
@@ -9,7 +8,7 @@ import type { DeploymentFacts, PodFacts, Problem } from './facts.ts';
 const messageLengthMax = 1000;
 /** Number of last log lines that are shown of a container that ended without giving a reason. */
 const lastLinesShown = 3;
-/** Run time after which a container's next failure begins a new row, as it does for the kubelet. */
+/** Run time after which a container's failure streak resets, as the kubelet's backoff does. */
 const rowMilliseconds = 600_000;
 
 export function deploymentFacts({ spec, status }: Deployment): DeploymentFacts {
@@ -20,15 +19,15 @@ export function deploymentFacts({ spec, status }: Deployment): DeploymentFacts {
   return { replicas: spec.replicas ?? 1, refusal };
 }
 
-/** The fields of a job that give what a quota wants to be said of each container. */
+/** Names the job fields that set the container limits that a ResourceQuota requires. */
 function quotaRemedy(message: string): string {
   const wanted = [...message.matchAll(/(limits\.[\w-]+) for: /g)].map(([, field]) => field);
   if (wanted.length === 0 || !message.includes('must specify')) return '';
-  const fields = 'spec.coordinator.resources, which the broker follows, and in spec.trainers.resources';
+  const fields = 'spec.coordinator.resources (also used for the broker) and spec.trainers.resources';
   return `; create the job again with ${wanted.join(' and ')} in ${fields}`;
 }
 
-/** `now`: milliseconds since 1970; without it nothing is said of how long the pod has waited. */
+/** Summarizes a pod. Without `now` (Unix milliseconds), slow volume mounts are not reported. */
 export function podFacts(pod: Pod, now = 0): PodFacts {
   const { metadata, status = {} } = pod;
   const role = (metadata.labels?.[labels.role] ?? 'trainer') as PodRole;
@@ -66,12 +65,12 @@ export function hasEndedSoon(start: string | undefined, end: string | undefined)
   return start !== undefined && end !== undefined && millisecondsOf(end) - millisecondsOf(start) < rowMilliseconds;
 }
 
-/** Milliseconds since 1970. */
+/** Unix time in milliseconds. */
 export function millisecondsOf(time: string): number {
   return new Date(time).getTime();
 }
 
-/** What is wrong with a container that is not Thaw's own and keeps the pod from being ready. */
+/** The problem of an init container or sidecar that keeps the pod from being ready. */
 function besides(pod: Pod, own: ContainerStatus | undefined): Problem | null {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   for (const container of [...initContainerStatuses, ...containerStatuses]) {
@@ -82,7 +81,7 @@ function besides(pod: Pod, own: ContainerStatus | undefined): Problem | null {
   return null;
 }
 
-/** A scheduler that has said nothing of the pod may be one that keeps silent about missing claims. */
+/** A pod without a PodScheduled condition counts as waiting, because some schedulers do not report missing claims. */
 function awaitsWorkspace({ spec, status }: Pod): boolean {
   const mounts = spec?.volumes?.some(({ persistentVolumeClaim: claim }) => claim?.claimName === defaultClaim);
   if (!mounts || spec?.nodeName !== undefined) return false;
@@ -90,7 +89,7 @@ function awaitsWorkspace({ spec, status }: Pod): boolean {
   return scheduled === undefined || missingClaim(scheduled.message ?? '') === defaultClaim;
 }
 
-/** The scheduler has other words for a claim that was made a moment ago, and that one of its caches lacks still. */
+/** Extracts a missing claim's name. The scheduler uses another message for a new claim that is not in its cache yet. */
 function missingClaim(message: string): string | undefined {
   const lagging = /could not find v1\.PersistentVolumeClaim "[^"/]+\/([^"]+)"/;
   return (/persistentvolumeclaim "([^"]+)" not found/.exec(message) ?? lagging.exec(message))?.[1];
@@ -100,46 +99,48 @@ function unplaced({ metadata, spec, status }: Pod): Problem | null {
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   if (scheduled?.status !== 'False') return null;
   const reason = scheduled.reason === 'SchedulingGated' ? 'WaitingForQuota' : 'Unschedulable';
-  const message = shortened(scheduled.message ?? 'no node takes the pod');
+  const message = shortened(scheduled.message ?? 'the pod cannot be scheduled');
   const [, short] = /Insufficient (cpu|memory|ephemeral-storage)/.exec(message) ?? [];
   if (metadata.labels?.[labels.role] === 'trainer' && short !== undefined) {
     const asked = spec?.containers?.find(({ name }) => name === 'trainer')?.resources?.requests?.[short];
-    const remedy = `unless spec.trainers.resources.requests.${short} says less`;
-    return { reason, message: `${message}; each trainer asks for ${short}: ${asked ?? 'its limit'}, ${remedy}` };
+    const remedy = `set spec.trainers.resources.requests.${short} to request less`;
+    return { reason, message: `${message}; each trainer requests ${short}: ${asked ?? 'its limit'}; ${remedy}` };
   }
   const missing = missingClaim(message);
-  // The operator makes this one in a moment.
+  // The operator is about to create this claim.
   if (missing === defaultClaim) return null;
   if (missing !== undefined) {
     return {
       reason,
-      message: `found no PersistentVolumeClaim ${missing} in ${metadata.namespace}; expected it to be made first`,
+      message: `PersistentVolumeClaim ${missing} not found in ${metadata.namespace}; create it first`,
     };
   }
   if (!/unbound|volume/i.test(message)) return { reason, message };
-  // The scheduler does not say why a claim has no volume; the events of the claim do.
+  // Only the claim's events explain why it is unbound.
   const claims = (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) => (claim ? [claim.claimName] : []));
   const command = `kubectl describe pvc ${claims.join(' ')} -n ${metadata.namespace}`;
   const classless = /unbound immediate/.test(message)
-    ? '. Without a default StorageClass, name one as storageClass in the ConfigMap thaw-operator'
+    ? '. If there is no default StorageClass, set storageClass in the ConfigMap thaw-operator'
     : '';
-  return { reason, message: `${message}; \`${command}\` says why${classless}` };
+  return { reason, message: `${message}; run \`${command}\` for details${classless}` };
 }
 
-/** How long a node may take to mount a pod's volumes before that is worth a word. */
+/** Time after which a pending volume mount is reported. */
 const mountingMilliseconds = 20_000;
 
-/** A pod that has a node and no sandbox yet. Images are pulled after that, and only events say what is missing. */
+/**
+ * Detects a scheduled pod without a sandbox. Images are pulled later, and only the pod's events show what is missing.
+ */
 function unmounted({ metadata, status }: Pod, now: number): Problem | null {
   const sandbox = status?.conditions?.find(({ type }) => type === 'PodReadyToStartContainers');
   if (status?.phase !== 'Pending' || sandbox?.status !== 'False' || !status.startTime) return null;
   if (now - millisecondsOf(status.startTime) < mountingMilliseconds) return null;
   const command = `kubectl describe pod ${metadata.name} -n ${metadata.namespace}`;
-  const message = `its node has not mounted its volumes yet: one may be in use on another node, or missing; \`${command}\` says why`;
+  const message = `its volumes are not mounted yet: one may be missing or in use on another node; run \`${command}\` for details`;
   return { reason: 'WaitingForVolume', message };
 }
 
-/** Reasons that say nothing, or less than the end of the container before does. */
+/** Waiting reasons that are less informative than the container's last termination. */
 const uninformative = ['CrashLoopBackOff', 'ContainerCreating', 'PodInitializing'];
 
 function waiting(container: ContainerStatus | undefined): Problem | null {
@@ -156,16 +157,16 @@ function ended(pod: Pod, state: ContainerState | undefined): Problem | null {
   if (said) return said;
   if (reason === 'OOMKilled') return { reason: 'OutOfMemory', message: outOfMemory(pod) };
   const lines = message.trim().split('\n').flatMap(wordsOf).slice(-lastLinesShown).join(' / ');
-  return { reason: 'ContainerFailed', message: shortened(`ended with exit code ${exitCode}: ${lines || reason}`) };
+  return { reason: 'ContainerFailed', message: shortened(`exited with code ${exitCode}: ${lines || reason}`) };
 }
 
 const warningLevel = 40;
-/** What TensorFlow says at every start. */
+/** TensorFlow's startup messages. */
 const greeting = /^(WARNING: All log messages before absl|I\d{4} \d\d:)/;
 
 /**
- * What a log line tells of an end. Thaw's own entries are JSON, of which the first may be cut off; only warnings and
- * errors count.
+ * Extracts the relevant text of a log line. Thaw's entries are JSON, possibly truncated; only warnings and errors
+ * count.
  */
 function wordsOf(line: string): string[] {
   if (greeting.test(line)) return [];
@@ -179,8 +180,8 @@ function outOfMemory({ metadata, spec }: Pod): string {
   const role = metadata.labels?.[labels.role];
   const limit = spec?.containers?.find(({ name }) => name === role)?.resources?.limits?.memory;
   return limit === undefined
-    ? 'its node was short of memory, and ended the container'
-    : `the container went over its memory limit, ${limit}, and was ended`;
+    ? 'the container was OOM-killed because its node ran out of memory'
+    : `the container was OOM-killed for exceeding its memory limit of ${limit}`;
 }
 
 const errorLine = /^error \[(\w+)\] (.*)$/;

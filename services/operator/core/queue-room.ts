@@ -1,30 +1,29 @@
-// The room of a job in Kueue follows its number of trainers. An admitted Workload cannot grow, so more trainers are asked
-// for in further Workloads, called additions. The job trains whatever becomes of these. Room is given back only when no
-// pod is left in it.
-// Nothing makes Kueue choose the same flavor again where flavors do not differ in a label, and all trainers have one
-// pod template. So an addition whose room they cannot use is deactivated.
+// Adjusts a job's Kueue quota to its number of trainers. An admitted Workload cannot grow, so more trainers are
+// requested in extra Workloads, called additions. The job keeps training whether or not they are admitted. Quota is
+// released only when no pod uses it. All trainers share one pod template, but Kueue can assign an addition to another
+// flavor unless the flavors differ in a label. Such an unusable addition is deactivated.
 
 import { type AdditionFacts, type Facts, podsOf, type WorkloadFacts } from './facts.ts';
 import { isHeld } from './pausing.ts';
 
 export type RoomStep =
-  /** Makes an addition for this many trainers. */
+  /** Creates an addition for this many trainers. */
   | { readonly kind: 'add'; readonly trainers: number }
-  /** Lets a Workload keep room for this many trainers only. */
+  /** Reduces a Workload's quota to this many trainers. */
   | { readonly kind: 'shrink'; readonly name: string; readonly trainers: number }
-  /** Says that the trainers of an addition run, requeues it, removes it, or deactivates it. */
+  /** Sets PodsReady on an addition, requeues it, deletes it or deactivates it. */
   | { readonly kind: 'start' | 'giveBack' | 'withdraw' | 'decline'; readonly name: string };
 
-/** The next step towards room for as many trainers as the job asks for. `needed`: how many should work now. */
+/** The next step toward quota for the requested trainers. `needed` is the number that should be running now. */
 export function roomStep(facts: Facts, isOver: boolean, needed: number): RoomStep | null {
   const { name, workload, additions = [] } = facts.queue ?? {};
   const inUse = Math.max(podsOf(facts, 'trainer').length, facts.deployments.get('trainer')?.replicas ?? 0);
   if (name === null || workload?.state !== 'admitted' || isOver || isHeld(facts)) {
-    // A job that is let in again asks for all its trainers at once.
+    // A readmitted job requests all its trainers in one Workload.
     const spare = additions.find(({ state }) => name === null || inUse === 0 || !mayHavePods(state));
     return spare ? { kind: 'withdraw', name: spare.name } : null;
   }
-  // A new trainer may wait long for its features, and Kueue may admit nobody else until it hears of the start.
+  // Running is enough: a new trainer can take long to compute features, and Kueue may block admissions until PodsReady.
   const areRunning = podsOf(facts, 'trainer').filter(({ isRunning }) => isRunning).length >= needed;
   for (const addition of additions) {
     const kind = answerTo(addition, { isEmpty: inUse <= roomOf(facts), areRunning });
@@ -33,34 +32,34 @@ export function roomStep(facts: Facts, isOver: boolean, needed: number): RoomSte
   return workload.canGrow ? resizing(facts, workload, inUse) : null;
 }
 
-/** Number of trainers that the job's Workloads have room for. */
+/** Number of trainers that the job's Workloads have quota for. */
 export function roomOf({ queue }: Facts): number {
   return sumOf(queue?.workload ? [queue.workload, ...queue.additions.filter(isUsable)] : []);
 }
 
-/** Why the job has room for fewer trainers than it asks for, and what helps if waiting does not. */
+/** Explains why the job has quota for fewer trainers than requested, with a remedy if waiting will not help. */
 export function whyNoMoreRoom({ job, queue }: Facts): string {
   const open = queue?.additions.find((addition) => !isUsable(addition));
-  const remedy = `to queue for ${job.spec.trainers.replicas}, suspend the job and resume it`;
+  const remedy = `to queue for ${job.spec.trainers.replicas} trainers, suspend and resume the job`;
   if (!queue?.workload?.canGrow) return remedy;
-  if (!open) return 'more are asked for';
+  if (!open) return 'requesting more';
   if (!open.isActive || open.isElsewhere) {
-    return `the request for more (Workload ${open.name}) was stopped, or found room only on other nodes; ${remedy}`;
+    return `the request for more (Workload ${open.name}) was deactivated or got quota only on other nodes; ${remedy}`;
   }
   return `request for ${open.trainers} more: ${open.problem.message}`;
 }
 
-/** What Kueue expects for an addition. `isEmpty`: all pods fit into the room that may be used. */
+/** The action that Kueue expects for an addition. `isEmpty` means that the usable quota covers all pods. */
 function answerTo(addition: AdditionFacts, { isEmpty, areRunning }: { isEmpty: boolean; areRunning: boolean }) {
   const { state, isActive, isElsewhere, hasStarted } = addition;
   if (state === 'finished') return 'withdraw';
   if (state === 'evicted') return isEmpty ? 'giveBack' : null;
-  // A removed addition would be made again at once, and be given the same room.
+  // A deleted addition would be recreated immediately and get the same flavor.
   if (isElsewhere) return isActive ? 'decline' : null;
   return state === 'admitted' && !hasStarted && areRunning ? 'start' : null;
 }
 
-/** The newest request or room goes first, so that older requests keep their place in the queue. */
+/** Grows or shrinks the quota. The newest request is removed first, so older ones keep their position in the queue. */
 function resizing(facts: Facts, workload: WorkloadFacts, inUse: number): RoomStep | null {
   const additions = facts.queue?.additions ?? [];
   const { replicas } = facts.job.spec.trainers;

@@ -1,5 +1,5 @@
-// Jobs that wait in a queue of Kueue: whether a job may have pods, for how many trainers there is room, and what its
-// Workload has to say next. Room is given back only when no pod is left in it.
+// Kueue integration: whether a job is admitted, how many trainers its quota covers, and the next update of its
+// Workload. Quota is released only when no pod uses it.
 
 import type { PodRole } from '@thaw/common/cluster/names.ts';
 import { type Facts, type Problem, podsOf } from './facts.ts';
@@ -7,7 +7,7 @@ import type { Outcome } from './outcome.ts';
 import { isHeld } from './pausing.ts';
 import { type RoomStep, roomOf, roomStep } from './queue-room.ts';
 
-/** What is done to the Workload: create it, update it, set or clear PodsReady, requeue it, remove it, or finish it. */
+/** An action on the Workload: create, update, set or clear PodsReady, requeue, delete or finish. */
 export type WorkloadStep = 'ask' | 'renew' | 'start' | 'stall' | 'giveBack' | 'withdraw' | 'finish';
 
 export type QueueStep = WorkloadStep | RoomStep;
@@ -46,25 +46,25 @@ function hasRequiredPods(facts: Facts): boolean {
   return running('broker') > 0 && running('coordinator') > 0 && running('trainer') >= trainers;
 }
 
-/** Whether the job is suspended, pauses, or has not been let in by Kueue. */
+/** Whether the job is suspended, paused or not admitted by Kueue. */
 export function isStopped(facts: Facts): boolean {
   return isHeld(facts) || notAdmitted(facts) !== null;
 }
 
-/** Why Kueue lets the job have no pods; null where it does, or has no say. */
+/** Why Kueue has not admitted the job. Null if the job is admitted or not managed by Kueue. */
 export function notAdmitted(facts: Facts): Problem | null {
   const { job, queue } = facts;
   if (queue === null || queue.name === null) return null;
   if (queue.workload?.state === 'admitted') {
-    // A job cannot be scaled below its minimum, so it has to stop to give such room back.
+    // A job cannot scale below its minimum, so it must stop to release this quota.
     const evicted = queue.additions.find(({ state }) => state === 'evicted');
     return evicted && roomOf(facts) < job.spec.trainers.min ? evicted.problem : null;
   }
-  const message = `the job waits in the queue ${queue.name}`;
+  const message = `the job is waiting in the queue ${queue.name}`;
   return queue.workload?.problem ?? { reason: 'WaitingForQuota', message };
 }
 
-/** Number of trainers that the object asks for, or fewer if Kueue has less room. */
+/** The requested number of trainers, capped by the Kueue quota. */
 export function trainersAdmitted(facts: Facts): number {
   const { job, queue } = facts;
   const isQueued = queue !== null && queue.name !== null && queue.workload?.state === 'admitted';
@@ -75,7 +75,7 @@ export function hasNoPods({ pods, deployments }: Facts): boolean {
   return pods.length === 0 && [...deployments.values()].every(({ replicas }) => replicas === 0);
 }
 
-/** Number of trainers that the object asks for, unless there is room or work for fewer. */
+/** The requested number of trainers, capped by the quota and by how many the job can use. */
 export function trainersNeeded(facts: Facts): number {
   return Math.min(trainersAdmitted(facts), facts.coordinator.said?.trainersMax ?? Number.POSITIVE_INFINITY);
 }

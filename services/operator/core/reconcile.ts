@@ -1,5 +1,5 @@
-// Decides what has to be done for one job from its current state. It is called again whenever anything changes, so that
-// a step that failed or was forgotten is repeated. Nothing here waits, asks or writes.
+// Reconciles one job: computes the required actions from its observed state. It runs after every change, so failed or
+// missed actions are retried. Pure.
 
 import type { FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, type PodRole } from '@thaw/common/cluster/names.ts';
@@ -12,21 +12,21 @@ import { type Ask, waitsForEarlier, wantedPods } from './wanted-pods.ts';
 export interface Decision {
   /** True when the job's objects have to exist; existing ones stay as they are. */
   readonly needsObjects: boolean;
-  /** True when the job's first pods are about to start, or to start again, and get a new Secret before. */
+  /** True if the job's pods are about to start or restart and need a new Secret first. */
   readonly needsCredentials: boolean;
-  /** True while the pods of a job with foreign credentials are ended or started. One that rests is left as it is. */
+  /** True while the pods of a job with foreign credentials are being replaced. A job without pods is left unchanged. */
   readonly takesOver: boolean;
-  /** True when the namespace's workspace has to be made. */
+  /** True if the namespace's workspace must be created. */
   readonly needsWorkspace: boolean;
   readonly replicas: Readonly<Record<PodRole, number>>;
-  /** What the coordinator is asked to do. */
+  /** The request to send to the coordinator. */
   readonly ask: Ask | null;
-  /** What is done to the job's Workloads in Kueue. */
+  /** The next action on the job's Kueue Workloads. */
   readonly queueStep: QueueStep | null;
   /** New value for `trainers.replicas` of the object; null leaves it as it is. */
   readonly rescale: number | null;
   readonly status: FineTuneJobStatus;
-  /** True when every pod is gone for good, so that what only pods needed can be removed. */
+  /** True once all pods are permanently gone, so their supporting objects can be deleted. */
   readonly isDone: boolean;
   /** True when the object has outlived ttlSecondsAfterFinished. */
   readonly isExpired: boolean;
@@ -52,8 +52,8 @@ export function reconcile(facts: Facts): Decision {
 }
 
 /**
- * A workspace is large and never removed, so it is made only for a job that can begin. A broker that runs shows that:
- * its pod was let in, has a node and a volume, and has pulled the coordinator's image.
+ * A workspace is large and never deleted, so it is created only for a job that can start. A running broker shows that
+ * pods are admitted and scheduled, volumes bind, and the coordinator's image can be pulled.
  */
 function needsWorkspace(facts: Facts): boolean {
   if (isStopped(facts) || facts.job.metadata.annotations?.[annotations.cancelled] !== undefined) return false;
@@ -61,7 +61,7 @@ function needsWorkspace(facts: Facts): boolean {
   return isAwaited && podsOf(facts, 'broker').some(({ isRunning }) => isRunning);
 }
 
-/** The advised number of trainers for a job that scales itself, once the coordinator has taken the last number. */
+/** The recommended replica count of an autoscaling job, once the coordinator has applied the previous count. */
 function advisedReplicas(facts: Facts): number | null {
   const { said, isReachable } = facts.coordinator;
   const { autoscale, replicas } = facts.job.spec.trainers;

@@ -1,4 +1,4 @@
-// The status of a FineTuneJob: what `kubectl get` prints, and what is left when every pod is gone.
+// Builds the status of a FineTuneJob, which `kubectl get` prints and which outlives the job's pods.
 
 import type {
   Condition,
@@ -37,7 +37,7 @@ export function statusOf(facts: Facts, outcome: Outcome | null): FineTuneJobStat
     conditions,
     observedGeneration: metadata.generation,
     state,
-    // A reason that only repeats the state, or says that all is well, is left out.
+    // Omit a reason that only repeats the state or reports success.
     ...(reason !== null && reason !== state && outcome?.type !== 'Complete' && { reason }),
     ...(startTime !== undefined && { startTime }),
     ...(outcome && { completionTime: before?.completionTime ?? new Date(now).toISOString() }),
@@ -57,7 +57,7 @@ function troubleOf(conditions: readonly Condition[]): string | null {
   return resizing?.status === 'True' ? resizing.reason : null;
 }
 
-/** Counts the job's trainers. After its end none trains, though some pods may still be there. */
+/** Counts the job's trainers. None is ready after the job has ended, even if pods remain. */
 function trainersOf(facts: Facts, isOver: boolean): FineTuneJobStatus['trainers'] {
   const ready = isOver ? 0 : trainersAtWork(facts);
   return {
@@ -101,7 +101,7 @@ function progressOf(said: ProgressWords, outcome: Outcome | null): JobProgressSt
   };
 }
 
-/** The progress of a job whose coordinator is gone. One that ends without pods, as a trial does, has no time left. */
+/** The last progress of a job whose coordinator is gone. Drops the time estimate once the job has ended. */
 function keptProgress(progress: JobProgressStatus, outcome: Outcome | null): JobProgressStatus {
   const { now, estimatedRemaining, estimatedRemainingSeconds, advice, ...reached } = progress;
   return outcome ? reached : progress;
@@ -115,9 +115,7 @@ const phaseTexts: Readonly<Record<string, string>> = {
   evaluate: 'evaluation',
 };
 
-/**
- * The current phase as text. Features of a large set may take hours before the first step, so they have a percentage.
- */
+/** Formats the current phase. Feature extraction can take hours on a large dataset, so it shows a percentage. */
 function phaseText(phase: string, ratio: number): string {
   const text = phaseTexts[phase] as string;
   return phase === 'features' ? `${text} ${Math.floor(100 * ratio)}%` : text;

@@ -1,5 +1,5 @@
-// How many pods of each role there should be, and what the coordinator is asked for before that number changes:
-// trainers are released, and their state is stored, before their pods are removed.
+// Computes the desired number of pods per role, and the coordinator request that must precede a change: trainers are
+// released and their state is saved before their pods are removed.
 
 import { annotations, type PodRole } from '@thaw/common/cluster/names.ts';
 import { type Facts, podsOf } from './facts.ts';
@@ -21,13 +21,13 @@ export interface Wanted {
 /** Reasons for which a pod has no node. */
 const roomless: readonly string[] = ['Unschedulable', 'WaitingForQuota'];
 
-/** Seconds for which a coordinator still answers after the end, so that whoever follows the job hears of it. */
+/** Seconds that a coordinator stays up after the job ends, so that watchers receive the outcome. */
 export const lingerSeconds = 20;
 
 export function wantedPods(facts: Facts, outcome: Outcome | null): Wanted {
   if (outcome) return { replicas: afterEnd(facts), ask: null };
   if (waitsForEarlier(facts)) return { replicas: asTheyAre(facts), ask: null };
-  // The coordinator cannot be asked for anything. Trainers that are told to end have their state stored by themselves.
+  // The operator cannot reach this coordinator. Terminating trainers trigger a checkpoint themselves.
   if (facts.isForeign && !hasNoPods(facts)) return { replicas: inOrder(facts), ask: null };
   const reason = facts.job.metadata.annotations?.[annotations.cancelled];
   if (reason !== undefined && facts.coordinator.isReachable) {
@@ -36,7 +36,7 @@ export function wantedPods(facts: Facts, outcome: Outcome | null): Wanted {
   return isStopped(facts) ? suspending(facts) : running(facts);
 }
 
-/** Pods of a running job. No trainer is started for a coordinator that may yet refuse the job. */
+/** Pods of a running job. Trainers start only after the coordinator has validated the job. */
 function running(facts: Facts): Wanted {
   const { trainer: now } = asTheyAre(facts);
   const replicas = trainersAsked(facts);
@@ -56,8 +56,8 @@ function running(facts: Facts): Wanted {
 }
 
 /**
- * Number of trainers that the coordinator is asked for. Before training it waits for all of them, so those without room
- * in the cluster are asked for later, and join the others.
+ * Number of trainers to request from the coordinator. It waits for all of them before training, so unschedulable
+ * trainers are requested later and join then.
  */
 function trainersAsked(facts: Facts): number {
   const replicas = trainersAdmitted(facts);
@@ -68,7 +68,7 @@ function trainersAsked(facts: Facts): number {
   return Math.max(facts.job.spec.trainers.min, replicas - unplaced.length - refused);
 }
 
-/** Pods of a job that is suspended. Trainers go first, then the coordinator, then the broker between them. */
+/** Pods of a suspending job. Trainers terminate first, then the coordinator, then the broker. */
 function suspending(facts: Facts): Wanted {
   const now = asTheyAre(facts);
   const { said, isReachable } = facts.coordinator;

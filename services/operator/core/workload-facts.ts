@@ -1,10 +1,10 @@
-// Reads from a job's Workloads whether Kueue has let it in, and if not, why not, in Kueue's words.
+// Reads from a job's Workloads whether Kueue has admitted it and, if not, Kueue's reason.
 
 import { type FineTuneJob, priorityClassOf, queueOf } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { Workload } from '../objects/workload.ts';
 import type { AdditionFacts, Problem, QueueFacts, WorkloadFacts } from './facts.ts';
 
-/** What Kueue has decided for the job; null where it has no say. `additions` come oldest first. */
+/** The job's Kueue state, or null if Kueue does not manage it. `additions` is sorted oldest first. */
 export function queueFacts(
   job: FineTuneJob,
   workload: Workload | undefined,
@@ -48,7 +48,7 @@ function commonFacts(workload: Workload): Omit<AdditionFacts, 'isElsewhere'> {
   };
 }
 
-/** All trainers of a job have one template, so they can only use room of the flavors that the first ones were given. */
+/** All trainers share one pod template, so they can use only the flavors assigned to the first Workload. */
 function isElsewhere(addition: Workload, first: Workload | undefined): boolean {
   if (!addition.status?.admission || !first?.status?.admission) return false;
   const [added = {}, held = {}] = [addition, first].map(
@@ -82,7 +82,7 @@ function problemOf(workload: Workload): Problem {
   const evicted = isTrue(workload, 'Evicted') ? found(workload, 'Evicted') : undefined;
   const isHeldBack = workload.spec.active === false || isTrue(workload, 'QuotaReserved');
   if (evicted && isHeldBack) return { reason: evicted.reason || 'Evicted', message: evicted.message ?? '' };
-  const waits = `waits in the queue ${queueName}`;
+  const waits = `waiting in the queue ${queueName}`;
   const open = workload.status?.admissionChecks?.find(({ state }) => state !== 'Ready');
   const said = open ? `${open.name}: ${open.message || open.state}` : found(workload, 'QuotaReserved')?.message;
   return { reason: 'WaitingForQuota', message: said ? `${waits}: ${said}` : waits };

@@ -1,5 +1,5 @@
-// The nats-server of one job, with a pod and a volume of its own: a coordinator that restarts interrupts no gradient,
-// other jobs cannot disturb it, and its credentials end with the job.
+// A job's nats-server, with its own pod and volume. A coordinator restart therefore does not interrupt gradient
+// exchange, other jobs cannot interfere, and the credentials expire with the job.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { ports, roleName } from '@thaw/common/cluster/names.ts';
@@ -60,12 +60,12 @@ export function brokerObjects(job: FineTuneJob, settings: Settings): readonly Ku
   return [claim, service, deployment(job, parts, brokerFields(job.spec.coordinator))];
 }
 
-/** Limits where a namespace asks for them; all gradients go through the broker. */
+/** The broker's limits, for namespaces that require limits. All gradients pass through the broker. */
 const limits: Readonly<Record<string, string>> = { cpu: '2', memory: '2Gi', 'ephemeral-storage': '1Gi' };
 
 /**
- * Pod fields that the broker shares with the coordinator. What the coordinator needs to be let onto a node, its broker
- * needs too, and the job has no other place to say it.
+ * Pod fields that the broker inherits from the coordinator. It has the same scheduling and admission constraints, and
+ * the job spec has no broker section.
  */
 function brokerFields({ resources, envFrom, template = {}, ...fields }: UserFields = {}): UserFields {
   const { containers, initContainers, volumes, ...spec } = (template.spec ?? {}) as Readonly<Record<string, unknown>>;

@@ -1,5 +1,4 @@
-// The coordinator of one job. It reads sources and writes the result, so it is the only pod that mounts the whole
-// workspace.
+// A job's coordinator objects. It reads the sources and writes the output, so only its pod mounts the whole workspace.
 
 import { type FineTuneJob, pauseOf } from '@thaw/common/cluster/fine-tune-job.ts';
 import {
@@ -41,7 +40,7 @@ export function coordinatorObjects(job: FineTuneJob, { image, podUsers }: Settin
     metadata: metaOf(job, 'coordinator'),
     spec: {
       selector: selectorOf(job, 'coordinator'),
-      // This port name tells a service mesh that the pods bring TLS of their own.
+      // This port name signals to a service mesh that the pods handle TLS themselves.
       ports: [{ name: 'tls-grpc', port: ports.coordinator }],
       // A coordinator whose job is over is not ready, but still has to report how it ended.
       publishNotReadyAddresses: true,
@@ -96,7 +95,7 @@ function environment(job: FineTuneJob): readonly EnvironmentVariable[] {
     THAW_JOB_UID: uid,
     THAW_SOURCES: workspaceFolder,
     THAW_OUT: `${workspaceFolder}/${resultFolder(namespace, name)}`,
-    // All jobs share this cache, so that one finds what another has fetched or trained.
+    // All jobs share this cache of downloads and trained stages.
     THAW_CACHE: `${workspaceFolder}/${workspaceCache}`,
     THAW_CERTS: certificatesFolder,
     THAW_LISTEN: `[::]:${ports.coordinator}`,
@@ -121,8 +120,7 @@ function overridesOf(job: FineTuneJob): string {
 }
 
 /**
- * The strategic merge patch with which a coordinator that is started again knows where the job pauses next; null where its
- * Deployment says so already.
+ * The strategic merge patch that gives a restarted coordinator its next pause point. Null if the Deployment is current.
  */
 export function pausingTemplate(job: FineTuneJob, held: Deployment | undefined): object | null {
   const container = held?.spec.template?.spec.containers.find(({ name }) => name === 'coordinator');

@@ -1,6 +1,6 @@
-// All secrets of a job, in one Secret, so that they exist together or not at all: an authority of its own with a
-// certificate for each role, the passwords of its broker, and its token. Each pod sees only its own part. The
-// operator writes this Secret and cannot read it: it derives what it needs from its own key again.
+// All credentials of a job, in one Secret so that they are created atomically: a private CA with a certificate per
+// role, the broker passwords and the token. Each pod mounts only its own keys. The operator can write this Secret but
+// not read it, and rederives its credentials from its own key.
 
 import {
   authoritySeedBytes,
@@ -35,7 +35,7 @@ export const credentialKeys = {
 /** Folders of the broker's pod for its data and its certificates. */
 export const brokerFolders = { data: '/data', certificates: '/certs' } as const;
 
-/** Days for which certificates are valid, longer than any job runs without a break. Each resume brings new ones. */
+/** Certificate lifetime in days, longer than any uninterrupted run. Each resume issues new certificates. */
 export const certificateDays = 365;
 const passwordBytes = 24;
 const tokenBytes = 32;
@@ -76,7 +76,7 @@ export async function makeCredentials(job: FineTuneJob, key: OperatorKey, now: D
   };
 }
 
-/** What the operator shows to a coordinator whose Secret was made with the same key, at whatever time. */
+/** Derives the operator's client credentials for a coordinator whose Secret was created from the same key. */
 export async function operatorAccess(
   job: FineTuneJob,
   key: OperatorKey,

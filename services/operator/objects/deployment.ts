@@ -1,6 +1,5 @@
-// The Deployment of one role. It replaces a lost pod within a second, every time, where the back-off of a Job grows to
-// minutes. Its template is written once and never changed, so that a job keeps the images and settings that it began
-// with.
+// The Deployment of one role. A Deployment always replaces a lost pod within a second, whereas a Job's backoff grows to
+// minutes. It is created once, so a job keeps the images and settings that it started with.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { Deployment } from './kubernetes.ts';
@@ -13,9 +12,9 @@ export function deployment(job: FineTuneJob, parts: PodParts, fields?: UserField
     kind: 'Deployment',
     metadata: metaOf(job, parts.role),
     spec: {
-      // The number is raised as the job goes on.
+      // The reconciler scales the Deployment up later.
       replicas: 0,
-      // Two versions of a pod never work together.
+      // Two versions of a pod must never run at the same time.
       strategy: { type: 'Recreate' },
       revisionHistoryLimit: 0,
       selector: { matchLabels: selectorOf(job, parts.role) },

@@ -1,23 +1,23 @@
-// Events for `kubectl describe`: one for each condition of a job that has changed in a way that a person cares about.
+// Kubernetes Events for `kubectl describe`, one per significant change of a condition.
 
 import type { Condition, Conditioned, FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { managerName } from '@thaw/common/cluster/names.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 
-/** Reasons of conditions that only say that all is as usual. */
+/** Routine reasons, which produce no Event. */
 const usual = ['Over', 'NotAsked', 'NotTraining', 'AsWanted', 'AllWell', 'Evaluating', 'Storing'];
 
-/** Reasons that are normal in the life of a job; others make an Event a warning. */
+/** Reasons that produce a Normal Event. All others produce a Warning. */
 const expected = [
   ...['Starting', 'Preparing', 'Gathering', 'Training', 'Exporting', 'Trained', 'Testing', 'Chosen'],
   ...['Suspending', 'Suspended', 'Paused', 'Cancelling', 'EarlierJobEnding', 'WaitingForQuota'],
   ...['TrainersStarting', 'TrainersLeaving', 'Cancelled', 'NewCredentials', 'Scheduled'],
 ];
 
-/** A job or a sweep that something has happened to. */
+/** The job or sweep that an Event refers to. */
 type Told = Conditioned & Pick<FineTuneJob, 'apiVersion' | 'kind'>;
 
-/** `now`: when they are told. A condition keeps its time when only its reason changes. */
+/** Builds the Events, timestamped `now` because lastTransitionTime does not change when only the reason does. */
 export function eventsOf(
   job: Told,
   status: NonNullable<Conditioned['status']>,
@@ -29,8 +29,7 @@ export function eventsOf(
     .filter(({ type, status: is, reason }) => {
       const known = before.find((one) => one.type === type);
       const isNews = known?.status !== is || known.reason !== reason;
-      // Another condition tells how the job ended; and between two epochs a running job changes its reason all the
-      // time.
+      // Skip Running if another condition reports the outcome, or if only its reason changes, as it does every epoch.
       const isTold = type === 'Running' && (isOver || (is === 'True' && known?.status === 'True'));
       return isNews && !usual.includes(reason) && !isTold;
     })
@@ -44,7 +43,7 @@ function eventOf({ apiVersion, kind, metadata }: Told, condition: Condition, at:
   return {
     apiVersion: 'v1',
     kind: 'Event',
-    // Two events with the same reason at the same time are one.
+    // The name deduplicates Events with the same reason and time.
     metadata: { name: `${name}.${reason.toLowerCase()}.${Date.parse(at).toString(16)}`, namespace },
     involvedObject: { apiVersion, kind, name, namespace, uid, resourceVersion },
     type: isWrong ? 'Warning' : 'Normal',

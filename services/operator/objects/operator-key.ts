@@ -1,13 +1,12 @@
-// The operator's one secret. The credentials of each job are derived from it and the job's uid (HKDF, RFC 5869), so
-// that the operator can make them again and never has to read them. The words that go into a derivation must not change:
-// running jobs have what they gave.
+// The operator's master key. Each job's credentials are derived from it and the job's uid (HKDF, RFC 5869), so the
+// operator never has to read them. The derivation labels must not change, because running jobs depend on them.
 
 import { hkdfSync } from 'node:crypto';
 
 export interface OperatorKey {
-  /** Tells this key from others, and gives nothing of it away. */
+  /** Identifies the key without revealing it. */
   readonly fingerprint: string;
-  /** Secret bytes for one purpose of one job, from which those of no other can be told. */
+  /** Derives secret bytes that are independent for each job and purpose. */
   derive(uid: string, purpose: string, bytes: number): Buffer;
 }
 

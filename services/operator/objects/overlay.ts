@@ -1,5 +1,5 @@
-// Merges a user's fields of a pod into what the operator makes, as kubectl does: maps are merged, lists of named things
-// by their names, other lists are replaced, and null removes a field.
+// Merges the user's pod fields into the operator's, like a strategic merge patch: maps are merged, lists of named items
+// are merged by name, other lists are replaced, and null removes a field.
 
 type Tree = Readonly<Record<string, unknown>>;
 

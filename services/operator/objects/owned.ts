@@ -1,5 +1,4 @@
-// What all objects of a job have in common: labels by which they are found, and the FineTuneJob as their owner, with
-// which they are deleted.
+// Metadata common to all objects of a job: selector labels, and an owner reference for garbage collection.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { kueueLabels, labels, managerName, type PodRole, roleName } from '@thaw/common/cluster/names.ts';
@@ -38,7 +37,7 @@ export function ownerOf({
   return { apiVersion, kind, name, uid, controller: true, blockOwnerDeletion: true };
 }
 
-/** The labels that a job takes from the object that makes it. Others may mean that somebody else manages it. */
+/** The labels that a job inherits from its parent. Other labels could make another tool treat the job as its own. */
 export function queueLabelsOf({ metadata }: Pick<FineTuneJob, 'metadata'>): Readonly<Record<string, string>> {
   const queueing: readonly string[] = [kueueLabels.queue, kueueLabels.priorityClass];
   return Object.fromEntries(Object.entries(metadata.labels ?? {}).filter(([label]) => queueing.includes(label)));

@@ -1,5 +1,5 @@
-// Where the pods of a job may run that Kueue has let in: what the ResourceFlavors and admission checks of their role
-// say, merged into the pod template that the job began with.
+// Node placement for a job that Kueue has admitted. Merges each role's ResourceFlavors and admission check updates into
+// the job's original pod template.
 
 import type { PodRole } from '@thaw/common/cluster/names.ts';
 import type { Deployment, KubernetesObject } from './kubernetes.ts';
@@ -9,7 +9,7 @@ export interface ResourceFlavor extends KubernetesObject {
   readonly spec?: { readonly nodeLabels?: Readonly<Record<string, string>>; readonly tolerations?: readonly unknown[] };
 }
 
-/** Names of the ResourceFlavors that have room for pods of the role. */
+/** Names of the ResourceFlavors assigned to the role. */
 export function flavorsOf({ status }: Workload, role: PodRole): readonly string[] {
   const assigned = status?.admission?.podSetAssignments.find(({ name }) => name === role);
   return [...new Set(Object.values(assigned?.flavors ?? {}))];
@@ -18,7 +18,7 @@ export function flavorsOf({ status }: Workload, role: PodRole): readonly string[
 export interface Placement {
   readonly role: PodRole;
   readonly flavors: readonly ResourceFlavor[];
-  /** The existing Deployment of the role; what an earlier admission has written there is removed. */
+  /** The role's existing Deployment. Placement from an earlier admission is removed. */
   readonly held: Deployment | undefined;
 }
 
@@ -38,7 +38,7 @@ export function placedTemplate(workload: Workload, { role, flavors, held }: Plac
   return {
     metadata: { labels: merged('labels'), annotations: merged('annotations') },
     spec: {
-      // Null removes a key. A directive to replace the whole map would be lost where there is none.
+      // Null removes a key. A `$patch: replace` directive would be dropped if the map does not exist.
       nodeSelector: { ...Object.fromEntries(earlier.map((key) => [key, null])), ...wanted },
       tolerations: [...tolerations, ...updates.flatMap((update) => update.tolerations ?? [])],
     },

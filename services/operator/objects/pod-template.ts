@@ -14,7 +14,7 @@ import type { JobSpec } from '@thaw/common/job/schema/job.ts';
 import { overlaid } from './overlay.ts';
 import { labelsOf } from './owned.ts';
 
-/** Seconds until a pod counts as lost whose node does not answer; Kubernetes waits for 300 by default. */
+/** Seconds that a pod tolerates an unreachable node. The Kubernetes default is 300. */
 const lostNodeSeconds = 30;
 
 export type UserFields = Pick<
@@ -69,7 +69,7 @@ export function podTemplate(job: FineTuneJob, parts: PodParts, fields: UserField
       ...restrictedPod(parts.users),
       terminationGracePeriodSeconds: graceSeconds,
       ...(affinity !== undefined && { affinity }),
-      // The operator runs the image of coordinators, so its own processor is the one that the images were built for.
+      // The operator runs the coordinator image, so its own CPU architecture is the one that the images were built for.
       nodeSelector: { ...nodesOf(ownArchitecture), ...nodeSelector },
       ...(priorityClassName !== undefined && { priorityClassName }),
       ...(serviceAccountName !== undefined && { serviceAccountName }),
@@ -114,7 +114,7 @@ function lostNode(what: string) {
   };
 }
 
-/** A writable /tmp, which is also HOME, because programs and libraries keep files there unasked. */
+/** A writable /tmp, which is also HOME, because many programs and libraries write there. */
 export const scratch: readonly Volume[] = [
   { name: 'tmp', mountPath: '/tmp', source: { emptyDir: { sizeLimit: '4Gi' } } },
 ];

@@ -1,5 +1,5 @@
-// Which pods may open connections to which: those of one job to each other as they need it, the operator to the
-// coordinator, and anybody to metrics, in which nothing is secret. Certificates protect clusters that enforce no
+// A job's NetworkPolicies. They allow the required traffic between the job's pods, the operator's access to the
+// coordinator, and anyone's access to metrics, which contain no secrets. mTLS protects clusters that do not enforce
 // policies.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';

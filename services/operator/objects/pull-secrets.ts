@@ -1,5 +1,5 @@
-// Secrets for registries that ask who pulls. The operator's settings name them for all pods of jobs, and they lie in
-// the jobs' namespaces. A job that names Secrets in a template keeps its own.
+// Image pull Secrets for private registries. The operator's settings name them for all job pods, and they must exist in
+// each job's namespace. A job's own pod template takes precedence.
 
 import type { KubernetesObject } from './kubernetes.ts';
 import type { Settings } from './settings.ts';
@@ -8,7 +8,7 @@ interface PodSpec {
   readonly imagePullSecrets?: readonly { readonly name: string }[];
 }
 
-/** The field `imagePullSecrets` for the spec of a pod; empty where no Secrets are set. */
+/** The field `imagePullSecrets` for the spec of a pod; empty if no Secrets are set. */
 export function pullSecretsOf({ imagePullSecrets: names }: Pick<Settings, 'imagePullSecrets'>): PodSpec {
   return names.length === 0 ? {} : { imagePullSecrets: names.map((name) => ({ name })) };
 }

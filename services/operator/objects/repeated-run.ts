@@ -1,11 +1,11 @@
-// The FineTuneJob of one run of a job that repeats. It belongs to that job, with which it is deleted, and waits in its queue.
+// Builds the FineTuneJob for one run of a recurring job. The run is owned by the recurring job and uses its queue.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, labels } from '@thaw/common/cluster/names.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 import { ownerOf, queueLabelsOf } from './owned.ts';
 
-/** What a trainer keeps goes with its pod, so that runs find each other's features only in a shared place. */
+/** A trainer's local cache is deleted with its pod, so runs can reuse features only through a shared cache. */
 const sharedFeatures = 'file:features';
 
 export function repeatedRun(job: FineTuneJob, name: string): KubernetesObject & Pick<FineTuneJob, 'spec'> {

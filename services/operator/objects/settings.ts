@@ -1,5 +1,4 @@
-// What an operator knows of its cluster besides the jobs: the data of the ConfigMap `thaw-operator` in its namespace.
-// The command line reads the same.
+// The operator's settings, from the ConfigMap `thaw-operator` in its namespace. The CLI reads the same ConfigMap.
 
 import type { PodUsers } from '@thaw/common/cluster/restricted-pod.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -12,7 +11,7 @@ export interface Settings {
   readonly imagePullSecrets: readonly string[];
   /** Namespace of the operator, whose pods may connect to coordinators. */
   readonly namespace: string;
-  /** Storage class of the workspace that is made for jobs that name none; null takes the cluster's default. */
+  /** Storage class of the default workspace, or null for the cluster's default. */
   readonly storageClass: string | null;
   readonly workspaceSize: string;
   readonly workspaceAccess: 'ReadWriteOnce' | 'ReadWriteMany';
@@ -23,16 +22,16 @@ export interface Settings {
 
 export type SettingsData = Readonly<Record<string, string | undefined>>;
 
-/** Checks the data of the ConfigMap. Throws SetupMissing. */
+/** Checks the data of the ConfigMap. Throws SettingInvalid. */
 export function settingsOf(data: SettingsData, namespace: string): Settings {
   const refused = (key: string, expected: string): ThawError =>
     new ThawError(
-      'SetupMissing',
+      'SettingInvalid',
       `ConfigMap thaw-operator in ${namespace}: ${key}: found "${data[key] ?? ''}"; expected ${expected}`,
     );
   const { image, trainerImage, storageClass, workspaceSize, workspaceAccess: access = '' } = data;
-  if (!image) throw refused('image', 'the image of coordinators and brokers');
-  if (!trainerImage) throw refused('trainerImage', 'the image of trainers');
+  if (!image) throw refused('image', 'the container image for coordinators and brokers');
+  if (!trainerImage) throw refused('trainerImage', 'the container image for trainers');
   if (access !== '' && access !== 'ReadWriteOnce' && access !== 'ReadWriteMany') {
     throw refused('workspaceAccess', 'ReadWriteOnce or ReadWriteMany');
   }

@@ -1,5 +1,5 @@
-// What a trainer's pod requests of its node, and how much of that its caches may fill: what the coordinator has
-// estimated for the job, unless the user sets it. A pod that requests less than it uses is the first to be evicted.
+// Resource requests and cache budgets of a trainer pod: the coordinator's estimates, unless the user sets them.
+// Accurate requests matter, because a pod that uses more than it requests is evicted first.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { byteQuantityPattern, bytesOfQuantity } from '@thaw/common/text/byte-quantity.ts';
@@ -56,7 +56,7 @@ function hasClaims(template: FineTuneJob['spec']['trainers']['template']): boole
   );
 }
 
-/** Memory for features, which give way to what the job cannot do without. */
+/** Memory budget of the feature cache, reduced if training itself needs the memory. */
 function featureBytes(memory: number | undefined, needs: TrainerNeeds__Output | null): number | undefined {
   if (memory === undefined) return needs?.featureBytes;
   const others = needs ? needs.memoryBytes - needs.featureBytes : 0;
@@ -68,8 +68,8 @@ function inBytes(name: string, bytes: number | undefined): Readonly<Record<strin
 }
 
 /**
- * The strategic merge patch that gives trainers their estimated size, once their coordinator has read the job. What the
- * user's template or others have written into the Deployment stays.
+ * The strategic merge patch that applies the coordinator's resource estimates. Values set by the user's template or
+ * other controllers are preserved.
  */
 export function resizedTemplate(deployment: Deployment, job: FineTuneJob, needs: TrainerNeeds__Output): object {
   const container = deployment.spec.template?.spec.containers.find(({ name }) => name === 'trainer');
@@ -82,7 +82,7 @@ export function resizedTemplate(deployment: Deployment, job: FineTuneJob, needs:
   return { spec: { containers: [changed] } };
 }
 
-/** The part of `now` whose values in `held` are absent, or still as the operator made them. */
+/** The entries of `now` whose values in `held` are absent or still the operator's defaults. */
 function untouched(held: Quantities = {}, made: Quantities = {}, now: Quantities = {}): Quantities {
   const isOurs = ([name]: [string, unknown]): boolean =>
     held[name] === undefined || String(held[name]) === String(made[name]);

@@ -1,5 +1,5 @@
-// The trainers of one job, each a pod with one device and a cache of its own. They get data and weights from the
-// coordinator and from each other; of the workspace they see only the folder for shared features, if the job names one.
+// A job's trainers: one pod per device, each with its own cache. They get data and weights from the coordinator and
+// from each other. They mount only the workspace's shared feature folder, if the job has one.
 
 import path from 'node:path';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
@@ -68,8 +68,8 @@ export function trainerObjects(
 }
 
 /**
- * The volume for shared features, mounted where the coordinator, which has made the folder, sees it too. An absolute
- * path is a volume of the job's own templates; a bucket needs none.
+ * The volume for shared features, mounted at the same path as in the coordinator, which creates the folder. An absolute
+ * path refers to a volume from the job's own templates, and a bucket needs no volume.
  */
 function sharedFeatures(job: FineTuneJob): readonly Volume[] {
   const { shared } = job.spec.trainers.cache ?? {};
@@ -80,7 +80,7 @@ function sharedFeatures(job: FineTuneJob): readonly Volume[] {
   return [{ name: 'features', mountPath: `${workspaceFolder}/${subPath}`, subPath, source }];
 }
 
-/** The time that a trainer's pod has for ending. The trainer is told, because a process cannot ask for it. */
+/** The trainer pod's termination grace period. It is passed to the trainer, because a process cannot query it. */
 function graceSecondsOf({ spec }: FineTuneJob): number {
   const { terminationGracePeriodSeconds: given } = (spec.trainers.template?.spec ?? {}) as Readonly<
     Record<string, unknown>

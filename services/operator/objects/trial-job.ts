@@ -1,5 +1,5 @@
-// The FineTuneJob of one trial: the job that a laptop would write for it. It belongs to its sweep, with which it is deleted, and
-// waits in the sweep's queue.
+// Builds the FineTuneJob of one trial, identical to a local trial's job. It is owned by its sweep and uses the sweep's
+// queue.
 
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { annotations, labels } from '@thaw/common/cluster/names.ts';
@@ -13,11 +13,11 @@ import { ownerOf, queueLabelsOf } from './owned.ts';
 export interface TrialJobOptions {
   readonly parsed: ParsedSweep;
   readonly trial: Trial;
-  /** Where the job pauses; null for one that goes on to its end. */
+  /** The pause point, or null to run to completion. */
   readonly pause: string | null;
 }
 
-/** Makes the job of a trial. Throws JobInvalid where its values do not make one. */
+/** Builds a trial's job. Throws JobInvalid if its hyperparameters do not form a valid job. */
 export function trialJob(sweep: FineTuneSweep, { parsed, trial, pause }: TrialJobOptions): KubernetesObject {
   const { apiVersion, kind, metadata, spec } = jobToBegin(parsed, trial) as KubernetesObject & {
     readonly spec: object;

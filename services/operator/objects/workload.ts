@@ -1,5 +1,5 @@
-// The Workload by which Kueue knows a job: the pods that it will have, in the queue that it names, and the conditions
-// that Kueue expects from the controller of a job. Further Workloads, its additions, ask for more trainers.
+// Builds a job's Kueue Workload: its pod sets, its queue, and the conditions that Kueue expects from a job controller.
+// Extra Workloads, called additions, request more trainers.
 
 import { type FineTuneJob, priorityClassOf, queueOf } from '@thaw/common/cluster/fine-tune-job.ts';
 import { baseName, kueueLabels, labels, managerName, type PodRole } from '@thaw/common/cluster/names.ts';
@@ -24,7 +24,7 @@ export interface Workload extends KubernetesObject {
     readonly conditions?: readonly ObjectCondition[];
     readonly admission?: { readonly podSetAssignments: readonly PodSetAssignment[] };
     readonly admissionChecks?: readonly AdmissionCheck[];
-    /** Pods whose room is not needed any more. The numbers cannot fall while the Workload has room. */
+    /** Pods whose quota is no longer needed. The counts cannot decrease while the Workload holds quota. */
     readonly reclaimablePods?: readonly { readonly name: string; readonly count: number }[];
   };
 }
@@ -50,7 +50,7 @@ interface AdmissionCheck {
   readonly podSetUpdates?: readonly PodSetUpdate[];
 }
 
-/** Fields that the pods of a role need, so that they are placed where there is room for them. */
+/** Fields that an admission check adds to a role's pods to schedule them on the reserved capacity. */
 export interface PodSetUpdate {
   readonly name: string;
   readonly labels?: Readonly<Record<string, string>>;
@@ -59,7 +59,7 @@ export interface PodSetUpdate {
   readonly tolerations?: readonly unknown[];
 }
 
-/** Makes the Workload of a job. `priority`: the value of the job's priority class, if it names one. */
+/** Builds the Workload of a job. `priority`: the value of the job's priority class, if it names one. */
 export function workloadOf(job: FineTuneJob, settings: Settings, priority: number | null): Workload {
   const { namespace, uid, name } = job.metadata;
   const priorityClass = priorityClassOf(job);
@@ -101,11 +101,13 @@ function podSetsOf(job: FineTuneJob, settings: Settings): readonly PodSet[] {
 export interface Addition {
   readonly name: string;
   readonly trainers: number;
-  /** Labels of the nodes on which the job's trainers have room, by which Kueue chooses the same flavors again. */
+  /** Node labels of the trainers' current flavors, which make Kueue assign the same flavors again. */
   readonly nodeLabels: Readonly<Record<string, string>>;
 }
 
-/** Makes a Workload for more trainers. It has the priority of the job's first one, so that it cannot preempt that. */
+/**
+ * Builds a Workload for more trainers. It has the same priority as the job's first Workload, so it cannot preempt it.
+ */
 export function additionTo(first: Workload, { name, trainers, nodeLabels }: Addition): Workload {
   const { namespace, labels: held = {}, ownerReferences = [] } = first.metadata;
   const { queueName = '', priorityClassRef, priority } = first.spec;
@@ -130,7 +132,7 @@ function trainerSets({ spec }: Workload): readonly PodSet[] {
   return spec.podSets.filter(({ name }) => name === 'trainer');
 }
 
-/** Gives back the room of all trainers but the given number. */
+/** Releases the quota of all but the given number of trainers. */
 export function shrunk(workload: Workload, trainers: number): Workload {
   const reclaimablePods = trainerSets(workload).map(({ name, count }) => ({ name, count: count - trainers }));
   return { ...workload, status: { ...workload.status, reclaimablePods } };
@@ -153,7 +155,7 @@ export function finished(workload: Workload, now: Date, end: { isComplete: boole
 /** Reasons of an eviction after which a job returns to the queue at once; for the others Kueue decides when. */
 const requeued = ['Preempted', 'NodeFailures'];
 
-/** Gives back the room of an evicted job, once its pods are gone. */
+/** Releases the quota of an evicted job, once its pods are gone. */
 export function givenBack(workload: Workload, now: Date): Workload {
   const evicted = workload.status?.conditions?.find(({ type }) => type === 'Evicted');
   const { reason = 'Pending', message = '' } = evicted ?? {};

@@ -1,5 +1,5 @@
-// The volume of results, snapshots and uploads: one for all jobs of a namespace, unless a job names another. No job
-// owns it, so none takes it along when it is deleted.
+// The workspace volume for trained models, checkpoints and uploads. All jobs of a namespace share it unless a job names
+// another claim. It has no owner, so deleting a job does not delete it.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { defaultClaim, labels, managerName } from '@thaw/common/cluster/names.ts';
@@ -7,7 +7,7 @@ import { claimOf } from '@thaw/common/cluster/result-place.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 import type { Settings } from './settings.ts';
 
-/** The volume claim to create. Only the default one is made; another belongs to its user. */
+/** The PersistentVolumeClaim to create. The operator creates only the default claim; users create any other. */
 export function workspaceObjects(job: FineTuneJob, settings: Settings): readonly KubernetesObject[] {
   if (claimOf(job) !== defaultClaim) return [];
   const { storageClass, workspaceSize, workspaceAccess } = settings;

@@ -1,4 +1,4 @@
-// Reads from the environment what an operator's Deployment tells it.
+// Reads the operator's settings from the environment variables of its Deployment.
 
 import os from 'node:os';
 import { onlyNamespaces, servedNamespaces } from '@thaw/common/cluster/operator-reach.ts';
@@ -11,14 +11,14 @@ export interface Environment {
   readonly settings: SettingsPlace;
   /** The namespaces whose jobs are served; null serves all. */
   readonly namespaces: readonly string[] | null;
-  /** Name that tells this process from other operators. */
+  /** This process's identity for leader election. */
   readonly identity: string;
   /** Address where metrics are served, as host:port. */
   readonly metrics: string;
   readonly logLevel: LogLevel | undefined;
 }
 
-/** Throws SetupMissing. `env`: the process environment, read by main.ts only. */
+/** Throws SettingInvalid. `env`: the process environment, read by main.ts only. */
 export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
   return {
     settings: {

@@ -1,4 +1,4 @@
-// How an operator ends: on a signal it gives its lease up, so that the next one can begin at once.
+// Operator shutdown. On a signal it releases its lease, so that the next operator can start immediately.
 
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { HeldLease } from '../adapters/lease.ts';
@@ -6,21 +6,21 @@ import type { HeldLease } from '../adapters/lease.ts';
 export interface Ending {
   /** Aborts when the operator ends. */
   readonly signal: AbortSignal;
-  /** Names the lease that a signal gives up from now on. */
+  /** Registers the lease to release on a signal. */
   hold(lease: HeldLease): void;
   /** Ends the process with status 1, because its lease could not be renewed. */
   endWithoutLease(): Promise<void>;
 }
 
 /**
- * Ends the process on SIGTERM and SIGINT. The handlers are needed even while another operator is at work: the first
- * process of a container ignores a signal without one.
+ * Exits on SIGTERM and SIGINT. Even a standby operator needs the handlers, because PID 1 in a container ignores
+ * unhandled signals.
  */
 export function endWhenAsked(own: Pick<NodeJS.Process, 'once' | 'exit'>, log: Pick<Logger, 'info'>): Ending {
   const ending = new AbortController();
   let lease: HeldLease | null = null;
   const end = async (reason: string, status: number): Promise<void> => {
-    log.info({ reason }, 'the operator ends');
+    log.info({ reason }, 'the operator is shutting down');
     ending.abort();
     if (lease && status === 0) await lease.release();
     own.exit(status);
@@ -31,6 +31,6 @@ export function endWhenAsked(own: Pick<NodeJS.Process, 'once' | 'exit'>, log: Pi
     hold(held) {
       lease = held;
     },
-    endWithoutLease: () => end('another operator may begin', 1),
+    endWithoutLease: () => end('the lease was lost', 1),
   };
 }

@@ -1,5 +1,5 @@
-// Makes the writes that a decision on one job asks for, in an order in which each finds what it needs. Whatever fails
-// is decided again at the next look.
+// Applies the decision for one job, with the writes in dependency order. A failed write is retried in the next
+// reconciliation.
 
 import { type PodRole, roleName } from '@thaw/common/cluster/names.ts';
 import { jobKind } from '@thaw/common/job/schema/job.ts';
@@ -31,7 +31,7 @@ interface Means {
   readonly workloads: Workloads;
 }
 
-/** Throws ApiRefusal, and SetupMissing where the operator's settings cannot be used. */
+/** Throws ApiRefusal, and SettingInvalid if the operator's settings are invalid. */
 export async function carryOut(facts: Facts, decision: Decision, means: Means): Promise<void> {
   const { api, settings, key, clock, deployments, links, taken, workloads } = means;
   const { job, deployments: there } = facts;
@@ -45,7 +45,7 @@ export async function carryOut(facts: Facts, decision: Decision, means: Means): 
   if (decision.queueStep) await workloads.carryOut(job, decision.queueStep);
   if (decision.ask) await links.ask(job, decision.ask);
   if (decision.rescale !== null) {
-    // Changing the object's scale, as an HPA does, shows the number to whoever looks at the object.
+    // Update the scale subresource, as an HPA does, so that the new count is visible in the spec.
     const scale = `${pathOf(jobKind, job.metadata.namespace, job.metadata.name)}/scale`;
     await api.patch(scale, { spec: { replicas: decision.rescale } });
   }
@@ -61,7 +61,7 @@ export async function carryOut(facts: Facts, decision: Decision, means: Means): 
   if (decision.isDone && there.size > 0) await removeObjects(api, job);
 }
 
-/** Changes to a role's template while it has no pods: what trainers need, where a trial pauses, where Kueue has room. */
+/** Patches for a role's template while it has no pods: trainer resources, a trial's pause point and Kueue placement. */
 async function templateOf(
   { job, coordinator }: Facts,
   role: PodRole,

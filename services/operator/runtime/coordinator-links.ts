@@ -1,4 +1,4 @@
-// One connection for each job whose coordinator's pod is wanted.
+// Maintains one connection for each job that should have a coordinator pod.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
@@ -8,11 +8,11 @@ import type { Ask } from '../core/wanted-pods.ts';
 import { coordinatorAddress } from '../objects/coordinator.ts';
 
 export interface CoordinatorLinks {
-  /** What the job's coordinator says. `isWanted`: whether there is, or will be, a pod that may answer. */
+  /** Returns the coordinator's status. `isWanted` is whether a coordinator pod exists or is about to. */
   facts(job: FineTuneJob, isWanted: boolean): Promise<CoordinatorFacts>;
-  /** Sends a request to the coordinator, once for as long as the same coordinator reports the same state. */
+  /** Sends a request to the coordinator. Repeats are suppressed until its reported state changes. */
   ask(job: FineTuneJob, what: Ask): Promise<void>;
-  /** Whether the connection was opened only a moment ago, so that silence means nothing yet. */
+  /** Whether the connection is too new for a missing response to mean anything. */
   isConnecting(key: string): boolean;
   drop(key: string): void;
   close(): void;
@@ -70,7 +70,7 @@ export function coordinatorLinks({ access, log, changed }: LinksOptions): Coordi
       held.asked = asked;
       await held.link.ask(what).catch((error: unknown) => {
         held.asked = '';
-        log.warn({ job: keyOf(job), what, err: error }, 'the coordinator refused what it was asked for');
+        log.warn({ job: keyOf(job), what, err: error }, 'the coordinator rejected a request');
       });
     },
     isConnecting(key) {

@@ -1,5 +1,4 @@
-// Creates the objects of a job in an order in which each finds what it needs, and deletes what nobody needs after the
-// end.
+// Creates a job's objects in dependency order, and deletes the unneeded ones after the job ends.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, type PodRole, roleName } from '@thaw/common/cluster/names.ts';
@@ -18,7 +17,9 @@ import { workspaceObjects } from '../objects/workspace.ts';
 
 const roles: readonly PodRole[] = ['trainer', 'coordinator', 'broker'];
 
-/** Creates the job's objects. Existing ones stay, so that a job keeps what it began with. Throws ApiRefusal. */
+/**
+ * Creates the job's objects. Existing ones are not updated, so a job keeps its original settings. Throws ApiRefusal.
+ */
 export async function makeObjects(
   api: KubernetesApi,
   job: FineTuneJob,
@@ -44,8 +45,8 @@ function withFingerprint(object: KubernetesObject, { fingerprint }: OperatorKey)
 }
 
 /**
- * Gives the job a Secret with new certificates, in place of any that it has. None of its pods may be running. The Secret
- * is deleted and made again, because the answer to a patch would show what is in it, and that right is not wanted.
+ * Replaces the job's Secret with one that has new certificates. No pod of the job may be running. The Secret is deleted
+ * and recreated because a patch response would reveal its contents, so the operator has no patch permission.
  */
 export async function writeCredentials(
   api: KubernetesApi,
@@ -53,18 +54,18 @@ export async function writeCredentials(
   { key, now }: { readonly key: OperatorKey; readonly now: Date },
 ): Promise<void> {
   const secret = await makeCredentials(job, key, now);
-  // A quota that is used up would refuse the new one for as long as the old one is there.
+  // Delete first, because an exhausted quota would reject the new Secret while the old one exists.
   await api.remove(pathOf('Secret', job.metadata.namespace, credentialsName(job)));
   if (!(await api.create(secret))) {
     throw new ApiRefusal(
       422,
       'SecretKept',
-      `the Secret ${credentialsName(job)} is still there after it was deleted; expected no finalizer on it`,
+      `the Secret ${credentialsName(job)} still exists after its deletion; remove its finalizers`,
     );
   }
 }
 
-/** Deletes what a job needs no more after its end. Deployments go last: as long as they exist, this is repeated. */
+/** Cleans up after a job has ended. Deployments are deleted last, because cleanup is retried while they exist. */
 export async function removeObjects(api: KubernetesApi, job: FineTuneJob): Promise<void> {
   const { namespace } = job.metadata;
   await api.remove(pathOf('PersistentVolumeClaim', namespace, roleName(job.metadata, 'broker')));

@@ -1,5 +1,5 @@
-// The loop around the core: it keeps copies of the cluster's objects, looks at a job whenever any of its objects
-// changes and every few seconds, and makes the writes that follow. Nothing is remembered that could not be read again.
+// The controller loop: caches the cluster's objects, reconciles a job whenever one of its objects changes and every few
+// seconds, and applies the resulting writes. All state can be rebuilt from the API server.
 
 import { type FineTuneJob, isRepeating } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
@@ -34,7 +34,7 @@ import { kueueWorkloads } from './workloads.ts';
 
 export interface OperatorOptions {
   readonly api: KubernetesApi;
-  /** Reads the operator's settings, whenever a job begins. */
+  /** Reads the operator's settings, whenever a job starts. */
   readonly settings: () => Promise<Settings>;
   /** The key from which the credentials of jobs are derived. */
   readonly key: OperatorKey;
@@ -48,14 +48,14 @@ export interface OperatorOptions {
 }
 
 export interface Operator {
-  /** The jobs and the sweeps that this operator carries out. */
+  /** The jobs and sweeps that this operator manages. */
   jobs(): ReadonlyMap<string, FineTuneJob>;
   sweeps(): ReadonlyMap<string, FineTuneSweep>;
   /** Resolves once the existing objects have been read. */
   readonly ready: Promise<void>;
 }
 
-/** Interval at which every job is looked at, for deadlines and for what is left to do after the end. */
+/** Resync interval of all jobs, for deadlines and cleanup. */
 const lookMilliseconds = 2000;
 const workers = 4;
 
@@ -165,18 +165,17 @@ export function runOperator(options: OperatorOptions): Operator {
     };
   };
 
-  /** Writes a refusal into the job's status and tries again later, because its cause may pass. */
+  /** Records an error in the job's status and retries with backoff, because the cause may be transient. */
   const failed = async (job: FineTuneJob, thrown: unknown): Promise<void> => {
     const isRefused = thrown instanceof ApiRefusal;
     if (isRefused && thrown.status === 404) return;
     if (isRefused && thrown.status === 409) {
-      // Somebody else has written the object, so its current version is read and looked at next, whatever the watch
-      // does.
+      // On a conflict, read the current version directly instead of waiting for the watch.
       const { namespace, name } = job.metadata;
       return api.get<HeldJob>(pathOf(jobKind, namespace, name)).then(jobs.put, () => undefined);
     }
     refusals.refused(job);
-    log.warn({ job: keyOf(job as KubernetesObject & FineTuneJob), err: thrown }, 'a job could not be brought forward');
+    log.warn({ job: keyOf(job as KubernetesObject & FineTuneJob), err: thrown }, 'could not reconcile a job');
     const refusal = refusalOf(thrown);
     if (refusal) await statuses.refused(job, refusal, new Date(clock.wall())).catch(() => undefined);
   };
@@ -196,9 +195,9 @@ function ownedBy<T extends KubernetesObject>({ objects }: Mirror<T>, { metadata 
   return [...objects.values()].filter((one) => one.metadata.labels?.[labels.uid] === metadata.uid);
 }
 
-/** What the user of a job has to know: the API server's words, or what is wrong with the operator's settings. */
+/** The errors to show in a job's status: API server rejections and invalid operator settings. */
 function refusalOf(thrown: unknown): Refusal | null {
   if (thrown instanceof ApiRefusal) return thrown;
-  const isOfSettings = thrown instanceof ThawError && thrown.code === 'SetupMissing';
+  const isOfSettings = thrown instanceof ThawError && thrown.code === 'SettingInvalid';
   return isOfSettings ? { reason: thrown.code, message: thrown.message } : null;
 }

@@ -1,4 +1,4 @@
-// Watches for other operators, to tell the jobs and sweeps that this one carries out from those that it leaves to them.
+// Watches for other operators to determine which jobs and sweeps this operator manages.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { managerName } from '@thaw/common/cluster/names.ts';

@@ -1,4 +1,4 @@
-// Reads what a FineTuneSweep means, once for each version of it: it takes a moment, as every value of it is checked.
+// Parses and validates a FineTuneSweep. The result is cached per generation, because checking every value is slow.
 
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -9,7 +9,7 @@ import { sweepShape } from '@thaw/common/sweep/sweep-shape.ts';
 import type { SweepFacts } from '../core/sweeps/sweep-facts.ts';
 
 export interface SweepReader {
-  /** What the sweep's file means, or what is wrong with it. */
+  /** Returns the parsed sweep, or its validation error. */
   read(sweep: FineTuneSweep): Promise<SweepFacts['read']>;
   forget(uid: string): void;
 }
@@ -35,7 +35,7 @@ export function sweepReader(): SweepReader {
 async function planOf({ apiVersion, kind, metadata, spec }: FineTuneSweep): Promise<SweepPlan> {
   const named: unknown = spec.job;
   if (typeof named === 'string') {
-    const remedy = 'expected the job itself, which `thaw run FILE --kube` puts in its place';
+    const remedy = 'expected an inline job; `thaw run FILE --kube` inlines it for you';
     throw new ThawError('JobInvalid', `spec.job: found the path ${named}; ${remedy}`);
   }
   const { name } = metadata;
@@ -43,7 +43,7 @@ async function planOf({ apiVersion, kind, metadata, spec }: FineTuneSweep): Prom
   const parsed = readParsed({ text, fileName: name });
   const shape = await sweepShape(parsed, async ({ job }) => stagesOfJob(job));
   if (parsed.sweep.spec.halving && !Number.isFinite(shape.epochs)) {
-    const expected = 'expected `epochs`, by which halving compares trials on a cluster';
+    const expected = 'expected `epochs`, because successive halving on a cluster compares trials by epoch';
     throw new ThawError('JobInvalid', `spec.job.train.schedule.stages: found a stage with \`steps\`; ${expected}`);
   }
   return sweepPlan(parsed, shape);
@@ -54,7 +54,7 @@ function readParsed({ text, fileName }: { readonly text: string; readonly fileNa
   return { ...parsed, trialJob: (...values) => withoutPlaces(fileName, () => parsed.trialJob(...values)) };
 }
 
-/** Leaves lines and columns out of what is wrong: the text was made here, so that they would tell nobody anything. */
+/** Strips line and column numbers from errors, because they refer to generated text that the user never sees. */
 function withoutPlaces<T>(fileName: string, work: () => T): T {
   try {
     return work();

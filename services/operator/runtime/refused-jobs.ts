@@ -1,5 +1,5 @@
-// Jobs whose objects the API server refuses, because of a quota for example, are tried again less and less often, so
-// that a hundred of them are no load. A job whose own object changes is tried at once.
+// Exponential backoff for jobs whose objects the API server rejects, for example because of a quota. A change to the
+// job's spec triggers an immediate retry.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 
@@ -10,7 +10,7 @@ export interface RefusedJobs {
   /** Whether it is too early to try the job again. */
   isWaiting(job: Tried): boolean;
   refused(job: Tried): void;
-  /** Forgets the job's refusals, because it went forward or is gone. */
+  /** Resets the backoff after a success or the job's deletion. */
   forget(uid: string): void;
 }
 

@@ -1,4 +1,4 @@
-// Carries out what is decided for a job that repeats: creates, changes and deletes the jobs that are its runs.
+// Applies the decision for a recurring job: creates, updates and deletes its runs.
 
 import type { FineTuneJob, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import { jobKind } from '@thaw/common/job/schema/job.ts';
@@ -12,11 +12,11 @@ import type { HeldJob } from './sweeps.ts';
 export interface RepeatOptions {
   readonly api: KubernetesApi;
   readonly jobs: Pick<Mirror<HeldJob>, 'objects' | 'put'>;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly now: number;
 }
 
-/** Returns the status that holds then. Throws ApiRefusal. */
+/** Reconciles the job and returns its new status. Throws ApiRefusal. */
 export async function repeatJob(job: FineTuneJob, { api, jobs, now }: RepeatOptions): Promise<FineTuneJobStatus> {
   const { namespace, uid } = job.metadata;
   const runs = [...jobs.objects.values()]
@@ -26,7 +26,7 @@ export async function repeatJob(job: FineTuneJob, { api, jobs, now }: RepeatOpti
   const place = (name: string): string => pathOf(jobKind, namespace, name);
   if (begin !== null) {
     await api.create(repeatedRun(job, begin));
-    // The next look has to see the run, whatever the watch does, or it would begin another one.
+    // Cache the run without waiting for the watch, or the next reconciliation would start another one.
     jobs.put(await api.get<HeldJob>(place(begin)));
   }
   if (change) jobs.put(await api.patch<HeldJob>(place(change.run), change.body));

@@ -1,5 +1,4 @@
-// Writes the status of jobs: at once what a person or a program waits for, progress every ten seconds, and nothing that
-// is there already.
+// Writes job status: state changes immediately, progress every ten seconds, and nothing if the status is unchanged.
 
 import { isDeepStrictEqual } from 'node:util';
 import {
@@ -17,7 +16,7 @@ import { eventsOf } from '../objects/job-event.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
 
 export interface Refusal {
-  /** One word, as in the reason of a condition. */
+  /** A CamelCase condition reason. */
   readonly reason: string;
   readonly message: string;
 }
@@ -31,9 +30,9 @@ export interface StatusWriter {
 export interface StatusWriterOptions {
   readonly api: KubernetesApi;
   readonly log: Logger;
-  /** Time in milliseconds from a clock that never goes back. */
+  /** Monotonic time in milliseconds. */
   readonly monotonic: () => number;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly wall: () => number;
   readonly written: (job: FineTuneJob & KubernetesObject) => void;
 }
@@ -52,8 +51,8 @@ export function statusWriter({ api, log, monotonic, wall, written }: StatusWrite
     written(await api.replace<FineTuneJob & KubernetesObject>(path, { ...job, status }));
     writtenAt.set(uid, monotonic());
     for (const event of eventsOf(job, status, new Date(wall()))) {
-      // A lost event does no harm, because the status says the same.
-      await api.create(event).catch((error: unknown) => log.warn({ err: error }, 'an event could not be told'));
+      // A lost Event is harmless, because the status has the same information.
+      await api.create(event).catch((error: unknown) => log.warn({ err: error }, 'could not create an event'));
     }
   };
   return {
@@ -83,7 +82,7 @@ export function statusWriter({ api, log, monotonic, wall, written }: StatusWrite
   };
 }
 
-/** The status without what changes with every step. */
+/** The status without the fields that change with every step. */
 function lasting(status: FineTuneJobStatus | undefined): unknown {
   if (!status) return undefined;
   const { progress, conditions, ...rest } = status;

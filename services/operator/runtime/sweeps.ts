@@ -1,5 +1,6 @@
-// The loop for sweeps, beside that for jobs: it looks at a sweep whenever it or one of its trials changes, stores its status
-// with every trial, and then creates or changes their jobs. Whatever was not done is done at the next look.
+// The controller loop for sweeps. It reconciles a sweep whenever the sweep or one of its trials changes, stores the
+// status with all trials, and then creates or updates their jobs. Failed actions are retried in the next
+// reconciliation.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
@@ -33,7 +34,7 @@ export interface SweepsOptions {
   readonly jobs: Mirror<HeldJob>;
   /** Resolves once jobs and other operators have been read. */
   readonly ready: Promise<void>;
-  /** Whether this operator carries a sweep out, and not another one. */
+  /** Whether this operator manages the sweep. */
   readonly isOwn: (sweep: HeldSweep) => boolean;
   /** Watches the sweeps of the operator's namespaces. */
   readonly watch: (changed: (sweep: HeldSweep) => void) => Mirror<HeldSweep>;
@@ -41,7 +42,7 @@ export interface SweepsOptions {
 
 export interface Sweeps {
   readonly objects: ReadonlyMap<string, FineTuneSweep>;
-  /** Looks at the sweep that a job belongs to, if it is a trial. */
+  /** Enqueues the job's sweep, if the job is a trial. */
   jobChanged(job: HeldJob): void;
   lookAtAll(): void;
 }
@@ -51,7 +52,7 @@ export function runSweeps({ api, clock, log, jobs, ready, isOwn, watch }: Sweeps
   const sweeps = watch((sweep) => queue.add(keyOf(sweep)));
   const reader = sweepReader();
   const refusals = refusedJobs(() => clock.monotonic());
-  /** What the API server said last, by the sweep's uid, until it takes what it refused. */
+  /** The API server's last rejection by sweep uid, until a reconciliation succeeds. */
   const refused = new Map<string, Problem>();
 
   const look = async (key: string): Promise<void> => {
@@ -90,11 +91,11 @@ export function runSweeps({ api, clock, log, jobs, ready, isOwn, watch }: Sweeps
     const { namespace, name } = sweep.metadata;
     const path = `${pathOf(sweepKind, namespace, name)}/status`;
     sweeps.put(await api.replace<HeldSweep>(path, { ...sweep, status }));
-    // What keeps a trial waiting is told by the events of its job.
+    // A waiting trial is reported by the Events of its own job.
     const told = status.conditions.filter(({ type, status: is }) => type !== 'Running' || is === 'True');
     for (const event of eventsOf(sweep, { conditions: told }, new Date(clock.wall()))) {
-      // A lost event does no harm, because the status says the same.
-      await api.create(event).catch((error: unknown) => log.warn({ err: error }, 'an event could not be told'));
+      // A lost Event is harmless, because the status has the same information.
+      await api.create(event).catch((error: unknown) => log.warn({ err: error }, 'could not create an event'));
     }
   };
 
@@ -111,7 +112,7 @@ export function runSweeps({ api, clock, log, jobs, ready, isOwn, watch }: Sweeps
     const { namespace, name } = sweep.metadata;
     if (thrown instanceof ApiRefusal && thrown.status === 404) return;
     if (thrown instanceof ApiRefusal && thrown.status === 409) {
-      // Somebody else has written the object, so its current version is read and looked at next.
+      // On a conflict, read the current version for the next reconciliation.
       return api.get<HeldSweep>(pathOf(sweepKind, namespace, name)).then(sweeps.put, () => undefined);
     }
     if (thrown instanceof ApiRefusal) {
@@ -120,7 +121,7 @@ export function runSweeps({ api, clock, log, jobs, ready, isOwn, watch }: Sweeps
       refused.set(sweep.metadata.uid, { reason: isQuota ? 'QuotaExceeded' : reason || 'Refused', message });
     }
     refusals.refused(sweep);
-    log.warn({ sweep: keyOf(sweep), err: thrown }, 'a sweep could not be brought forward');
+    log.warn({ sweep: keyOf(sweep), err: thrown }, 'could not reconcile a sweep');
     const known = sweeps.objects.get(keyOf(sweep)) ?? sweep;
     await write(known, reconcileSweep(await factsOf(known)).status).catch(() => undefined);
   };

@@ -1,6 +1,6 @@
-// Jobs whose credentials come from another key than this operator's: those of an earlier version, of another operator,
-// or of a key that was deleted. The marks on their Deployments say who has a job, so that two operators which serve one
-// namespace by mistake do not take it from each other for ever.
+// Takes over jobs with foreign credentials, which come from an earlier version, another operator or a deleted key.
+// Annotations on a job's Deployments record its owner, so that two operators that accidentally serve the same namespace
+// do not fight over it.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, labels } from '@thaw/common/cluster/names.ts';
@@ -14,9 +14,9 @@ export interface Takeovers {
   isForeign(job: FineTuneJob): boolean;
   /** Whether another operator has taken the job from this one, and still seems to work on it. */
   isLost(job: FineTuneJob): boolean;
-  /** Tells other operators that this one takes the job over. */
+  /** Announces the takeover to other operators. */
   begin(job: FineTuneJob): Promise<void>;
-  /** Records that the job's Secret is now of this operator's key. */
+  /** Records that the job's Secret now derives from this operator's key. */
   finish(job: FineTuneJob): Promise<void>;
   forget(key: string): void;
 }
@@ -30,12 +30,12 @@ export interface TakeoverOptions {
   readonly monotonic: () => number;
 }
 
-/** How long a lost job's object has to stay as it is before the operator that took it counts as gone. */
+/** How long a lost job must stay unchanged before the operator that took it counts as gone. */
 const quietMilliseconds = 300_000;
 
 export function takeovers(options: TakeoverOptions): Takeovers {
   const { api, fingerprint, ownNamespace, deploymentsOf, written, monotonic } = options;
-  /** The jobs that this operator has had, with the version of each and since when it is known. */
+  /** The jobs that this operator has owned, with each one's resourceVersion and when it was first seen. */
   const had = new Map<string, { readonly version: string; readonly since: number }>();
   const isOther = ({ metadata }: Deployment): boolean => metadata.annotations?.[annotations.key] !== fingerprint;
   const coordinatorOf = (job: FineTuneJob): Deployment | undefined =>

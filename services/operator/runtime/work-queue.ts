@@ -1,5 +1,5 @@
-// A queue of jobs to look at, by key: each is in it at most once and with one worker at a time, however often it
-// changes.
+// A deduplicating work queue of keys to reconcile. Each key is queued at most once and processed by one worker at a
+// time.
 
 export interface WorkQueue {
   add(key: string): void;
@@ -29,7 +29,7 @@ export function workQueue({ work, workers }: WorkQueueOptions): WorkQueue {
   return {
     add(key) {
       waiting.add(key);
-      // The next look waits for the current callback to end, so that changes that come together cause one look.
+      // Defer to a microtask, so that a batch of changes causes one reconciliation.
       queueMicrotask(next);
     },
   };

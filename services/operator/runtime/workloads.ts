@@ -1,5 +1,4 @@
-// Talks to Kueue for jobs that name a queue, where the cluster has Kueue. Until the first such job nothing is asked or
-// watched.
+// Manages the Kueue Workloads of jobs that name a queue. Kueue is not queried or watched until the first such job.
 
 import { conditionOf, type FineTuneJob, priorityClassOf, queueOf } from '@thaw/common/cluster/fine-tune-job.ts';
 import { baseName, labels, type PodRole } from '@thaw/common/cluster/names.ts';
@@ -27,10 +26,10 @@ import {
 } from '../objects/workload.ts';
 
 export interface Workloads {
-  /** What Kueue has decided for the job; null where it has no say. Throws ApiRefusal. */
+  /** The job's Kueue state, or null if Kueue does not manage it. Throws ApiRefusal. */
   facts(job: FineTuneJob): Promise<QueueFacts | null>;
   carryOut(job: FineTuneJob, step: QueueStep): Promise<void>;
-  /** The patch for the template of a role's first pods; null where Kueue has no say in it. */
+  /** The placement patch for a role's pod template, or null if Kueue does not manage the job. */
   template(job: FineTuneJob, role: PodRole, held: Deployment | undefined): Promise<object | null>;
 }
 
@@ -42,7 +41,7 @@ export interface WorkloadsOptions {
   readonly watch: () => Mirror<Workload>;
 }
 
-/** Interval at which a cluster without Kueue is asked whether it has it, as long as jobs name queues. */
+/** Interval for rechecking whether Kueue is installed, while jobs name queues. */
 const absentMilliseconds = 60_000;
 
 export function kueueWorkloads({ api, settings, onlyNamespace, clock, watch }: WorkloadsOptions): Workloads {
@@ -110,7 +109,7 @@ async function changeWorkload(
       return tell(context, stalled(workload, now));
     case 'finish': {
       const isComplete = conditionOf(job, 'Complete')?.status === 'True';
-      const message = conditionOf(job, isComplete ? 'Complete' : 'Failed')?.message ?? 'the job is over';
+      const message = conditionOf(job, isComplete ? 'Complete' : 'Failed')?.message ?? 'the job has ended';
       return tell(context, finished(workload, now, { isComplete, message }));
     }
     default:
@@ -139,7 +138,7 @@ async function changeRoom(context: StepContext, step: RoomStep): Promise<void> {
   }
 }
 
-/** Additions are numbered, so that a step that is repeated before the watch has reported it makes no second one. */
+/** Creates an addition. Its numbered name prevents a duplicate if the step is repeated before the watch reports it. */
 async function add({ api, mirror, job }: StepContext, trainers: number): Promise<void> {
   const first = workloadFor(mirror, job);
   if (!first) return;

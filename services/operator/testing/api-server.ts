@@ -1,5 +1,5 @@
-// An API server in memory for tests of the operator's loops. It keeps objects with versions, serves lists and watches,
-// refuses a write over a newer version, and notes what it was asked to write.
+// An in-memory API server for controller tests. It stores versioned objects, serves lists and watches, rejects
+// conflicting writes and records all requests.
 
 import { EventEmitter, once } from 'node:events';
 import { PassThrough } from 'node:stream';
@@ -9,7 +9,7 @@ import { pathOf } from '../adapters/resource-paths.ts';
 import type { KubernetesObject } from '../objects/kubernetes.ts';
 import { overlaid } from '../objects/overlay.ts';
 
-/** Lets everything happen that waits for no socket, thread or timer. */
+/** Runs all pending callbacks that do not wait for a socket, thread or timer. */
 export async function settled(): Promise<void> {
   for (let i = 0; i < 10; i++) await new Promise((resolve) => setImmediate(resolve));
 }
@@ -23,24 +23,24 @@ export class ApiServer implements KubernetesApi {
   refuses: (request: string) => Error | null = () => null;
   readonly #objects = new Map<string, KubernetesObject>();
   readonly #changes: { readonly type: string; readonly object: KubernetesObject }[] = [];
-  readonly #news = new EventEmitter().setMaxListeners(0);
+  readonly #events = new EventEmitter().setMaxListeners(0);
 
-  /** Stores an object as somebody else would. One without a namespace belongs to the cluster. */
+  /** Stores an object as another client would. An object without a namespace is cluster-scoped. */
   put<T extends KubernetesObject>(object: T): T {
     const stored = this.#versioned(object);
     this.#objects.set(placeOf(stored), stored);
-    this.#tell('MODIFIED', stored);
+    this.#notify('MODIFIED', stored);
     return stored;
   }
 
-  /** Lays changes over the current version of an object, as somebody else would. */
+  /** Merges changes into an object as another client would. */
   change(object: KubernetesObject, changes: object): void {
     this.put(overlaid(this.#at(placeOf(object)), changes) as KubernetesObject);
   }
 
   delete(object: KubernetesObject): void {
     this.#objects.delete(placeOf(object));
-    this.#tell('DELETED', this.#versioned(object));
+    this.#notify('DELETED', this.#versioned(object));
   }
 
   all<T = KubernetesObject>(kind: string): T[] {
@@ -50,7 +50,7 @@ export class ApiServer implements KubernetesApi {
   /** Resolves as soon as the objects are such that the condition holds. Rejects after a minute. */
   async until(holds: () => unknown): Promise<void> {
     const signal = AbortSignal.timeout(60_000);
-    while (!holds()) await once(this.#news, 'change', { signal });
+    while (!holds()) await once(this.#events, 'change', { signal });
   }
 
   async get<T>(path: string): Promise<T> {
@@ -108,9 +108,9 @@ export class ApiServer implements KubernetesApi {
       for (const change of changes) lines.write(`${JSON.stringify(change)}\n`);
     };
     tell();
-    this.#news.on('change', tell);
+    this.#events.on('change', tell);
     signal.addEventListener('abort', () => {
-      this.#news.off('change', tell);
+      this.#events.off('change', tell);
       lines.end();
     });
     return lines;
@@ -139,9 +139,9 @@ export class ApiServer implements KubernetesApi {
     return JSON.parse(JSON.stringify({ ...object, metadata })) as T;
   }
 
-  #tell(type: string, object: KubernetesObject): void {
+  #notify(type: string, object: KubernetesObject): void {
     this.#changes.push({ type, object });
-    this.#news.emit('change');
+    this.#events.emit('change');
   }
 }
 

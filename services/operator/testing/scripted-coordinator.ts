@@ -1,5 +1,5 @@
-// A coordinator for tests of the operator, which says what a test tells it to. It speaks real gRPC with the job's real
-// certificates, on a socket in a temporary folder, so that no name of a cluster is looked up.
+// A fake coordinator for operator tests that reports a scripted status. It uses real gRPC and the job's real
+// certificates, on a Unix socket in a temporary folder, so no cluster DNS name is resolved.
 
 import { EventEmitter, once } from 'node:events';
 import type { TestContext } from 'node:test';
@@ -22,11 +22,11 @@ import { aJob } from './some-facts.ts';
 
 export const someKey = operatorKey(Buffer.alloc(32, 1));
 
-/** Certificates take long to make, and depend only on the uid, which all jobs of tests have in common. */
+/** Cached because certificates are slow to create and depend only on the uid, which all test jobs share. */
 let credentials: ReturnType<typeof makeCredentials> | undefined;
 const { Jobs } = thawProto();
 
-/** The job under a name with which the address of its coordinator is a socket in the folder. */
+/** Renames the job so that its coordinator's address is a socket in the folder. */
 export function servedIn(folder: string, job: FineTuneJob): FineTuneJob {
   return { ...job, metadata: { ...job.metadata, name: `unix:${folder}/j` } };
 }
@@ -36,15 +36,15 @@ export interface ScriptedCoordinator {
   readonly asked: string[];
   /** Why requests are refused; null accepts them. */
   refusal: string | null;
-  /** Tells a status to all who watch, now or later. */
+  /** Sends a status to all current and future watchers. */
   say(status: JobStatus): void;
   /** Ends every watch. */
   hangUp(): void;
-  /** Resolves when so many requests have come. */
+  /** Resolves once this many requests have arrived. */
   untilAsked(count: number): Promise<void>;
 }
 
-/** Starts the coordinator of a job that `servedIn` has named. It tells nothing to those without the job's token. */
+/** Starts the coordinator of a job from `servedIn`. Watchers without the job's token get no status. */
 export async function scriptedCoordinator(context: TestContext, job: FineTuneJob): Promise<ScriptedCoordinator> {
   credentials ??= makeCredentials(aJob(), someKey, new Date());
   const { stringData: secret = {} } = await credentials;

@@ -1,4 +1,4 @@
-// Facts of one job for tests: those of a job with two trainers at work, changed as a test wants.
+// Test fixtures: the observed state of a job with two active trainers, with overrides.
 
 import {
   type ConditionType,
@@ -102,7 +102,7 @@ const words: CoordinatorWords = {
 
 export interface SomeFacts extends Partial<Omit<Facts, 'deployments' | 'coordinator'>> {
   readonly replicas?: Partial<Record<PodRole, number>>;
-  /** What the coordinator says; null when it does not answer. */
+  /** The coordinator's status, or null if it is unreachable. */
   readonly says?: Partial<CoordinatorWords> | null;
 }
 

@@ -15,7 +15,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: thaw-pro
 subjects:
   - {kind: ServiceAccount, name: prometheus, namespace: thaw-system}
 ---
-# A port is forwarded from within the pod, which no policy stands against.
+# Port forwarding still works, because it connects from inside the pod.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: grafana}

@@ -28,7 +28,7 @@ spec:
         - name: grafana
           image: grafana/grafana:11.6.0
           env:
-            # Its login is the right to forward a port.
+            # There is no login; access requires permission to port-forward.
             - {name: GF_AUTH_ANONYMOUS_ENABLED, value: 'true'}
             - {name: GF_AUTH_BASIC_ENABLED, value: 'false'}
             - {name: GF_AUTH_DISABLE_LOGIN_FORM, value: 'true'}

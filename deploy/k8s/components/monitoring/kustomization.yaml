@@ -1,5 +1,5 @@
-# Prometheus and Grafana with the dashboards, for a cluster that has neither: `kubectl apply -k` this folder, then
-# `kubectl -n thaw-system port-forward svc/grafana 3000`. Who may forward a port may look; nobody else can reach them.
+# Prometheus and Grafana with Thaw's dashboards, for a cluster that has neither. Run `kubectl apply -k` on this folder,
+# then `kubectl -n thaw-system port-forward svc/grafana 3000`. Both are reachable only by port forwarding.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: thaw-system

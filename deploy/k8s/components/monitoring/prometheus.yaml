@@ -19,7 +19,7 @@ metadata:
   labels: {app.kubernetes.io/name: prometheus}
 spec:
   replicas: 1
-  # Two cannot write to one volume.
+  # Two Prometheus pods cannot write to the same volume.
   strategy: {type: Recreate}
   selector: {matchLabels: {app.kubernetes.io/name: prometheus}}
   template:

@@ -1,5 +1,5 @@
-# For a cluster whose Prometheus is run by the Prometheus Operator and whose Grafana looks for labelled ConfigMaps, as
-# kube-prometheus-stack has it: `kubectl apply -k` this folder. Your Prometheus may select only some labels; add them here.
+# For clusters with the Prometheus Operator and a Grafana that loads labeled ConfigMaps, as in kube-prometheus-stack.
+# Run `kubectl apply -k` on this folder. If your Prometheus selects resources by label, add those labels here.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: thaw-system
@@ -8,7 +8,7 @@ resources:
   - pod-monitor.yaml
   - rules.yaml
 configMapGenerator:
-  # With a hash in its name each update would leave the old dashboards beside the new ones.
+  # A name hash would leave the old dashboards behind after each update.
   - name: thaw-dashboards
     behavior: merge
     options: {disableNameSuffixHash: true}

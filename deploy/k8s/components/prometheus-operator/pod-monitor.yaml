@@ -4,5 +4,5 @@ metadata: {name: thaw}
 spec:
   namespaceSelector: {any: true}
   selector: {matchLabels: {app.kubernetes.io/part-of: thaw}}
-  # A served model has its metrics at its only port.
+  # A model server exposes its metrics on its only port, `http`.
   podMetricsEndpoints: [{port: metrics, interval: 10s}, {port: http, interval: 10s}]

@@ -1,4 +1,4 @@
-# Images as `thaw k8s images build` names them, for a node that they were loaded into.
+# Uses the images from `thaw k8s images build`, which must be preloaded on the node.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [../../base]
@@ -10,7 +10,7 @@ configMapGenerator:
     behavior: merge
     options: {disableNameSuffixHash: true}
     literals: [image=localhost/thaw:dev, trainerImage=localhost/thaw-trainer:dev, architecture=]
-# The nodes are on the machine that built the images, whatever processor that has.
+# The nodes run on the machine that built the images, so any CPU architecture is allowed.
 patches:
   - target: {kind: Deployment, name: thaw-operator}
     patch: |

@@ -1,4 +1,4 @@
-# The rights of the ClusterRole, in this namespace alone.
+# Grants the ClusterRole's permissions in this namespace only.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata: {name: thaw-operator-jobs}

@@ -1,5 +1,5 @@
-# For a team that has a namespace of its own and not the cluster: the operator runs there and serves that namespace alone. Set its
-# name below; it has to be there. What the cluster has to know, deploy/k8s/cluster, its administrator installs once.
+# For teams without cluster-wide access: the operator runs in one existing namespace and serves only that namespace. Set
+# its name below. A cluster admin must install deploy/k8s/cluster once.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 transformers:

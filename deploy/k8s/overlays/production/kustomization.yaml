@@ -1,6 +1,6 @@
-# A second operator that takes over within seconds, on another node where there is one. Lay your images over it, as
-# `thaw k8s images push` writes them. It has no priority class: jobs train on without an operator, and some clusters admit critical
-# pods only to namespaces that have a quota for them.
+# Adds a standby operator that takes over within seconds, preferably on another node. Set your images in an overlay like
+# the one that `thaw k8s images push` writes. No priority class is set: jobs keep training without an operator, and some
+# clusters admit critical pods only in namespaces with a quota for them.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,5 +1,6 @@
-// Results of finished stages on this host, for every job that has the same stages. What is read is verified. What
-// cannot be read, verified or written is logged and skipped, because training a stage again is always right.
+// The stage cache: results of finished stages on this host, reused by any job with the same stages. Entries are
+// verified on read. Read, verification and write errors are logged and ignored, because retraining a stage is always
+// safe.
 
 import { readFile } from 'node:fs/promises';
 import type { Logger } from '@thaw/common/system/logger.ts';
@@ -23,20 +24,20 @@ import {
 
 export interface KeptStagesOptions {
   readonly cacheDirectory: string;
-  /** Most bytes that all kept stages may take together; 0 neither reads nor writes any. */
+  /** Size limit of the stage cache in bytes. 0 disables both reads and writes. */
   readonly bytesMax: number;
-  /** Stages that ended earlier are not used, in milliseconds since 1970. */
+  /** Stages that ended before this time (Unix milliseconds) are ignored. */
   readonly since: number;
   /** The blob store of the job itself. */
   readonly blobs: BlobStore;
   readonly log: Pick<Logger, 'info' | 'warn'>;
-  /** Time in milliseconds since 1970. */
+  /** Time in Unix milliseconds. */
   readonly wall: () => number;
 }
 
-/** Most bytes that kept stages may take, unless the user sets another limit. */
+/** Default size limit of the stage cache in bytes. */
 export const stageBytesDefault = 10 * 1024 ** 3;
-/** Time after which an unused stage is removed, whatever room there is. */
+/** Time after which an unused stage is evicted, even if the cache is not full. */
 export const stageMillisecondsMax = 30 * 24 * 3_600_000;
 
 const badSamplesKeptMax = 50_000;
@@ -54,11 +55,11 @@ export function keptStages(options: KeptStagesOptions): StageResults {
     find: (keys) =>
       bytesMax === 0
         ? Promise.resolve(nothing)
-        : guarded('earlier stages could not be looked up', () => find(folder, options, keys), nothing),
+        : guarded('stage cache lookup failed', () => find(folder, options, keys), nothing),
     keep: (result, badSamples) =>
       bytesMax === 0
         ? Promise.resolve()
-        : guarded('a stage could not be kept', () => keep(folder, options, { result, badSamples }), undefined),
+        : guarded('could not cache a stage', () => keep(folder, options, { result, badSamples }), undefined),
   };
 }
 
@@ -83,7 +84,7 @@ async function find(folder: StageFolder, options: KeptStagesOptions, keys: Stage
       const badSamples = shorter.badSamples as BadSamples__Output['samples'];
       return { results: resultsOf(), shorter: shorter.result, badSamples };
     } catch (error) {
-      log.warn({ err: error, key: epochsKey }, 'kept epochs have lost their state');
+      log.warn({ err: error, key: epochsKey }, 'the training state of cached epochs is missing');
     }
   }
   while (files.length > 0) {
@@ -93,7 +94,10 @@ async function find(folder: StageFolder, options: KeptStagesOptions, keys: Stage
       for (const { key } of resultsOf()) await touch(resultFile(folder, key), wall());
       return { results: resultsOf(), badSamples: badSamples as BadSamples__Output['samples'] };
     } catch (error) {
-      log.warn({ err: error, key: result.key, stage: result.stageName }, 'a kept stage has lost its state');
+      log.warn(
+        { err: error, key: result.key, stage: result.stageName },
+        'the training state of a cached stage is missing',
+      );
       files.pop();
     }
   }
@@ -113,7 +117,7 @@ async function readResult(
   if (text === null) return null;
   const read = decodeStageFile(text, key);
   if (read.kind === 'read') return (read.file.result.record.endedAt ?? 0) < since ? null : read.file;
-  log.warn({ file, reason: read.reason }, 'a kept stage is passed over');
+  log.warn({ file, reason: read.reason }, 'skipped a cached stage');
   return null;
 }
 
@@ -124,26 +128,26 @@ async function keep(folder: StageFolder, options: KeptStagesOptions, file: Stage
   const bytes = await sizeOf(blobs, digests);
   if (bytes > bytesMax || file.badSamples.length > badSamplesKeptMax) {
     const badSamples = file.badSamples.length;
-    log.warn({ key, stage: stageName, bytes, bytesMax, badSamples }, 'a stage is too large to be kept');
+    log.warn({ key, stage: stageName, bytes, bytesMax, badSamples }, 'stage is too large to cache');
     return;
   }
   const kept = diskBlobStore(folder.states);
   for (const digest of digests) await copyBlob(digest, blobs, kept);
-  await writeFileWhole(resultFile(folder, key), encodeStageFile(file), 'keeping a stage');
+  await writeFileWhole(resultFile(folder, key), encodeStageFile(file), 'caching a stage');
   const { epochsKey, rolledBack } = file.result.record;
   if (epochsKey && !rolledBack) {
     const sameEpochs = { ...file, result: { ...file.result, key: epochsKey } };
-    await writeFileWhole(resultFile(folder, epochsKey), encodeStageFile(sameEpochs), "keeping a stage's epochs");
+    await writeFileWhole(resultFile(folder, epochsKey), encodeStageFile(sameEpochs), "caching a stage's epochs");
   }
-  // Another process that removes old stages at this moment may have deleted a state that no result named yet.
+  // A concurrent eviction may have deleted a state before any result file referenced it.
   const seenAnew = diskBlobStore(folder.states);
   for (const digest of digests) await copyBlob(digest, blobs, seenAnew);
-  log.info({ key, stage: stageName, bytes }, 'a stage was kept');
+  log.info({ key, stage: stageName, bytes }, 'cached a stage');
   const all = await listStages(folder);
   const limits = { bytesMax, millisecondsMax: stageMillisecondsMax, now: wall() };
   const going = beyondLimits(all, limits);
   await removeFiles(await filesToRemove(folder, { all, going, now: limits.now }));
-  for (const old of going) log.info({ key: old.key }, 'an old stage was removed to make room');
+  for (const old of going) log.info({ key: old.key }, 'evicted an old stage from the cache');
 }
 
 async function sizeOf(blobs: BlobStore, digests: readonly string[]): Promise<number> {
@@ -152,7 +156,7 @@ async function sizeOf(blobs: BlobStore, digests: readonly string[]): Promise<num
   return bytes;
 }
 
-/** Copies a blob unless the target has it already, undamaged. Throws BlobNotFound, BlobCorrupt or StorageFailed. */
+/** Copies a blob unless the target has it already, intact. Throws BlobNotFound, BlobCorrupt or StorageFailed. */
 async function copyBlob(digest: string, from: BlobStore, to: BlobStore): Promise<void> {
   const isThere = await to.verify(digest).then(
     () => true,

@@ -1,21 +1,20 @@
-// Decides which things of a cache have to be removed: all that were unused for too long, and then those used longest
-// ago until the rest fits. Pure.
+// LRU eviction policy: removes expired entries, then the least recently used ones until the rest fit. Pure.
 
 export interface Limits {
   readonly bytesMax: number;
-  /** Time after which an unused thing is removed. */
+  /** Time after which an unused entry expires. */
   readonly millisecondsMax: number;
-  /** The current time in milliseconds since 1970. */
+  /** The current time in Unix milliseconds. */
   readonly now: number;
 }
 
 export interface Used {
   readonly bytes: number;
-  /** When the thing was last used, in milliseconds since 1970. */
+  /** Time of last use, in Unix milliseconds. */
   readonly usedAt: number;
 }
 
-/** The things to remove. Once one does not fit, no older one stays either. */
+/** Returns the entries to evict. Once an entry does not fit, all older entries are evicted too. */
 export function beyondLimits<T extends Used>(things: readonly T[], { bytesMax, millisecondsMax, now }: Limits): T[] {
   let bytes = 0;
   let isFull = false;

@@ -1,6 +1,5 @@
-// The file of one kept stage: JSON with a version and a digest over the rest, checked field by field when it is read. A
-// field that is added to the records has to be added to the schema too (it would not compile otherwise), and older
-// files are then skipped.
+// File format of a cached stage: JSON with a version and a content digest, validated on read. The compiler enforces
+// that every record field is in the schema. Files that lack a required field are skipped.
 
 import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
 import { setNames } from '@thaw/common/data/manifest.ts';
@@ -19,7 +18,7 @@ const stageFileVersion = 1;
 
 export interface StageFile {
   readonly result: StageResult;
-  /** All unreadable samples that the job had met by the end of the stage. */
+  /** All unreadable samples that the job had encountered by the end of the stage. */
   readonly badSamples: readonly { readonly split: string; readonly id: string; readonly reason: string }[];
 }
 
@@ -34,7 +33,7 @@ const stored = z.strictObject({
   epoch: z.number(),
 } satisfies Fields<StoredState>) satisfies z.ZodType<StoredState>;
 
-/** Further metrics beside these two depend on the task. */
+/** Additional metrics depend on the task. */
 const metrics = z.object({ loss: z.number(), count: z.number() }).catchall(z.number()) satisfies z.ZodType<Metrics>;
 
 const retention = z.strictObject({
@@ -126,27 +125,31 @@ export type ReadStage =
   | { readonly kind: 'unknown'; readonly reason: string }
   | { readonly kind: 'corrupt'; readonly reason: string };
 
-/** Reads the file of a kept stage. `key`: the one in the file's name. */
+/** Parses the file of a cached stage. `key` is the key in the file name. */
 export function decodeStageFile(text: string, key: string): ReadStage {
   let written: Record<string, unknown>;
   try {
     written = JSON.parse(text) as Record<string, unknown>;
   } catch {
-    return { kind: 'corrupt', reason: 'it is no JSON' };
+    return { kind: 'corrupt', reason: 'the file is not valid JSON' };
   }
   const { version, digest: claimed, ...rest } = written;
   if (version !== stageFileVersion) {
-    return { kind: 'unknown', reason: `found version ${version}; this Thaw knows version ${stageFileVersion}` };
+    return {
+      kind: 'unknown',
+      reason: `found format version ${version}; this Thaw supports version ${stageFileVersion}`,
+    };
   }
   const found = digestOfJson(rest);
-  if (found !== claimed) return { kind: 'corrupt', reason: `its content has digest ${found}; it says ${claimed}` };
+  if (found !== claimed)
+    return { kind: 'corrupt', reason: `the content has digest ${found}, but the file records ${claimed}` };
   const parsed = content.safeParse(rest);
   if (!parsed.success) {
     const { path, message } = parsed.error.issues[0] ?? { path: [], message: 'no reason' };
-    return { kind: 'unknown', reason: `another Thaw's fields: ${path.join('.')}: ${message}` };
+    return { kind: 'unknown', reason: `written by another Thaw version: ${path.join('.')}: ${message}` };
   }
   if (parsed.data.result.key !== key) {
-    return { kind: 'corrupt', reason: `it holds ${parsed.data.result.key}; its name says ${key}` };
+    return { kind: 'corrupt', reason: `the file contains stage ${parsed.data.result.key}, but is named ${key}` };
   }
   return { kind: 'read', file: parsed.data };
 }

@@ -1,7 +1,6 @@
-// The folder of kept stages: CACHE/stages/results/KEY.json has one file for each stage, and CACHE/stages/states has
-// their states by digest, shared by stages with the same ones. A stage's age counts from its last use, which is its
-// file's time. Any number of processes may work here at once: files appear and disappear as a whole, a missing one is
-// done without, and a running job has copies of its own.
+// Layout of the stage cache. CACHE/stages/results/KEY.json holds one stage, and CACHE/stages/states holds the training
+// states, deduplicated by digest. A file's mtime records its last use. Concurrent access is safe: files are created and
+// removed atomically, a missing file is a cache miss, and running jobs have their own copies.
 
 import { readdir, readFile, rm, stat, utimes } from 'node:fs/promises';
 import path from 'node:path';
@@ -35,7 +34,7 @@ export interface KeptStage extends Used {
 
 const namedByDigest = /^sha256-([0-9a-f]{64})\.json$/;
 
-/** All kept stages, the most recently used first. */
+/** Lists the cached stages, most recently used first. */
 export async function listStages(folder: StageFolder): Promise<KeptStage[]> {
   const found: KeptStage[] = [];
   for (const name of await readdir(folder.results).catch(() => [])) {
@@ -53,7 +52,7 @@ export async function listStages(folder: StageFolder): Promise<KeptStage[]> {
   });
 }
 
-/** Reads one kept stage; null if it is being removed at this moment. */
+/** Reads one cached stage. Returns null if it was just removed. */
 async function readStage(file: string, key: string): Promise<KeptStage | null> {
   const found = await Promise.all([readFile(file, 'utf8'), stat(file)]).catch(() => null);
   if (!found) return null;
@@ -63,12 +62,12 @@ async function readStage(file: string, key: string): Promise<KeptStage | null> {
   return { key, read, usedAt, bytes, states };
 }
 
-/** How long files that no result names are left alone, because another process may still be writing them. */
+/** Grace period for unreferenced files, which another process may still be writing. */
 const unnamedMilliseconds = 3_600_000;
 
 /**
- * Files to remove: those of the stages in `going`, of states that only they have, and leftovers of dead processes.
- * Results come first.
+ * Lists the files to remove: the results of the stages in `going`, then the states that only they reference and the
+ * leftovers of dead processes.
  */
 export async function filesToRemove(
   folder: StageFolder,
@@ -81,7 +80,7 @@ export async function filesToRemove(
   const staying = all.filter((stage) => !going.includes(stage));
   const named = new Set(staying.flatMap(({ states }) => states));
   const gone = new Set(going.flatMap(({ states }) => states));
-  // Stages kept by another version of Thaw refer to states too, and this one cannot read to which.
+  // Stages cached by another Thaw version also reference states, but this version cannot determine which.
   const hasUnknown = staying.some(({ read }) => read.kind === 'unknown');
   const goes = (state: string, changedAt: number): boolean =>
     !named.has(state) && (gone.has(state) || (!hasUnknown && now - changedAt > unnamedMilliseconds));
@@ -105,7 +104,7 @@ async function filesOf(directory: string) {
   return files;
 }
 
-/** Marks a file as used at this moment. */
+/** Marks a file as just used. */
 export async function touch(file: string, now: number): Promise<void> {
   await utimes(file, now / 1000, now / 1000).catch(() => undefined);
 }

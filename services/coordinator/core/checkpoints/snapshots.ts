@@ -1,6 +1,6 @@
-// Decides when a snapshot is taken, and when it becomes the point that the job continues from. A plan asks all members
-// for a snapshot after the same step; at the end of an epoch they take one by themselves. The restore point moves only
-// when all members report the same digest and the file that names the state is stored.
+// Decides when a checkpoint is taken and when it becomes the restore point. A plan makes all members checkpoint after
+// the same step; they also checkpoint at the end of each epoch. The restore point advances only when all members report
+// the same digest and the checkpoint's metadata file is stored.
 
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
 import type { Plan } from '@thaw/proto/gen/thaw/v1/Plan.ts';
@@ -19,13 +19,13 @@ import type { RestorePoint, Schedule, Snapshot } from '../state/state.ts';
 import { isTerminal, type JobState } from '../state/state.ts';
 import { whoDiffers } from './divergence.ts';
 
-/** Number of restore points that are kept: the newest, and the one before it in case a disk has damaged the newest. */
+/** Number of restore points to retain: the newest, and the previous one in case the newest is corrupt. */
 export const restorePointsMax = 2;
 
-/** Number of directives whose schedules are remembered, for snapshots that are still being stored. */
+/** Number of directives whose schedules are remembered, for checkpoints that are still being stored. */
 export const schedulesKeptMax = 4;
 
-/** Asks for a snapshot after the next step that all members can agree on; only one plan is open at a time. */
+/** Asks for a checkpoint after the next step that all members can agree on; only one plan is open at a time. */
 export function openSnapshotPlan(state: JobState): Decision {
   if (state.openPlan || state.directive?.work.kind !== 'train' || isTerminal(state)) return { state, effects: [] };
   const number = state.plansIssued + 1;
@@ -92,8 +92,8 @@ export function onSnapshotTaken(state: JobState, now: number, from: string, take
 }
 
 /**
- * Checks a snapshot that all members have answered for, and has its file stored. `answers` are in the order of the
- * members; one that holds only a part of the state gives no digest.
+ * Verifies a checkpoint that all members have reported, and requests that its file be stored. `answers` is in member
+ * order. A member that holds only part of the state reports no digest.
  */
 function onAllTaken(
   state: JobState,
@@ -110,7 +110,7 @@ function onAllTaken(
     all.map((one) => `${one.digest} (${canonicalJson(one.sums)})`),
   );
   if (difference) {
-    const message = `in the snapshot after step ${step}, ${difference}`;
+    const message = `in the checkpoint at step ${step}, ${difference}`;
     const failed = fail(withDropped(state, all), now, { code: 'StateDiverged', message });
     return followedBy(failed, (given) => discardDropped(given, step));
   }
@@ -126,7 +126,7 @@ function onAllTaken(
   return { state: { ...state, openPlan, pending }, effects: [{ kind: 'keepSnapshot', snapshot }] };
 }
 
-/** Drops the open plan and all unfinished snapshots, which end with their generation; later answers are ignored. */
+/** Drops the open plan and all unfinished checkpoints when their generation ends. Later reports are ignored. */
 export function dropUnanswered(state: JobState): JobState {
   const answers = state.pending.snapshots.flatMap((one) => Object.values(one.answers));
   const pending = { ...state.pending, snapshots: [], schedules: [] };
@@ -151,7 +151,7 @@ function discardDropped(state: JobState, upTo: number): Decision {
   };
 }
 
-/** Moves the restore point, which happens only here: when the snapshot's file is on disk. */
+/** Advances the restore point once the checkpoint's file is on disk. No other function advances it. */
 export function onSnapshotKept(
   state: JobState,
   now: number,
@@ -160,14 +160,14 @@ export function onSnapshotKept(
   const { step, schedule, pauseSeconds } = snapshot;
   if (isTerminal(state)) return { state, effects: [] };
   const writing = state.pending.writing.filter((one) => one.step !== step);
-  // Of two snapshots that were written at once, the older one may come last.
+  // Concurrent checkpoint writes can finish out of order.
   if (step <= (state.restorePoints[0]?.step ?? 0)) {
     return { state: { ...state, pending: { ...state.pending, writing } }, effects: [{ kind: 'discard', digest }] };
   }
   const { stage, epoch } = schedule.cursor;
   const point: RestorePoint = { digest, stage, epoch, step, states: statesIn(snapshot) };
   const restorePoints = [point, ...state.restorePoints].slice(0, restorePointsMax);
-  // Snapshots of older directives come too late from this moment on.
+  // Checkpoints of older directives are now obsolete.
   const schedules = state.pending.schedules.filter((one) => one.schedule.cursor.step >= schedule.cursor.step);
   const pending = { ...state.pending, writing, schedules };
   const { bytes } = snapshot.state;

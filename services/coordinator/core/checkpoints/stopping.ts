@@ -1,6 +1,5 @@
-// An ordered end: what was trained since the newest snapshot is stored first; then the job ends as cancelled, and can
-// be resumed. Training is halted for it as for a change of members, so that the snapshot holds all that was trained.
-// Asked a second time, the job ends at once.
+// Graceful shutdown: training halts as for a membership change, a checkpoint saves all progress, and the job ends as
+// cancelled and can be resumed. A second request ends the job immediately.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { noSums } from '@thaw/common/evaluation/step-figures.ts';
@@ -10,7 +9,7 @@ import { allResults } from '../state/pending.ts';
 import { scheduleOf } from '../state/snapshot.ts';
 import type { JobState, Snapshot, TrainWork } from '../state/state.ts';
 
-/** Begins an ordered end. The rest follows from `stopping` in the state, which halts training. */
+/** Starts a graceful shutdown by setting `stopping`, which halts training. */
 export function onStop(
   state: JobState,
   now: number,
@@ -18,17 +17,17 @@ export function onStop(
 ): Decision {
   if (isNothingToStore(state) || state.stopping?.next === 'end') return cancel(state, now, reason);
   const stopping = { reason, next: 'end' } as const;
-  return { state: { ...state, stopping, reason: 'storing a snapshot before the end' }, effects: [] };
+  return { state: { ...state, stopping, reason: 'saving a checkpoint before stopping' }, effects: [] };
 }
 
-/** Whether nothing was trained since the newest snapshot. */
+/** Whether nothing was trained since the newest checkpoint. */
 export function isNothingToStore(state: JobState): boolean {
   return state.directive === null || (!isTraining(state) && state.cursor.step <= newestStep(state));
 }
 
 /**
- * Whether the newest snapshot has all that was trained. An older one may be stored while training halts, and members
- * that have not said where they stand may have trained more.
+ * Whether the newest checkpoint contains all progress. An older checkpoint can be stored while training is halting, and
+ * members that have not reported their step may be further ahead.
  */
 export function isAllStored(state: JobState): boolean {
   const { directive, generation, cursor } = state;
@@ -37,15 +36,15 @@ export function isAllStored(state: JobState): boolean {
 }
 
 /**
- * Whether the state of training that was halted after `step` is stored, or about to be. Answers to a snapshot of this
- * step prove nothing, because a member that was halted a step earlier gives none.
+ * Whether the state at `step`, where training halted, is stored or being stored. Partial checkpoint reports for this
+ * step do not count, because a member that halted one step earlier never sends one.
  */
 export function isStoredUpTo(state: JobState, step: number): 'stored' | 'being stored' | null {
   if (step <= newestStep(state)) return 'stored';
   return state.pending.writing.some((snapshot) => snapshot.step === step) ? 'being stored' : null;
 }
 
-/** Makes a snapshot of the state that one member has stored while all of them are halted. */
+/** Makes a checkpoint of the state that one member has stored while all of them are halted. */
 export function snapshotOfHalt(
   state: JobState,
   now: number,

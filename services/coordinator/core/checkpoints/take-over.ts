@@ -1,6 +1,6 @@
-// Another coordinator process goes on with the same trainers, which train meanwhile: nothing is trained again, nobody
-// is halted, and the directive stays. Trainers repeat what was not stored (reports, the newest snapshot); whatever else
-// the former process had under way begins anew. Trainers that were lost meanwhile are noticed as always.
+// Coordinator failover. The trainers keep training under the same directive, so no step is halted or repeated. They
+// resend anything that was not stored (reports, the newest checkpoint), and the new coordinator restarts the other
+// unfinished work. Lost trainers are detected as usual.
 
 import { record } from '../state/event-log.ts';
 import type { Decision } from '../state/events.ts';
@@ -8,22 +8,22 @@ import { isTerminal, type JobState } from '../state/state.ts';
 import { dropUnanswered, withSchedule } from './snapshots.ts';
 
 export function onTookOver(state: JobState, now: number): Decision {
-  // The former process had stored how the job ends, but had not told anybody.
+  // The previous process stored the job's outcome but did not announce it.
   if (isTerminal(state)) return { state, effects: [{ kind: 'ended' }] };
   const { term, engine, reuseKnown } = state;
-  // Members still carry out an open plan, but their answers to a snapshot are lost, so that it might never close.
+  // Members still execute an open checkpoint plan, but their reports are lost, so the plan might never close.
   const openPlan = state.openPlan?.kind === 'halt' ? state.openPlan : null;
   const unanswered: JobState = { ...dropUnanswered(state), openPlan };
-  // Members may say only after the next directive that they have stored the state at the end of their epoch.
+  // Members may report their end-of-epoch checkpoint only after the next directive.
   const known = state.directive?.work.kind === 'train' ? withSchedule(unanswered) : unanswered;
   const next = record(known, now, { kind: 'coordinatorReplaced', term });
   return { state: next, effects: engine !== null && !reuseKnown ? [{ kind: 'findStages' }] : [] };
 }
 
 /**
- * Whether the former process held in memory what nobody can repeat: the test's figures for the report, after trainers
- * were released, a snapshot that was being read because no trainer was left, or the schedule of the snapshot that a run
- * waits for at its pause. The job then goes back to the newest snapshot.
+ * Whether unrecoverable in-memory data was lost with the previous process: the test metrics after the trainers were
+ * released, a checkpoint being loaded because no trainer was left, or the schedule of the checkpoint that a run awaits
+ * at its pause point. If so, the job rolls back to the newest checkpoint.
  */
 export function isLostWithProcess({ phase, directive, generation, reuseKnown, stopping }: JobState): boolean {
   if (phase === 'Exporting' || stopping?.isJudged) return true;

@@ -1,5 +1,5 @@
-// Which member hosts which shard: a pure function of the previous assignment and the sorted members. Loads differ by at
-// most one, and no shard moves that need not: a member keeps its lowest shards up to its load, orphans fill the gaps.
+// Assigns shards to members, as a pure function of the previous assignment and the sorted members. Loads differ by at
+// most one and as few shards as possible move: a member keeps its lowest shards, and orphaned shards fill the gaps.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 
@@ -21,8 +21,8 @@ export function assignShards(previous: Owners | null, members: readonly string[]
 }
 
 /**
- * Number of shards for each member: floor(V/N), and one of the V mod N extra ones for members that hosted most before,
- * then in the members' order.
+ * Number of shards per member: floor(V/N) for V shards and N members. The remainder goes to the members that hosted the
+ * most shards before, with ties broken by member order.
  */
 function targetLoads(previous: Owners | null, members: readonly string[], shards: number): Map<string, number> {
   const base = Math.floor(shards / members.length);

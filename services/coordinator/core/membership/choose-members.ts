@@ -1,7 +1,6 @@
-// Which trainers should train: of those that are ready, as many as are wanted. Members that already train come first,
-// so that none is exchanged without need; among equals the lower name, so that scaling down releases the highest
-// numbers. A trainer that has asked to leave is released, unless nobody else holds the state yet. A new trainer has to
-// prepare first if others are training.
+// Selects the requested number of trainers from those that are ready. Current members come first, to avoid churn. Ties
+// go to the lower name, so scaling down releases the highest numbers. A trainer that asked to leave is released once
+// another one holds the state. A new trainer must prepare first if others are training.
 
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { JobState, Member } from '../state/state.ts';
@@ -16,10 +15,10 @@ type Standing = Pick<
   'members' | 'generation' | 'directive' | 'preparation' | 'wanted' | 'stopping' | 'suspended' | 'isPassOver'
 > & { readonly plan: Pick<JobPlan, 'trainersMin' | 'trainersMax' | 'shards' | 'artifacts'> };
 
-/** The members that should train at this moment, sorted by incarnation, as a generation is. */
+/** The members that should train now, sorted by incarnation like a generation. */
 export function chosenMembers(state: Standing): readonly Member[] {
   const training = readyMembers(state).filter((member) => isTraining(state, member));
-  // While training is being stopped, its members stay until their state is stored, and nobody joins them.
+  // While training stops, members stay until their state is stored, and no trainer joins.
   if (state.stopping !== null) return sorted(training);
   const staying = stayingMembers(state);
   const wanted = mayJoin(state) ? wantedMembers(state) : staying;
@@ -34,21 +33,21 @@ export function wantedMembers(state: Standing): readonly Member[] {
   return sorted([...stayingMembers(state), ...joiningMembers(state)]);
 }
 
-/** The members that go on training, as many as are wanted; those that hold the state come first. */
+/** The members that keep training, up to the requested number. Members that hold the state come first. */
 function stayingMembers(state: Standing): readonly Member[] {
   const training = readyMembers(state).filter((member) => isTraining(state, member));
   const holding = training.filter((member) => holdsState(state, member));
   return wantedOf(state, [...holding, ...training.filter((member) => !holding.includes(member))]);
 }
 
-/** Ready trainers that do not train yet, as many as there is room for. */
+/** Ready trainers that are not training yet, up to the number of free slots. */
 export function joiningMembers(state: Standing): readonly Member[] {
   const staying = stayingMembers(state);
   const others = readyMembers(state).filter((member) => !isTraining(state, member));
   return wantedOf(state, [...staying, ...others]).filter((member) => !staying.includes(member));
 }
 
-/** The first willing members, as many as the job wants, and guests on top of them. */
+/** The first members that are not leaving, up to the requested number, plus guests. */
 function wantedOf(state: Standing, members: readonly Member[]): readonly Member[] {
   const willing = members.filter(({ leaving }) => leaving === undefined);
   const own = willing.filter(({ isGuest }) => !isGuest).slice(0, wantedNow(state));
@@ -61,8 +60,8 @@ function readyMembers({ members }: Pick<JobState, 'members'>): readonly Member[]
 }
 
 /**
- * Whether new trainers may join now. If training goes on meanwhile, all of them have to be prepared. They also wait for
- * the end of a state transfer, which would otherwise begin again.
+ * Whether new trainers may join now. While training runs, all of them must be prepared. They also wait for any state
+ * transfer to finish, because it would otherwise restart.
  */
 function mayJoin(state: Standing): boolean {
   const { directive, preparation, plan } = state;
@@ -88,12 +87,12 @@ export function surplusMembers(state: Standing): readonly Member[] {
   });
 }
 
-/** Number of trainers that the job should have at this moment, without guests. */
+/** Number of trainers that the job should have now, excluding guests. */
 export function wantedNow(state: Pick<Standing, 'wanted' | 'suspended' | 'isPassOver' | 'plan'>): number {
   return state.suspended === null ? Math.min(state.wanted, trainersUsed(state)) : 0;
 }
 
-/** Whether all these members want to leave, so that what they hold has to be stored first. */
+/** Whether all these members are leaving, so that their state must be stored first. */
 export function areAllLeaving(members: readonly Member[]): boolean {
   return members.length > 0 && members.every(({ leaving }) => leaving !== undefined);
 }

@@ -1,5 +1,5 @@
-// The current directive, which holds for every member. It names the whole wanted work, and is numbered and stored
-// before it is sent. It is sent again after every hello, and until it is acknowledged.
+// The current directive, which applies to every member and fully describes the desired work. It is numbered and stored
+// before it is sent, and is resent after every Hello and until it is acknowledged.
 
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Directive } from '@thaw/proto/gen/thaw/v1/Directive.ts';
@@ -18,7 +18,7 @@ export function issueDirective(state: JobState, work: Work): Decision {
   return { state: directed, effects: [{ kind: 'direct', to }] };
 }
 
-/** The message that tells one trainer what to do now; null while there is nothing to do. */
+/** Builds the directive message for one trainer, or null if it has no work. */
 export function directiveFor(state: JobState, incarnation: string): Directive | null {
   if (directedMembers(state).includes(incarnation)) return directiveMessage(state);
   const { preparation, term } = state;
@@ -81,7 +81,7 @@ export function directedMembers({ directive, generation, members }: JobState): r
   return directed.map(({ incarnation }) => incarnation);
 }
 
-/** The revision that each trainer has to be told, by incarnation; trainers without work are left out. */
+/** The directive revision to send to each trainer, by incarnation. Trainers without work are omitted. */
 export function revisionsToTell(state: JobState): ReadonlyMap<string, number> {
   const { directive, preparation } = state;
   return new Map([
@@ -92,7 +92,7 @@ export function revisionsToTell(state: JobState): ReadonlyMap<string, number> {
 
 function indexOf(generation: JobState['generation'], incarnation: string): number {
   const index = generation?.members.findIndex((member) => member.incarnation === incarnation) ?? -1;
-  invariant(index >= 0, `${incarnation} restores a state without being of generation ${generation?.number}`);
+  invariant(index >= 0, `${incarnation} restores a state but is not in generation ${generation?.number}`);
   return index;
 }
 

@@ -1,4 +1,4 @@
-// How a job ends other than by success: one failure, named, stored, and told to every trainer as its last directive.
+// Fails or cancels a job. The failure is stored and sent to every trainer in its last directive.
 
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
 import { boundedText } from '@thaw/common/errors/thaw-error.ts';
@@ -21,7 +21,7 @@ export function failWith(state: JobState, now: number, code: ErrorCode, message:
   return fail(state, now, { code, message });
 }
 
-/** Cancels the job, unless training is over: then the export takes a moment, and its result is what was asked for. */
+/** Cancels the job unless training has finished, in which case the short export is allowed to complete. */
 export function cancel(state: JobState, now: number, reason: string): Decision {
   if (isDone(state)) return { state, effects: [] };
   const failure: JobFailure = { code: 'Cancelled', message: reason };

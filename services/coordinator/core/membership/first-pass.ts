@@ -1,15 +1,12 @@
-// The first pass over the data, in jobs whose trainers share features: before training, all trainers compute the frozen
-// layers, each for a part of the samples. These parts are not bound to shards, so there may be more trainers than
-// shards until the pass is over. When a trainer comes or goes, the rest is divided anew; finished features are in the
-// shared folder.
+// The first pass (feature extraction) of a job with a shared feature cache. Before training, each trainer runs the
+// frozen layers on part of the samples. These parts are independent of shards, so the pass can use more trainers than
+// shards. When a trainer joins or leaves, the remaining samples are reassigned; finished features are in the shared
+// cache.
 
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { JobState } from '../state/state.ts';
 
-/**
- * Whether a trainer that joins computes features that others could have computed for it: the job names no place for
- * them.
- */
+/** Whether a joining trainer must recompute features because the job has no shared feature cache. */
 export function computesApart({ plan }: { readonly plan: Pick<JobPlan, 'artifacts' | 'usualTimes'> }): boolean {
   const hasPass = plan.usualTimes?.stages.some(({ passSeconds }) => passSeconds > 0) ?? true;
   return hasPass && plan.artifacts.sharedFolder === undefined;
@@ -25,7 +22,7 @@ export function isPassDue({ plan, isPassOver }: Passing): boolean {
   return plan.artifacts.sharedFolder !== undefined && isPassOver !== true;
 }
 
-/** Largest number of trainers that there is work for now, guests included. */
+/** Maximum number of trainers that the job can use now, including guests. */
 export function trainersUsed(state: Passing): number {
   const { trainersMax, shards } = state.plan;
   return isPassDue(state) ? trainersMax : Math.min(trainersMax, shards);

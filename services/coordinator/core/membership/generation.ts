@@ -1,10 +1,10 @@
-// A generation: the members that train together, numbered, with the shards that each of them hosts.
+// A generation is a numbered trainer group: the members that train together and the shards that each one hosts.
 
 import { record } from '../state/event-log.ts';
 import type { Generation, JobState, Member } from '../state/state.ts';
 import { assignShards } from './assignment.ts';
 
-/** Forms the next generation from these members. Only shards that have to move do. */
+/** Forms the next generation from these members, moving as few shards as possible. */
 export function formGeneration(state: JobState, members: readonly Member[], firstStep: number): JobState {
   const before = state.generation;
   const hosts = before?.shardOwners.map((owner) => before.members[owner]?.incarnation ?? '') ?? null;

@@ -1,6 +1,6 @@
-// Trainers that were let in, sorted by incarnation. They may come and go at any time; choose-members.ts decides which
-// of them train. A trainer is refused if it speaks another protocol, was started for another job, or computes other
-// bits.
+// Members are the admitted trainers, sorted by incarnation. They can join and leave at any time; choose-members.ts
+// selects those that train. A trainer is rejected if it has another protocol version, was started for another job, or
+// does not compute bitwise identical results.
 
 import { canonicalJson } from '@thaw/common/data/digest.ts';
 import { type ErrorCode, lostTouchCodes } from '@thaw/common/errors/catalogue.ts';
@@ -33,7 +33,7 @@ export function onHello(state: JobState, now: number, hello: Hello__Output): Dec
   const refusal = refusalOf(state, hello);
   if (refusal) return refuse(state, now, { incarnation, name, ...refusal });
   const namesake = state.members.find((other) => other.name === name);
-  const before = namesake ? lose(state, now, namesake, 'a new process has taken its name') : nothing(state);
+  const before = namesake ? lose(state, now, namesake, 'replaced by a new process with the same name') : nothing(state);
   const member: Member = { incarnation, name, pid, ready: false, metricsPort: 0, isGuest };
   const members = [...before.state.members, member].sort((a, b) => (a.incarnation < b.incarnation ? -1 : 1));
   const joined = record({ ...before.state, members }, now, { kind: 'trainerJoined', trainer: name, incarnation, pid });
@@ -48,14 +48,14 @@ interface Refusal {
 function refusalOf(state: JobState, hello: Hello__Output): Refusal | null {
   const { plan } = state;
   if (hello.protocolVersion !== protocolVersion) {
-    const message = `${hello.name} speaks protocol version ${hello.protocolVersion}; this coordinator speaks ${protocolVersion}`;
+    const message = `${hello.name} uses protocol version ${hello.protocolVersion}; this coordinator uses ${protocolVersion}`;
     return { code: 'VersionUnknown', message };
   }
   if (hello.jobDigest !== '' && hello.jobDigest !== plan.jobDigest) {
     const message = `${hello.name} was started for job ${hello.jobDigest}; this is ${plan.jobDigest}`;
     return { code: 'ProtocolViolation', message };
   }
-  return isDone(state) ? { code: 'ProtocolViolation', message: `the job is over: ${state.phase}` } : null;
+  return isDone(state) ? { code: 'ProtocolViolation', message: `the job has ended: ${state.phase}` } : null;
 }
 
 export function onReady(state: JobState, now: number, from: string, ready: Ready__Output): Decision {
@@ -66,31 +66,33 @@ export function onReady(state: JobState, now: number, from: string, ready: Ready
   const engine = state.engine ?? own;
   const difference = engineDifference(engine, own);
   if (difference) {
-    const message = `${member.name} computes other bits than the job: ${difference}`;
+    const message = `${member.name} would not compute bitwise identical results: ${difference}`;
     const { name } = member;
     return refuse(without(state, member), now, { incarnation: from, name, code: 'EngineClassMismatch', message });
   }
   const members = state.members.map((other) => (other === member ? { ...member, ready: true, metricsPort } : other));
-  // Trainers of the run's own machine find each other's features in its cache.
+  // Trainers on the run's own machine share features through the local cache.
   const isApart = member.isGuest && state.directive !== null && computesApart(state);
   const facts = { trainer: member.name, engineClass, probeDigest, ...(isApart && { computesApart: true as const }) };
   const joined = record({ ...state, engine, members }, now, { kind: 'trainerReady', ...facts });
-  // Earlier results can be looked up as soon as the engine that computes the bits is known.
+  // Stage cache keys depend on the engine, so the lookup starts as soon as the engine is known.
   const search: Effect[] = state.engine ? [] : [{ kind: 'findStages' }];
   return { state: joined, effects: search };
 }
 
-/** Describes both engines side by side; null when they compute the same bits. */
+/** Describes how two engines differ, or returns null if their results are bitwise identical. */
 function engineDifference(job: JobEngine, trainer: JobEngine): string | null {
   const sameClass = canonicalJson(job.engineClass) === canonicalJson(trainer.engineClass);
   if (sameClass && job.probeDigest === trainer.probeDigest) return null;
-  const cause = sameClass ? 'the same engine class, but another probe digest' : 'another engine class';
+  const cause = sameClass
+    ? 'same engine class, but the determinism check gave a different digest'
+    : 'different engine class';
   return `${cause}. Trainer: ${describeEngine(trainer)}. Job: ${describeEngine(job)}`;
 }
 
 function describeEngine({ engineClass, probeDigest }: JobEngine): string {
   const { engine, version, device, cpuFeatures, threads, gpu }: EngineClass__Output = engineClass;
-  return `${engine} ${version} on ${gpu || device} [${cpuFeatures}], ${threads} threads, probe ${probeDigest}`;
+  return `${engine} ${version} on ${gpu || device} [${cpuFeatures}], ${threads} threads, check digest ${probeDigest}`;
 }
 
 function refuse(
@@ -98,14 +100,14 @@ function refuse(
   now: number,
   { incarnation, name, code, message }: Refusal & { readonly incarnation: string; readonly name: string },
 ): Decision {
-  // A trainer that arrives while the result is written has done its work, so its refusal is not logged.
+  // A trainer that reconnects during the export has finished its work, so its rejection is not logged.
   if (isDone(state)) return { state, effects: [{ kind: 'refuse', to: incarnation, code, message }] };
   const refused = record(state, now, { kind: 'trainerRefused', trainer: name, code, message });
   const told: JobState = state.phase === 'Gathering' ? { ...refused, reason: `refused: ${message}` } : refused;
   return { state: told, effects: [{ kind: 'refuse', to: incarnation, code, message }] };
 }
 
-/** Removes a trainer that has fallen silent. Once its work is done, that is no loss. */
+/** Removes an unresponsive trainer, unless training has finished. */
 export function onLost(state: JobState, now: number, from: string, reason: string): Decision {
   const member = memberOf(state, from);
   return member && !isDone(state) ? lose(state, now, member, reason) : nothing(state);
@@ -121,8 +123,8 @@ export function onExited(
 }
 
 /**
- * Notes that a trainer asks to leave. It is released as soon as the others can train without it; the last one, once its
- * state is stored.
+ * Records that a trainer asks to leave. It is released as soon as the others can train without it. The last trainer is
+ * released once its state is stored.
  */
 export function onLeaving(state: JobState, now: number, from: string, reason: string): Decision {
   const member = memberOf(state, from);
@@ -163,10 +165,10 @@ export function without(state: JobState, member: Member): JobState {
   return { ...state, members: state.members.filter((other) => other !== member) };
 }
 
-/** Why the job cannot have that many trainers, in words; null when it can. */
+/** Returns why the job cannot have that many trainers, or null if it can. */
 export function scaleProblem({ plan, phase }: JobState, replicas: number): string | null {
   const { trainersMin: min, trainersMax: max } = plan;
-  if (isDone({ phase })) return `the job is over: ${phase}`;
+  if (isDone({ phase })) return `the job has ended: ${phase}`;
   if (Number.isInteger(replicas) && replicas >= min && replicas <= max) return null;
   return `found ${replicas} trainers; expected ${min} to ${max} (trainers.min and trainers.max of the job)`;
 }

@@ -1,24 +1,24 @@
-// Advises how many trainers the job should have, from the pace of those that work. Each further trainer shortens a pass
-// over the samples, as long as it works for longer than it takes to start; it shortens a step only until gradients take
-// longer to exchange. The job's result does not depend on the advice.
+// Recommends a number of trainers from the measured throughput. An extra trainer speeds up feature extraction if it
+// works for longer than it takes to start. It speeds up training steps only until gradient exchange dominates. The
+// recommendation never affects the trained weights.
 
 import { exchangeSeconds, exchangeSecondsHere, sentGradients } from '@thaw/common/schedule/scale-estimate.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
 
 export interface ScaleAdvice {
   readonly trainers: number;
-  /** Seconds saved of the time that the pass, or the stage, still takes. */
+  /** Seconds saved on the rest of the feature pass or stage. */
   readonly savedSeconds: number;
   readonly limit: Limit;
 }
 
-/** What takes most of the time. */
+/** The bottleneck. */
 export type Limit = 'decoding' | 'frozen layers' | 'computing' | 'exchange';
 
 export interface Room {
   readonly min: number;
   readonly max: number;
-  /** Seconds until a new trainer works. */
+  /** Startup time of a new trainer in seconds. */
   readonly startSeconds: number;
   /** Whether all trainers are on one machine. */
   readonly isOneMachine: boolean;
@@ -26,9 +26,7 @@ export interface Room {
 
 type PassBeat = Pick<Heartbeat__Output, 'phase' | 'done' | 'total' | 'phaseSeconds' | 'waitedSeconds'>;
 
-/**
- * Advises on a pass over the samples. `beats`: heartbeats of all its trainers. Null where no other number is better.
- */
+/** Recommends a trainer count for a feature pass, given all trainers' heartbeats. Null if no other count is better. */
 export function adviseOnPass(beats: readonly PassBeat[], { max, startSeconds }: Room): ScaleAdvice | null {
   const counting = beats.filter(
     ({ phase, done, phaseSeconds }) => phase === 'features' && done > 0 && phaseSeconds > 0,
@@ -51,16 +49,16 @@ type StepBeat = Pick<Heartbeat__Output, 'ownSeconds' | 'exchangeSeconds' | 'grad
 
 export interface Steps {
   readonly shards: number;
-  /** Most steps that the stage still has to train. */
+  /** Upper bound on the remaining steps of the stage. */
   readonly left: number;
-  /** Seconds that a step took, by number of trainers, for the numbers that the stage has had. */
+  /** Measured seconds per step for each trainer count that the stage has run with. */
   readonly tried: ReadonlyMap<number, number>;
 }
 
 /** Smallest gain that is worth a change, as a share of the time. */
 const gainShareMin = 0.05;
 
-/** Advises on training steps. `beats`: heartbeats of all members. Null where no other number is better. */
+/** Recommends a trainer count for training steps, given all members' heartbeats. Null if no other count is better. */
 export function adviseOnSteps(beats: readonly StepBeat[], room: Room, steps: Steps): ScaleAdvice | null {
   const now = beats.length;
   const { min, startSeconds, isOneMachine } = room;
@@ -84,7 +82,10 @@ export function adviseOnSteps(beats: readonly StepBeat[], room: Room, steps: Ste
   return { trainers, savedSeconds, limit: exchange > own ? 'exchange' : 'computing' };
 }
 
-/** Seconds of a step: the slowest trainer's own computing, and the shortest exchange, which includes no waiting. */
+/**
+ * Splits the step time into the slowest trainer's compute time and the shortest exchange time, which includes no
+ * waiting.
+ */
 export function partsOf(beats: readonly StepBeat[]): readonly [own: number, exchange: number] {
   return [
     Math.max(...beats.map(({ ownSeconds }) => ownSeconds)),

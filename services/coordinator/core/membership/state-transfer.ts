@@ -1,6 +1,6 @@
-// State transfer: training goes on while some members do not hold the state yet. A member that does sends it to them in
-// parts after each step, and they apply every step to the parts they have. A small state is one part, sent before the
-// first step.
+// State transfer to joining members, without stopping training. A member that holds the state sends it in parts after
+// each step, and the receivers apply every step to the parts they have. A small state is sent whole before the first
+// step.
 
 import type { HandOver as HandOverMessage } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
 import type { Decision } from '../state/events.ts';
@@ -41,7 +41,7 @@ function areLeaving(members: JobState['members'], holding: readonly string[]): b
   return members.every(({ incarnation, leaving }) => leaving !== undefined || !holding.includes(incarnation));
 }
 
-/** Whether a state transfer would keep members for many steps that hold the state and want to leave. */
+/** Whether a state transfer would delay the leaving members that hold the state by many steps. */
 export function isTransferredTooSlowly({ directive, generation, members }: JobState): boolean {
   if (directive?.work.kind !== 'train') return false;
   const { train } = directive.work;

@@ -1,4 +1,4 @@
-// A trainer's own account of why it cannot go on, as the job's failure: its code, and the stage, step and tensor.
+// Converts a trainer's failure report into a job failure with error code, stage, step and tensor.
 
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import type { JobFailure } from '@thaw/common/results/phase.ts';

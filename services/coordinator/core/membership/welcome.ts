@@ -1,4 +1,4 @@
-// What a trainer is told when it is let in: which job this is, where gradients go, and which artifacts to fetch.
+// Builds the Welcome message for an admitted trainer: the job's identity, the broker URL and the artifacts to download.
 
 import type { Welcome } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { JobState } from '../state/state.ts';

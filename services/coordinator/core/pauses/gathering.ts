@@ -1,21 +1,20 @@
-// The time before training: the job waits for its trainers, and for the search for stages that are trained already.
+// The Gathering phase: before training, the job waits for its trainers and for the stage cache lookup.
 
 import { chosenMembers, wantedNow } from '../membership/choose-members.ts';
 import type { JobState } from '../state/state.ts';
 
-/** Number of ready trainers without guests, which are welcome but not waited for. */
+/** Number of ready trainers, excluding guests, which the job does not wait for. */
 export function ownReady(state: JobState): number {
   return chosenMembers(state).filter(({ isGuest }) => !isGuest).length;
 }
 
-/** The state with the reason, in words, for which training has not begun. */
+/** Updates the state's reason to explain why training has not started. */
 export function stillGathering(state: JobState): JobState {
   const wanted = wantedNow(state);
   const ready = ownReady(state);
-  // A trainer loads a large model for minutes, which looks like a standstill unless it is named.
+  // Loading a large model takes minutes, which looks like a hang unless it is reported.
   const loading = state.members.filter((member) => !member.ready && !member.isGuest).length;
   const others = loading > 0 ? `, ${loading} loading and testing the model` : '';
-  const reason =
-    ready === wanted ? 'looking for stages that are trained already' : `${ready} of ${wanted} trainers ready${others}`;
+  const reason = ready === wanted ? 'looking for cached stages' : `${ready} of ${wanted} trainers ready${others}`;
   return state.reason === reason ? state : { ...state, reason };
 }

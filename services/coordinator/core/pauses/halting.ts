@@ -1,7 +1,7 @@
-// How training halts and goes on. Every member of the next generation reports how far it has come, and applies nothing
-// of the former generation any more. No member can begin a step before all have contributed to the one before it, so
-// some are one step ahead at most. They hold the state, and the others take it over from one of them, as do new
-// trainers. Only the step under way is lost.
+// Halts and resumes training. Every member of the next generation reports its last step and applies no more steps of
+// the previous generation. A step cannot start until all members have contributed to the previous one, so members are
+// at most one step apart. One of the leading members sends its state to lagging and new members. Only the step in
+// progress is lost.
 
 import { canonicalJson, type Digest } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -20,7 +20,7 @@ import type { Decision } from '../state/events.ts';
 import type { Generation, Interrupted, JobState, Member, Result, TrainWork, Work } from '../state/state.ts';
 import { goBack, onStoodStill } from './suspending.ts';
 
-/** The training that is halted, or would be; null while no training is under way. */
+/** The training that is halted, or would be; null while no training is in progress. */
 export function interruptedBy({ directive, generation }: JobState): Omit<Interrupted, 'reason'> | null {
   if (!directive || !generation) return null;
   const { work } = directive;
@@ -35,7 +35,7 @@ export interface Halting {
   readonly interrupted: Omit<Interrupted, 'reason'>;
   /** Members of the next generation. */
   readonly chosen: readonly Member[];
-  /** Why training halts, in words. */
+  /** Human-readable reason for the halt. */
   readonly reason: string;
 }
 
@@ -43,16 +43,16 @@ export function halt(state: JobState, now: number, { interrupted, chosen, reason
   if (chosen.length === 0) return goBack(state, now);
   const { train, from } = interrupted;
   const formed = formedOf(state, chosen, train);
-  return issueDirective({ ...formed, reason: `training halts ${reason}` }, { kind: 'halt', reason, train, from });
+  return issueDirective({ ...formed, reason: `pausing training ${reason}` }, { kind: 'halt', reason, train, from });
 }
 
-/** Forms the next generation. Unfinished snapshots are dropped only if its members are others. */
+/** Forms the next generation. Unfinished checkpoints are dropped only if the membership changes. */
 function formedOf(state: JobState, chosen: readonly Member[], { firstStep }: TrainWork): JobState {
   const formed = formGeneration(state, chosen, firstStep);
   return isGeneration(state, chosen) ? formed : dropUnanswered(formed);
 }
 
-/** Goes on after all members of the new generation have halted and reported their steps. */
+/** Continues after all members of the new generation have halted and reported their steps. */
 export function onHalted(
   state: JobState,
   now: number,
@@ -62,10 +62,7 @@ export function onHalted(
   return goOnFromPlaces(state, now, work, stepsReached(state.generation as Generation, work, results));
 }
 
-/**
- * Goes on after the old generation's members have halted as planned and reported their steps. New trainers hold
- * nothing.
- */
+/** Continues after the old generation has halted as planned and reported its steps. New trainers hold no state. */
 export function onHaltedAsPlanned(state: JobState, now: number, { interrupted, chosen, reason }: Halting): Decision {
   const trained = state.generation as Generation;
   const results = trained.members.map(({ incarnation }) => state.pending.results[incarnation]);
@@ -78,7 +75,7 @@ export function onHaltedAsPlanned(state: JobState, now: number, { interrupted, c
   return goOnFromPlaces(formed, now, { ...interrupted, reason }, places);
 }
 
-/** Goes on from the furthest step that a member has applied. `places`: one for each member of the generation. */
+/** Continues from the latest step that any member has applied. `places` has one entry per member. */
 function goOnFromPlaces(state: JobState, now: number, work: Interrupted, places: readonly Place[]): Decision {
   const generation = state.generation as Generation;
   const ahead = Math.max(...places.map(({ appliedStep }) => appliedStep));
@@ -88,7 +85,7 @@ function goOnFromPlaces(state: JobState, now: number, work: Interrupted, places:
     leading.map(({ sums }) => canonicalJson(sums)),
   );
   if (difference && ahead >= work.train.firstStep) {
-    return failWith(state, now, 'StateDiverged', `where training halted after step ${ahead}, ${difference}`);
+    return failWith(state, now, 'StateDiverged', `when training paused after step ${ahead}, ${difference}`);
   }
   const next = ahead < work.train.firstStep ? unchanged(work, places) : movedOn(work, leading);
   const moved: JobState = { ...state, cursor: { ...state.cursor, step: next.train.firstStep - 1 } };
@@ -105,7 +102,7 @@ interface Place extends Halted__Output {
 const holdsNothing = -1;
 const nowhere = { appliedStep: holdsNothing, sums: null, stateBytes: 0 };
 
-/** The last step of each member. One that was not told to train these steps proves nothing by what it holds. */
+/** The last step of each member. Reports from members that were not directed to train these steps are ignored. */
 function stepsReached(
   { members }: Generation,
   { train, from }: Omit<Interrupted, 'reason'>,
@@ -120,10 +117,10 @@ function stepsReached(
 }
 
 interface Next {
-  /** Why training was halted, in words. */
+  /** Human-readable reason for the halt. */
   readonly reason: string;
   readonly train: TrainWork;
-  /** Members that already hold the state that `train` begins with. */
+  /** Members that already hold the state that `train` starts with. */
   readonly holding: readonly Place[];
 }
 
@@ -145,7 +142,7 @@ function movedOn({ train, reason }: Interrupted, leading: readonly Place[]): Nex
 }
 
 /**
- * What follows when no step was applied. Where all were to restore a state first, nobody can tell which of them have.
+ * The next work if no step was applied. If all members had to restore a state first, it is unknown which of them did.
  */
 function unchanged({ train, reason }: Interrupted, places: readonly Place[]): Next {
   const isForAll = train.restoreDigest !== '' && train.restoring.length === 0;
@@ -177,12 +174,12 @@ function whole(train: TrainWork): TrainWork {
   return { ...train, restoring: [] };
 }
 
-/** The same training for members that already hold the state that it begins with. */
+/** The same training for members that already hold the state that it starts with. */
 function restored(train: TrainWork): TrainWork {
   return { ...train, restoreDigest: '', restoring: [] };
 }
 
-/** The work of storing halted training's state, given to the first member that holds it. */
+/** Assigns the storing of the halted state to the first member that holds it. */
 function halted(state: JobState, { train, holding, reason }: Next): Interrupted & { readonly member: number } {
   const [holder] = holding;
   const member = state.generation?.members.findIndex(({ incarnation }) => incarnation === holder?.incarnation) ?? 0;
@@ -195,7 +192,7 @@ export function onHaltStored(
   { train }: Extract<Work, { kind: 'storeHalted' }>,
   { stored }: Result,
 ): Decision {
-  invariant(stored != null, 'a member that was asked to store its state says its digest');
+  invariant(stored != null, 'a member that stores its state must report the digest');
   const { digest, bytes } = stored;
   return snapshotOfHalt(state, now, { train, stored: { digest: digest as Digest, bytes } });
 }
@@ -214,7 +211,7 @@ function storeFirst(state: JobState, now: number, next: Next): Decision {
 
 function pause(state: JobState, now: number): Decision {
   const count = state.generation?.members.length ?? 0;
-  const reason = `${count} of at least ${state.plan.trainersMin} trainers are left`;
+  const reason = `only ${count} of the required ${state.plan.trainersMin} trainers left`;
   const { step } = state.cursor;
   const paused = record({ ...state, reason: `paused: ${reason}` }, now, { kind: 'trainingPaused', reason, step });
   return { state: paused, effects: [] };

@@ -1,13 +1,13 @@
-// A run may stop by itself after some epochs, or once it is trained and before it is tested, so that somebody can compare
-// it with others before it goes on. It ends there as if a user had stopped it; where a coordinator outlives its trainers, it
-// is suspended and says how well it does.
+// Pause points. A run can stop itself after a number of epochs, or between training and testing, so that a sweep can
+// compare it with other trials. The run ends as if the user had stopped it. If the coordinator outlives its trainers,
+// the job is suspended instead and reports its validation metrics.
 
 import type { PausePoint } from '@thaw/common/job/job-plan.ts';
 import { progressOf } from '@thaw/common/sweep/trial-progress.ts';
 import type { TrialStanding__Output } from '@thaw/proto/gen/thaw/v1/TrialStanding.ts';
 import type { JobState, Paused } from '../state/state.ts';
 
-/** Whether the run has come to the point where it stops, between two epochs or after the last one. */
+/** Whether the run has reached its pause point, between two epochs or after the last one. */
 export function isPauseDue({ plan, stages }: Pick<JobState, 'plan' | 'stages'>): boolean {
   const { pause } = plan;
   if (!pause) return false;
@@ -22,7 +22,7 @@ function epochsFrom(stages: JobState['stages'], { stage: first }: PausePoint): n
   return stages.reduce((sum, { stage, epochsDone }) => sum + (stage >= first ? epochsDone : 0), 0);
 }
 
-/** What the run has come to where it stops to be compared; null where it is not compared. */
+/** The run's progress and score at its pause point, or null if the run is not compared with others. */
 export function pausedAt({ plan, stages }: JobState, at: PausePoint | undefined): Paused | null {
   if (at?.comparedBy === undefined) return null;
   const judged = stages
@@ -34,8 +34,8 @@ export function pausedAt({ plan, stages }: JobState, at: PausePoint | undefined)
 }
 
 /**
- * The state as people see it. A job at its pause point has gone back to its snapshot, which was taken before the
- * last epoch was judged; without that epoch it would show the figures of the one before.
+ * The state to display. A paused job has rolled back to its checkpoint, which predates the last epoch's validation.
+ * That epoch is added back so that its metrics are shown.
  */
 export function asSeen(state: JobState): JobState {
   const { paused, stages } = state;
@@ -46,13 +46,13 @@ export function asSeen(state: JobState): JobState {
   return { ...state, stages: [...stages.slice(0, -1), { ...stage, epochs }] };
 }
 
-/** Whether the job is suspended at the pause point that it has now. */
+/** Whether the job is suspended at its current pause point. */
 function isAtPause({ suspended, paused, plan }: JobState): boolean {
   const { pause } = plan;
   return suspended !== null && paused?.at.stage === pause?.stage && paused?.at.epochs === pause?.epochs;
 }
 
-/** What the job had come to at its pause point; null elsewhere. */
+/** The trial's score at its pause point, or null if the job is not paused there. */
 export function standingAtPause(state: JobState): TrialStanding__Output | null {
   const { paused } = state;
   if (!paused || !isAtPause(state)) return null;
@@ -61,7 +61,9 @@ export function standingAtPause(state: JobState): TrialStanding__Output | null {
   return { epochs, value, loss, hasValue: standing !== null, isTrained: hasEnded };
 }
 
-/** The job as it goes on after a suspension. Whoever resumes it at its pause point wants it to go on to its end. */
+/**
+ * The state after a suspension. Resuming a job at its pause point removes that point, so the job runs to completion.
+ */
 export function pastPause(state: JobState): JobState {
   const { paused: _paused, ...others } = state;
   if (!state.paused || !isAtPause(state)) return others;
@@ -69,7 +71,7 @@ export function pastPause(state: JobState): JobState {
   return { ...others, plan };
 }
 
-/** The job with the pause point of the process that takes it over, which may be a later one than it had before. */
+/** Applies the pause point of the coordinator that takes over, which can be later than the previous one. */
 export function withPause(state: JobState, pause: PausePoint | undefined): JobState {
   const { pause: _before, ...plan } = state.plan;
   return { ...state, plan: { ...plan, ...(pause && { pause }) } };

@@ -1,6 +1,6 @@
-// A change of members that can wait: nobody is missing or in a hurry, so all members can finish a step before training
-// halts, and nothing is computed in vain. They agree on the step through their announcements, as for a snapshot.
-// Whatever cannot wait meanwhile halts training at once.
+// A planned halt handles a membership change that is not urgent. All members finish the current step first, so no work
+// is wasted. They agree on the step through their announcements, as for a checkpoint. An urgent change in the meantime
+// halts training immediately.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { changeText } from '../membership/change-text.ts';
@@ -10,8 +10,8 @@ import type { JobState } from '../state/state.ts';
 import { interruptedBy, onHaltedAsPlanned } from './halting.ts';
 
 /**
- * Whether all members are there to finish a step, and have begun to take steps. Before the first step they compute
- * features, and new trainers are to share that work.
+ * Whether all members are available to finish a step and have started taking steps. Before the first step they compute
+ * features, and new trainers should share that work.
  */
 export function canEndStep({ directive, generation, members, stopping, reachedStep }: JobState): boolean {
   if (directive?.work.kind !== 'train' || stopping !== null) return false;
@@ -37,7 +37,7 @@ export function planHalt(state: JobState, before: Pick<JobState, 'wanted'>): Dec
   };
 }
 
-/** Whether all members that go on training have halted after the same step. Nobody waits for those that leave. */
+/** Whether all remaining members have halted after the same step. Leaving members are not awaited. */
 export function hasStepEnded(state: JobState): boolean {
   const { directive, generation, openPlan, pending } = state;
   if (directive?.work.kind !== 'train' || openPlan?.kind !== 'halt') return false;
@@ -46,11 +46,11 @@ export function hasStepEnded(state: JobState): boolean {
   return awaited.every(({ incarnation }) => pending.results[incarnation]?.halted);
 }
 
-/** Goes on after a planned halt. Only at this point is it decided which members go on training. */
+/** Resumes after a planned halt. The members of the next generation are selected only now. */
 export function onStepEnded(state: JobState, now: number): Decision {
   const { openPlan } = state;
   const interrupted = interruptedBy(state);
-  invariant(interrupted !== null && openPlan?.kind === 'halt', 'training halted as nobody had planned');
+  invariant(interrupted !== null && openPlan?.kind === 'halt', 'training halted without an open halt plan');
   const halting = { interrupted, chosen: chosenMembers(state), reason: changeText(state, openPlan) };
   return onHaltedAsPlanned(state, now, halting);
 }

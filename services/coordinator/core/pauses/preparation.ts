@@ -1,6 +1,6 @@
-// New trainers prepare while others train: each computes the features of the samples that it will host, so that nobody
-// waits for that. Trainers that come at the same time prepare together and join together. The request is numbered and
-// repeated until it is answered, as a directive is, and replaced when other trainers come or another stage begins.
+// New trainers prepare while the others train: each computes the features of its future shards, so that joining causes
+// no stall. Trainers that arrive together prepare and join together. Like a directive, the request is numbered and
+// resent until it is answered. It is replaced when more trainers arrive or another stage starts.
 
 import { joiningMembers, wantedMembers } from '../membership/choose-members.ts';
 import { formGeneration } from '../membership/generation.ts';

@@ -1,5 +1,5 @@
-// After every decision, the members that should train are compared with the generation that does. Where they differ,
-// training halts and goes on with the right ones; other work is given anew to the members that are left.
+// Reconciles membership after every decision: compares the members that should train with the current generation. If
+// they differ, training halts and resumes with the right members. Other work is reassigned to the remaining members.
 
 import { dropUnanswered } from '../checkpoints/snapshots.ts';
 import { changeText, gone, stopText } from '../membership/change-text.ts';
@@ -25,7 +25,7 @@ import { canEndStep, planHalt } from './planned-halt.ts';
 import { settlePreparation } from './preparation.ts';
 import { goBack, withoutMember } from './suspending.ts';
 
-/** Makes the changes after which the right members do the work. `before`: the state before the decision. */
+/** Extends a decision with the necessary membership changes. `before` is the state before the decision. */
 export function settleMembers(before: JobState, decision: Decision, now: number): Decision {
   const { state } = decision;
   if (isDone(state)) return decision;
@@ -40,19 +40,19 @@ function regrouped(before: JobState, released: Decision, now: number): Decision 
   return followedBy(begun, (given) => regroup(given, before, now));
 }
 
-/** Has the state stored where all members that train want to leave and nobody is there to take it over. */
+/** Requests a checkpoint if all training members are leaving and no trainer can take over their state. */
 function stopForTheLast(state: JobState): JobState {
   if (state.stopping !== null || interruptedBy(state) === null) return state;
   const chosen = chosenMembers(state);
   if (!areAllLeaving(chosen)) return state;
   const names = chosen.map(({ name }) => name).join(', ');
-  const reason = `${names} ${chosen.length === 1 ? 'leaves' : 'leave'}, and nobody else trains`;
+  const reason = `${names} ${chosen.length === 1 ? 'is' : 'are'} leaving, and no other trainer remains`;
   return { ...state, stopping: { reason, next: 'wait' } };
 }
 
 /**
- * Releases trainers that are not wanted. Those in the middle of a step or an evaluation finish it first; before
- * training, only trainers that ask are released.
+ * Releases surplus trainers after they finish their current step or evaluation. Before training, only trainers that ask
+ * to leave are released.
  */
 function releaseSurplus(state: JobState, now: number): Decision {
   if (!isWaiting(state) && interruptedBy(state) === null) return { state, effects: [] };
@@ -75,8 +75,10 @@ function surplusText(state: JobState, { isGuest }: Member): string {
   const { suspended, wanted, plan } = state;
   if (suspended !== null) return 'the job is suspended';
   if (wanted > trainersUsed(state))
-    return `the first pass is over, and each trainer trains on whole shards (${plan.shards})`;
-  return isGuest ? `the job takes ${plan.trainersMax} trainers at most` : `the job wants ${wanted} trainers`;
+    return `feature extraction is done, and training uses at most one trainer per shard (${plan.shards})`;
+  return isGuest
+    ? `the job's trainer limit is ${plan.trainersMax}`
+    : `the job is scaled to ${wanted} ${wanted === 1 ? 'trainer' : 'trainers'}`;
 }
 
 function regroup(state: JobState, before: JobState, now: number): Decision {
@@ -95,7 +97,7 @@ function regroup(state: JobState, before: JobState, now: number): Decision {
   });
 }
 
-/** Directs work other than training anew when members are missing. New trainers wait until training goes on. */
+/** Reassigns work other than training when members are missing. New trainers wait until training resumes. */
 function replace(state: JobState, work: Exclude<Work, { train: unknown }>, now: number): Decision {
   const left = state.members.filter((member) => isTraining(state, member));
   if (left.length === state.generation?.members.length) return { state, effects: [] };
@@ -105,7 +107,7 @@ function replace(state: JobState, work: Exclude<Work, { train: unknown }>, now: 
   return directAgain(recordGeneration(formed, now, `without ${gone(state)}`), work);
 }
 
-/** Begins training once trainers and search results are there. `reason`: the job's reason before the decision. */
+/** Starts training once the trainers are ready and the stage cache lookup is done. `reason` predates the decision. */
 function gathered(state: JobState, now: number, reason: string): Decision {
   const isComplete = ownReady(state) === wantedNow(state);
   const waiting = state.reason === reason ? stillGathering(state) : state;

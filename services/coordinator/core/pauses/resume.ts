@@ -1,7 +1,6 @@
-// A job that is resumed after a stop, whatever stopped it. All that training depends on comes from the newest snapshot;
-// all that only grows (term, generation, directives, plans, events) goes on from the stored state. No former member is
-// left, so trainers gather anew, perhaps in another number. The same happens while the coordinator lives, when every
-// trainer that held the state is lost.
+// Resumes a job after any kind of stop. Everything that training depends on comes from the newest checkpoint. Monotonic
+// counters (term, generation, directives, plans, events) continue from the stored state. Trainers join again, possibly
+// in a different number. A running coordinator takes the same path when every trainer that held the state is lost.
 
 import type { SetName } from '@thaw/common/data/manifest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -18,14 +17,14 @@ import { stillGathering } from './gathering.ts';
 type Resumed = Extract<CoreEvent, { readonly kind: 'resumed' }>;
 
 export function onResumed(state: JobState, now: number, event: Resumed): Decision {
-  // The job was ended while the snapshot was read. A job that had ended before that may well be resumed.
+  // The job ended while the checkpoint was being read. A job that ended under an earlier process can be resumed.
   if (event.isSameReign && isTerminal(state)) return { state, effects: [] };
   const { plan, runToken, snapshot, restorePoints, damaged, isSameReign } = event;
-  invariant(snapshot === null || restorePoints.length > 0, 'a snapshot has its restore point');
+  invariant(snapshot === null || restorePoints.length > 0, 'a checkpoint must have a restore point');
   const stepsRedone = Math.max(0, Math.max(state.cursor.step, state.reachedStep) - (snapshot?.step ?? 0));
   const fresh = initialState(plan, { uid: state.uid, runToken, reign: state.reign, term: state.term });
   const { term, write, engine, generation, directivesIssued, plansIssued, eventSequence, outbox, featureGain } = state;
-  // Another run token means that a user has resumed the run and wants it to train.
+  // A new run token means that the user has resumed the run.
   const isStillSuspended = state.suspended !== null && runToken === state.runToken;
   const taken: JobState = {
     ...fresh,
@@ -48,7 +47,7 @@ export function onResumed(state: JobState, now: number, event: Resumed): Decisio
     ...(snapshot && positionOf(snapshot)),
   };
   const search: Effect[] = engine !== null && !taken.reuseKnown ? [{ kind: 'findStages' }] : [];
-  // A suspended job logs this when a user lets it go on.
+  // A suspended job logs its resumption only when the user resumes it.
   if (taken.suspended !== null) return { state: { ...taken, reason: state.reason }, effects: search };
   const told = record(taken, now, {
     kind: 'jobResumed',
@@ -66,13 +65,13 @@ export function onResumed(state: JobState, now: number, event: Resumed): Decisio
   return { state: stillGathering(told), effects: search };
 }
 
-/** The schedule of the snapshot, moved on to its step. */
+/** The checkpoint's schedule, advanced to the checkpoint's step. */
 function positionOf({ schedule, step }: Snapshot): Partial<JobState> {
   const { cursor, ...rest } = schedule;
   return { ...rest, cursor: { ...cursor, step }, reuseKnown: true };
 }
 
-/** The number of unreadable samples in each set, and a list of the first ones. */
+/** The number of unreadable samples per split, and the first few of them. */
 function badSamplesOf(samples: SeenSamples): JobState['badSamples'] {
   const counts: Partial<Record<SetName, number>> = {};
   const listed: JobState['badSamples']['listed'][number][] = [];
@@ -84,7 +83,7 @@ function badSamplesOf(samples: SeenSamples): JobState['badSamples'] {
   return { counts: { train: 0, validation: 0, test: 0, ...counts }, listed };
 }
 
-/** What a view of this run has to know of the stages that were trained before it. */
+/** Summarizes the stages trained before the resume, for progress displays. */
 function stagesOf({ stages, plan }: JobState) {
   let next = 0;
   return stages.map(({ stage, best, epochsDone, epochs }) => {

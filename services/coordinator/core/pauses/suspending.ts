@@ -1,6 +1,5 @@
-// A suspended job keeps its coordinator and releases its trainers; what they hold is stored first, as for an ordered
-// end. When a user resumes it, it goes on from that snapshot, with whatever trainers there are then. Training that has
-// no trainer left waits in the same way, but for trainers.
+// A suspended job keeps its coordinator, saves a checkpoint and releases its trainers. It resumes from that checkpoint
+// with the trainers available then. A job that has lost all trainers waits the same way until new ones join.
 
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
 import { dropUnanswered } from '../checkpoints/snapshots.ts';
@@ -12,17 +11,17 @@ import { isDone, type JobState } from '../state/state.ts';
 import { stillGathering } from './gathering.ts';
 import { pastPause, pausedAt } from './pause-point.ts';
 
-/** Why the job cannot be suspended, in words; null when it can, or already is. */
+/** Returns why the job cannot be suspended, or null if it can be or already is. */
 export function suspendProblem(state: Pick<JobState, 'phase' | 'stopping'>): string | null {
-  if (isDone(state)) return `the job is over: ${state.phase}`;
-  return state.stopping?.next === 'end' ? 'the job is about to end' : null;
+  if (isDone(state)) return `the job has ended: ${state.phase}`;
+  return state.stopping?.next === 'end' ? 'the job is shutting down' : null;
 }
 
 export function resumeProblem(state: Pick<JobState, 'phase' | 'stopping' | 'suspended'>): string | null {
-  if (isDone(state)) return `the job is over: ${state.phase}`;
+  if (isDone(state)) return `the job has ended: ${state.phase}`;
   if (state.suspended !== null) return null;
-  if (state.stopping?.next === 'suspend') return 'it is just being suspended; try again once it is';
-  return `found a job that is not suspended (${state.phase}); expected one that is`;
+  if (state.stopping?.next === 'suspend') return 'the job is still being suspended; try again in a moment';
+  return `the job is not suspended (its state is ${state.phase})`;
 }
 
 export function onSuspend(
@@ -31,10 +30,10 @@ export function onSuspend(
   { reason }: Extract<CoreEvent, { readonly kind: 'suspend' }>,
 ): Decision {
   if (suspendProblem(state) !== null || state.suspended !== null) return { state, effects: [] };
-  // Either training has not begun, or the snapshot that it goes on from is being read and stays as it is.
+  // Either training has not started, or the checkpoint to resume from is being read and is already up to date.
   if (state.directive === null) return { state: suspended(state, now, reason), effects: [] };
   if (isNothingToStore(state)) return letGo(suspended(state, now, reason));
-  return { state: { ...state, stopping: { reason, next: 'suspend' }, reason: 'storing a snapshot' }, effects: [] };
+  return { state: { ...state, stopping: { reason, next: 'suspend' }, reason: 'saving a checkpoint' }, effects: [] };
 }
 
 export function onUnsuspend(state: JobState, now: number): Decision {
@@ -44,10 +43,10 @@ export function onUnsuspend(state: JobState, now: number): Decision {
   return { state: record(waiting, now, { kind: 'jobUnsuspended', trainers, step: cursor.step }), effects: [] };
 }
 
-/** Does what training was halted for, once its state is stored or no member is left that holds it. */
+/** Performs the action that training was halted for, once the state is stored or no member holds it. */
 export function onStoodStill(state: JobState, now: number): Decision {
   const { stopping } = state;
-  invariant(stopping !== null, 'training stands still for something');
+  invariant(stopping !== null, 'stopped training must have a pending action');
   switch (stopping.next) {
     case 'end':
       return cancel(state, now, stopping.reason);
@@ -56,14 +55,14 @@ export function onStoodStill(state: JobState, now: number): Decision {
     case 'wait':
       return waitForTrainers(state, now, stopping.reason);
     default:
-      return assertNever(stopping.next, 'what follows a halt');
+      return assertNever(stopping.next, 'action after a halt');
   }
 }
 
-/** Goes back to the newest snapshot, because no member holds the state, with whatever trainers are or will be there. */
+/** Rolls back to the newest checkpoint because no member holds the state. */
 export function goBack(state: JobState, now: number): Decision {
   if (state.stopping !== null) return onStoodStill(state, now);
-  return waitForTrainers(state, now, 'no trainer is left that holds the state; going back to the newest snapshot');
+  return waitForTrainers(state, now, 'all trainers with the current weights are gone; restoring the latest checkpoint');
 }
 
 function suspended(state: JobState, now: number, reason: string): JobState {
@@ -77,12 +76,12 @@ function waitForTrainers(state: JobState, now: number, reason: string): Decision
   return letGo({ ...paused, phase: 'Gathering', reason, stopping: null });
 }
 
-/** Gives up what trainers hold and has the newest snapshot read. Nothing begins before that is known. */
+/** Abandons the trainers' state and requests the newest checkpoint. No work starts until it has been read. */
 function letGo(state: JobState): Decision {
   return { state: { ...dropUnanswered(state), directive: null, reuseKnown: false }, effects: [{ kind: 'takeUp' }] };
 }
 
-/** Waits for the snapshot of a judged epoch on, or does without it, where a member is lost. */
+/** Handles a lost member after an evaluated epoch: waits if the checkpoint is being stored, and otherwise skips it. */
 export function withoutMember(state: JobState, now: number): Decision {
   return isBeingStored(state) ? { state, effects: [] } : goBack(state, now);
 }
@@ -91,17 +90,17 @@ function isBeingStored({ pending, cursor }: JobState): boolean {
   return pending.writing.some(({ step }) => step === cursor.step);
 }
 
-/** Stops the run, once the snapshot that members take at the end of their epoch is stored. */
+/** Stops the run, once the checkpoint that members take at the end of their epoch is stored. */
 export function pauseHere(state: JobState, now: number): Decision {
   const { cursor, restorePoints, pending, plan } = state;
-  const reason = 'it has come to the epoch where it was to stop';
+  const reason = 'the run reached its scheduled pause';
   const paused = pausedAt(state, plan.pause);
   const stopping = { reason, next: paused ? 'suspend' : 'end', isJudged: true } as const;
   const stopped: JobState = { ...state, stopping, ...(paused && { paused }) };
   const isStored = (restorePoints[0]?.step ?? 0) >= cursor.step;
-  // Nobody knows the schedule of the epoch once its members or the coordinator were others. The run will go on from an
-  // earlier one.
+  // The epoch's schedule is lost after a membership change or failover. The run then resumes from an earlier
+  // checkpoint.
   const isComing = pending.schedules.length > 0 || isBeingStored(state);
   if (isStored || !isComing) return onStoodStill(stopped, now);
-  return { state: { ...stopped, reason: 'storing a snapshot' }, effects: [] };
+  return { state: { ...stopped, reason: 'saving a checkpoint' }, effects: [] };
 }

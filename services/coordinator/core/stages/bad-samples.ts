@@ -9,9 +9,9 @@ import type { Decision } from '../state/events.ts';
 import { isTerminal, type JobState } from '../state/state.ts';
 
 export const badSamplesListedMax = 200;
-/** Most characters that all listed ids and reasons may have; ids are paths of up to 4096 characters. */
+/** Maximum total length of the listed ids and reasons. Ids are paths of up to 4096 characters. */
 const listedCharactersMax = 48 * 1024;
-/** Most characters of ids and reasons in one event; many events may wait in the state for the event log. */
+/** Maximum total length of the ids and reasons in one event, because many events can queue up in the stored state. */
 const eventCharactersMax = 12 * 1024;
 const badSamplesInMessage = 20;
 const reasonCharactersMax = 200;

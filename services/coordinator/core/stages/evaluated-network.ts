@@ -1,4 +1,5 @@
-// Which objective interprets a set's totals: the job's, or for the previous task that of the source's own classifier.
+// Selects the objective that interprets a split's totals: the job's own, or the pretrained classifier's for the
+// previous task.
 
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import { oneClass } from '@thaw/common/objectives/classification/one-class.ts';

@@ -1,5 +1,5 @@
-// What the feature cache saved, added up over members and directives. It is for the report alone: no decision reads it,
-// as times and what a disk held may differ between two runs of one job.
+// Feature cache statistics, summed over members and directives. Only the report uses them. No decision may depend on
+// them, because timings and cache contents differ between runs.
 
 import type { FeatureGain, LevelChoice } from '@thaw/common/results/report.ts';
 import type { FeatureChoice__Output } from '@thaw/proto/gen/thaw/v1/FeatureChoice.ts';
@@ -39,7 +39,8 @@ export function addFeatureWork(gain: FeatureGain, works: readonly FeatureWork__O
 }
 
 /**
- * Adds a choice between reading and computing features. A boundary has at most three entries, however often it opens.
+ * Records a choice between reading and recomputing features. Choices merge into at most three entries per cache
+ * boundary.
  */
 function withChoice(choices: readonly LevelChoice[], made: FeatureChoice__Output): readonly LevelChoice[] {
   const { level, otherBits, readSeconds, computeSeconds } = made;

@@ -1,6 +1,5 @@
-// What an epoch's validation means: whether the epoch is the stage's best, and whether it is the stage's last. Equal
-// values leave the earlier epoch best. An epoch that forgets more of the previous task than the job allows is the last,
-// and best only if it is the stage's first.
+// Best-epoch selection and early stopping. On a tie, the earlier epoch stays best. An epoch that exceeds the allowed
+// accuracy drop on the previous task ends the stage, and counts as best only if it is the stage's first epoch.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { epochsOf, type StagePlan } from '@thaw/common/job/job-plan.ts';
@@ -13,7 +12,7 @@ export interface EvaluatedEpoch {
   readonly epoch: number;
   readonly epochInStage: number;
   readonly validation: Metrics;
-  /** Drop of the previous task's accuracy, in jobs that measure it. `maxDrop` is null where it is only watched. */
+  /** Accuracy drop on the previous task, if the job measures it. `maxDrop` is null if the drop is only monitored. */
   readonly retention?: { readonly drop: number; readonly maxDrop: number | null };
 }
 
@@ -21,7 +20,7 @@ export interface Judgement {
   readonly isBest: boolean;
   readonly best: NonNullable<StageRecord['best']>;
   readonly plateau: StageRecord['plateau'];
-  /** Why the stage ends here, in words; null while it goes on. */
+  /** Human-readable reason why the stage ends, or null if it continues. */
   readonly ended: string | null;
 }
 
@@ -51,7 +50,7 @@ function forgottenTooMuch({ retention }: EvaluatedEpoch): string | null {
   const { drop, maxDrop } = retention ?? { drop: 0, maxDrop: null };
   if (!exceeds(drop, maxDrop)) return null;
   const points = (share: number): string => String(Number((100 * share).toFixed(2)));
-  return `the old task's accuracy fell by ${points(drop)} points; retention.maxDrop allows ${points(maxDrop)}`;
+  return `accuracy on the previous task fell by ${points(drop)} points; retention.maxDrop allows ${points(maxDrop)}`;
 }
 
 function endOf(plan: StagePlan, epochInStage: number, plateau: PlateauState | null): string | null {
@@ -63,7 +62,7 @@ function endOf(plan: StagePlan, epochInStage: number, plateau: PlateauState | nu
   return epochInStage + 1 >= epochsOf(plan) ? `all ${plan.steps} steps are done` : null;
 }
 
-/** How many epochs in a row were no better, after one more. */
+/** Updates the count of consecutive epochs without improvement. */
 export function nextPlateau(rule: AdvanceRule, state: PlateauState | null, value: number): PlateauState {
   if (state === null || better(rule.mode, value, state.best, rule.minDelta)) return { best: value, stale: 0 };
   return { best: state.best, stale: state.stale + 1 };
@@ -75,6 +74,6 @@ function better(mode: 'min' | 'max', value: number, best: number, minDelta: numb
 
 function measured(validation: Metrics, metric: string): number {
   const value = validation[metric];
-  invariant(value !== undefined, `nobody measures ${metric}`);
+  invariant(value !== undefined, `the metric ${metric} was not measured`);
   return value;
 }

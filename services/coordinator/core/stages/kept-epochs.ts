@@ -1,13 +1,15 @@
-// Which epochs' records stay in the state: the newest of each stage, and its best. Their number is bounded, however
-// many stages and epochs there are. The event log has all of them.
+// Bounds the epoch history in the job state to each stage's newest epochs and its best one. The event log has all
+// epochs.
 
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { EpochRecord } from '@thaw/common/results/figures.ts';
 
-/** Most epoch records that are kept of one stage. */
+/** Maximum number of epoch records per stage. */
 export const epochsKeptMax = 30;
 
-/** Most epoch records kept of all stages, of up to 700 bytes each. Every stage keeps at least its best and its last. */
+/**
+ * Maximum number of epoch records in total, at up to 700 bytes each. Every stage retains at least its best and last.
+ */
 const epochsKeptInAllMax = 450;
 const epochsKeptMin = 2;
 

@@ -1,4 +1,4 @@
-// How many steps a stage will likely train that ends once it gets no better.
+// Estimates the remaining steps of a stage with early stopping.
 
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
 import type { AdvanceRule } from '@thaw/common/job/resolved-job.ts';
@@ -7,20 +7,20 @@ import { nextPlateau } from './judge.ts';
 
 export interface OpenStage {
   readonly plan: StagePlan;
-  /** Most steps that are left of the stage. */
+  /** Upper bound on the remaining steps of the stage. */
   readonly left: number;
-  /** Whether it is the job's first stage, which begins with a new head. */
+  /** Whether it is the job's first stage, which starts with a new head. */
   readonly isFirst: boolean;
-  /** Absent before the stage begins. */
+  /** Absent before the stage starts. */
   readonly record: StageRecord | undefined;
 }
 
-/** How many of the steps that are left of a stage are reckoned with. */
+/** Returns the number of remaining steps to assume for a stage. */
 export type StepsOf = (stage: OpenStage) => number;
 
 /**
- * Estimates how many steps are left. A stage that ends once it gets no better has a soonest and a latest end. The more
- * of its newest epochs were improvements, the later it is thought to end; halfway lies the geometric mean of the two.
+ * Estimates the remaining steps by interpolating geometrically between the earliest and latest possible stop. The more
+ * of the recent epochs improved, the later the estimated stop.
  */
 export const likelySteps: StepsOf = ({ plan, left, isFirst, record }) => {
   const { advanceOn, stepsPerEpoch } = plan;
@@ -30,16 +30,16 @@ export const likelySteps: StepsOf = ({ plan, left, isFirst, record }) => {
   return Math.min(left, (soonest * stepsPerEpoch) ** (1 - lateness) * left ** lateness);
 };
 
-/** The lateness of a first stage with too few epochs: 0 is its soonest end, 1 its latest one. */
+/** Prior for a first stage with too few epochs: 0 is the earliest possible stop, 1 the latest. */
 const firstLateness = 0.6;
-/** The same for a later stage, which goes on from the best epoch of an earlier one and soon has no more to gain. */
+/** Prior for later stages, which start from an earlier best epoch and plateau sooner. */
 const laterLateness = 0.25;
 
-/** Number of newest epochs that say whether a stage still gets better, and how many of them are too few. */
+/** Number of recent epochs used for the trend. With `fewEpochs` or fewer, the prior is used instead. */
 const newestEpochs = 10;
 const fewEpochs = 3;
 
-/** How late the stage will likely end: 0 is its soonest end, 1 its latest one. Null after too few epochs. */
+/** Estimates when the stage will stop, from 0 (earliest) to 1 (latest). Null if there are too few epochs. */
 function latenessOf(epochs: readonly Pick<StageRecord['epochs'][number], 'validation'>[], rule: AdvanceRule) {
   const values = epochs.slice(-newestEpochs).map(({ validation }) => validation?.[rule.metric] ?? Number.NaN);
   if (values.length <= fewEpochs) return null;

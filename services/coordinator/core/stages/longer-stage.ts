@@ -1,5 +1,5 @@
-// Continues a stage that was trained before for fewer epochs, because a longer stage begins with the same ones. These
-// are judged again by the longer stage's rules, by which it may have ended among them.
+// Extends a cached stage that was trained for fewer epochs, since a longer stage starts with the same epochs. The
+// longer stage's early stopping rules are replayed on those epochs, because they might have stopped it sooner.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { epochsOf, type StagePlan } from '@thaw/common/job/job-plan.ts';
@@ -9,19 +9,19 @@ import { epochsKey, inputAfter, inputOf, stageKey } from '../state/stage-key.ts'
 import type { JobState, StageRecord, StageResult } from '../state/state.ts';
 import { type Judgement, judgeEpoch } from './judge.ts';
 
-/** The key under which the first epochs of the next stage may be stored; null where there can be none. */
+/** The cache key for the first epochs of the next stage, or null if they cannot be reused. */
 export function nextEpochsKey(
   { plan, engine }: Pick<JobState, 'plan' | 'engine'>,
   results: readonly StageResult[],
 ): Digest | null {
   const stage = results.length;
   const state = { plan, engine, stages: results.map(({ record: trained }) => trained) };
-  // What a stage began with is not kept, and a job that may roll it back needs that.
+  // The cache does not store a stage's initial state, which a rollback would need.
   if (stage === plan.stages.length || plan.retention || needsRanking(state, stage)) return null;
   return epochsKey(state, stage, inputOf(results));
 }
 
-/** Enters the next stage after the epochs that a shorter one has trained; null where they cannot be its first ones. */
+/** Enters the next stage after the cached epochs of a shorter one. Returns null if those epochs cannot be reused. */
 export function goOnWith(state: JobState, now: number, shorter: StageResult): JobState | null {
   const stage = state.stages.length;
   const plan = state.plan.stages[stage];
@@ -62,8 +62,8 @@ export function goOnWith(state: JobState, now: number, shorter: StageResult): Jo
 type Judged = Pick<Judgement, 'best' | 'plateau'>;
 
 /**
- * Judges all epochs of a shorter stage by the plan of this one. Null where it would have ended with one of them, or where not
- * all of them are known, with the metric that the stage advances on: an earlier Thaw may not have measured it.
+ * Replays this stage's rules on the epochs of a shorter stage. Returns null if the stage would have stopped at one of
+ * them, or if an epoch record or its early stopping metric is missing, as it can be in entries from older versions.
  */
 function judgedAgain(plan: StagePlan, trained: StageRecord): Judged | null {
   const { epochs, epochsDone, steps, best } = trained;

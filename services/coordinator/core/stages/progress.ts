@@ -1,5 +1,5 @@
-// What people see of a running job: its stored state and the trainers' last heartbeats, in one status. Volatile parts
-// come from the heartbeats; nothing is decided by them.
+// Builds the user-facing job status from the stored state and the trainers' latest heartbeats. Heartbeats supply the
+// fast-changing values and affect no decision.
 
 import { epochsOf, stepsInEpoch, totalSteps } from '@thaw/common/job/job-plan.ts';
 import { figuresIn } from '@thaw/common/results/metric-text.ts';
@@ -91,14 +91,14 @@ export function jobProgress(
     samplesPerSecond,
     pace: samplesPerSecond * ofSample,
     paceUnit: unit,
-    // Steps wait for the features that they begin with.
+    // Training steps start only after the feature pass.
     remainingSeconds: stepsLeft + passLeft,
     ratio,
     metrics: { ...figures.train, ...named('validation', figures), ...named('test', figures) },
   };
 }
 
-/** Whether trainers have not begun to compute what they are to train on. */
+/** Whether the trainers have yet to start computing features. */
 function isBeforeWork(lead: Heartbeat__Output | null): boolean {
   return lead === null || ['', 'loading', 'idle'].includes(lead.phase);
 }
@@ -108,7 +108,7 @@ function isInPass({ phase, done, total }: Heartbeat__Output): boolean {
   return phase === 'features' && done < total;
 }
 
-/** Seconds that a trainer's current phase still takes, at its pace so far. */
+/** Remaining seconds of a trainer's current phase, at its throughput so far. */
 function phaseRemaining({ done, total, phaseSeconds }: Heartbeat__Output): number {
   return done > 0 && done < total ? (phaseSeconds / done) * (total - done) : 0;
 }
@@ -118,8 +118,8 @@ export type LearnedFigures = Readonly<
 >;
 
 /**
- * Figures by set and metric: for training those of the last step or epoch, for other sets the last ones measured. A set
- * without figures is empty.
+ * Metrics by split and name. Training metrics are from the last step or epoch, the others from the last evaluation. A
+ * split that has not been evaluated is empty.
  */
 export function learnedFigures(state: JobState, heartbeats: readonly Heartbeat__Output[]): LearnedFigures {
   const epochs = state.stages.flatMap((stage) => stage.epochs);
@@ -135,13 +135,13 @@ function byName(figures: object | null | undefined): Readonly<Record<string, num
   return Object.fromEntries(figuresIn(figures ?? {}).map(({ name, value }) => [name, value]));
 }
 
-/** Figures under the names of their set and metric together, such as `validationMacroF1`. */
+/** Prefixes metric names with their split, as in `validationMacroF1`. */
 function named(set: 'validation' | 'test', figures: LearnedFigures): Readonly<Record<string, number>> {
   const nameOf = (metric: string): string => `${set}${metric.charAt(0).toUpperCase()}${metric.slice(1)}`;
   return Object.fromEntries(Object.entries(figures[set]).map(([metric, value]) => [nameOf(metric), value]));
 }
 
-/** The trainer that the others wait for, once it has reported on the steps that are being trained. */
+/** The slowest trainer's heartbeat, once it refers to the steps that are being trained. */
 function liveLead({ phase, cursor }: JobState, heartbeats: readonly Heartbeat__Output[]): Heartbeat__Output | null {
   const lead = slowest(heartbeats);
   return phase === 'Training' && lead !== null && lead.step >= cursor.step && (lead.metrics.loss ?? 0) > 0

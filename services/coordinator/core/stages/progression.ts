@@ -1,8 +1,8 @@
-// The order of a job's work: train an epoch, evaluate it, store it when it is the best or the stage's last, go on with
-// the next epoch or stage, and after the last one test the chosen weights. Each function takes a state whose members
-// have all reported and issues the next directive. A language model is tested before the first epoch as well. A job
-// with retention measures the previous task before training and in every epoch. A job that repeats tests its served
-// model before the new one.
+// The sequence of a job's work: train an epoch, evaluate it, store it if it is the best or the stage's last, continue
+// with the next epoch or stage, and finally test the selected weights. Each function takes a state in which all members
+// have reported, and issues the next directive. A language model is also tested before training. A job with retention
+// evaluates the previous task before training and after every epoch. A recurring job tests its served model before the
+// new one.
 
 import { assignParts } from '@thaw/common/data/evaluation-parts.ts';
 import { assertNever, invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -38,9 +38,9 @@ import {
 import { epochStart } from './progress.ts';
 import { withoutPause } from './standstill.ts';
 
-/** Forms the generation of the wanted trainers, which are ready, and enters the first stage that is not trained yet. */
+/** Forms a generation from the ready trainers and enters the first untrained stage. */
 export function beginTraining(state: JobState, now: number): Decision {
-  // Blocks are measured on whole shards; further trainers join as soon as the first pass begins.
+  // Blocks are measured on whole shards; further trainers join as soon as the first pass starts.
   const membersMax = needsRanking(state, state.stages.length) ? state.plan.shards : undefined;
   const members = chosenMembers(state).slice(0, membersMax);
   const generation = formGeneration(state, members, state.cursor.step + 1);
@@ -51,42 +51,42 @@ export function beginTraining(state: JobState, now: number): Decision {
   return measureSource(formed, now);
 }
 
-/** The job as if it ended with the best epoch that is stored. */
+/** Truncates the job so that it ends with the best stored epoch. */
 function withoutRest(state: JobState, now: number): JobState {
   const stages = state.stages.filter(({ best }) => best?.stored);
   const { resumed } = state;
   const cut: JobState = { ...state, stages, resumed: { ...resumed, at: null } };
   if (stages.length === 0 || currentStage(cut).ended !== null) return cut;
-  const ended = { ...currentStage(cut), ended: 'the run was to finish here' };
+  const ended = { ...currentStage(cut), ended: 'finished early on request' };
   return closeStage({ ...cut, stages: [...stages.slice(0, -1), ended] }, now);
 }
 
-/** Measures what has to be known of the source model, one thing after the other, then begins the stages. */
+/** Runs the baseline evaluations of the pretrained model one at a time, then starts the stages. */
 export function measureSource(state: JobState, now: number): Decision {
   if (state.plan.prompts && !state.baseline) return testSource(state);
   if (state.plan.retention && !state.oldTask) return evaluateOldTask(state, { isBefore: true });
   return beginStages(state, now);
 }
 
-/** Tests the source model on the set that the result is tested on. */
+/** Evaluates the pretrained model on the test set. */
 function testSource(state: JobState): Decision {
-  const reason = 'testing the model as it is before training';
+  const reason = 'testing the pretrained model as a baseline';
   return evaluate({ ...state, phase: 'Evaluating', reason }, { split: 'test', restoreDigest: sourceState });
 }
 
-/** Whether an evaluation tests the source model; every later test is of trained weights. */
+/** Whether an evaluation tests the pretrained model; every later test is of trained weights. */
 export function isOfSource({ split, restoreDigest }: Extract<Work, { kind: 'evaluate' }>): boolean {
   return split === 'test' && restoreDigest === sourceState;
 }
 
-/** How a resumed epoch begins. A snapshot of a stage's very beginning was taken before the optimizer was reset. */
+/** Entry options for a resumed epoch. A checkpoint at the very start of a stage predates the optimizer reset. */
 function takenUp(state: JobState): Pick<Entry, 'resetOptimizer'> {
   const { stage, step, stageFirstStep } = state.cursor;
   const isBeginning = stage > 0 && step + 1 === stageFirstStep;
   return { resetOptimizer: isBeginning && stagePlan(state, stage).optimizerState === 'reset' };
 }
 
-/** Goes on with the first stage that is not trained to its end, or does what follows the last one. */
+/** Continues with the first unfinished stage, or with the final evaluation if all are finished. */
 function beginStages(state: JobState, now: number): Decision {
   const current = state.stages.at(-1);
   if (current && current.ended === null && state.held)
@@ -145,8 +145,8 @@ function enterStage(state: JobState, now: number, stage: number): Decision {
 }
 
 /**
- * Digest of the state that a stage begins with. For the first stage that is the source, which members need not hold:
- * they may have trained, and lost, another run of the stage.
+ * Digest of a stage's initial state. The first stage always restores the pretrained weights, because members may still
+ * hold weights from an abandoned attempt at the stage.
  */
 function beginningWith(state: JobState, entry: StoredState | null): string {
   return state.stages.length > 0 && entry ? restoreOf(state, entry) : sourceState;
@@ -154,23 +154,22 @@ function beginningWith(state: JobState, entry: StoredState | null): string {
 
 /** Digest of the state that members restore after a finished stage; empty when they already hold it. */
 function restoreOf(state: JobState, { digest, epoch }: StoredState): string {
-  // Members hold what they have trained: nothing of a reused stage, and after blocks were ranked the weights that these
-  // were measured with, or the served model that they have tested. A rolled-back stage leads back to the state of an
-  // earlier epoch.
+  // Members hold only what they last trained or loaded: nothing from a cached stage, the weights used for block
+  // ranking, or the served model that they tested. A rollback returns to the state of an earlier epoch.
   const work = state.directive?.work;
   const hasTrained = work !== undefined && work.kind !== 'rank' && !(work.kind === 'evaluate' && work.isOfServed);
   return currentStage(state).reused === null && hasTrained && epoch === state.cursor.epoch ? '' : digest;
 }
 
-/** Measures which blocks to thaw first, with the previous stage's best weights, whatever the next stage begins with. */
+/** Ranks the blocks for unfreezing. Always uses the previous stage's best weights, regardless of `onEnter`. */
 function measureBlocks(state: JobState): Decision {
   const entry = entryOf(state, { onEnter: 'restoreBest' });
-  const measuring: JobState = { ...state, phase: 'Evaluating', reason: 'measuring which blocks to thaw first' };
+  const measuring: JobState = { ...state, phase: 'Evaluating', reason: 'ranking blocks for unfreezing' };
   const restoreDigest = beginningWith(state, entry);
   return issueDirective(measuring, { kind: 'rank', restoreDigest });
 }
 
-/** Goes on after all members have measured the same ranking. */
+/** Continues after all members have measured the same ranking. */
 export function goOnRanked(state: JobState, now: number, ranking: Ranking): Decision {
   const stages = [...state.stages.slice(0, -1), { ...currentStage(state), ranking }];
   const ranked = record({ ...state, stages }, now, {
@@ -196,20 +195,20 @@ function trainEpoch(state: JobState, now: number, entry: Entry = goOn): Decision
   const { at } = state.resumed;
   const epochFirstStep = epochStart(state);
   const lastStep = epochFirstStep + stepsInEpoch(plan, epochInStage) - 1;
-  invariant(at !== null || step + 1 === epochFirstStep, `epoch ${epoch} begins after step ${step}`);
+  invariant(at !== null || step + 1 === epochFirstStep, `epoch ${epoch} starts after step ${step}`);
   const cursor = at ? state.cursor : { ...state.cursor, epochStartedAt: now };
   const steps = { firstStep: step + 1, lastStep, stageFirstStep, epochFirstStep, soFar: at?.sums ?? null };
   const all = { restoring: [], snapshotMember: 0, handOver: null };
   return directTraining({ ...state, cursor }, { stage, epoch, ...steps, ...entry, ...all });
 }
 
-/** Directs training. Where trainers share features, they compute those of the frozen layers first. */
+/** Issues a training directive, preceded by the first feature pass if the trainers share a feature cache. */
 export function directTraining(state: JobState, train: TrainWork): Decision {
   if (isPassDue(state)) {
     const passing: JobState = {
       ...state,
       phase: 'Training',
-      reason: 'the first pass: all trainers compute frozen features',
+      reason: 'extracting frozen-layer features on all trainers',
     };
     return issueDirective(passing, { kind: 'pass', train });
   }
@@ -226,9 +225,9 @@ export function evaluateEpoch(state: JobState): Decision {
   return evaluate({ ...state, phase: 'Evaluating', reason: 'validating' }, { split: 'validation', restoreDigest: '' });
 }
 
-/** Measures the previous task: before training with the source model, afterwards with the weights that members hold. */
+/** Measures the previous task: before training with the pretrained model, afterwards with the weights that members hold. */
 export function evaluateOldTask(state: JobState, { isBefore }: { readonly isBefore: boolean }): Decision {
-  const reason = isBefore ? 'the old task before training' : 'what is left of the old task';
+  const reason = isBefore ? 'evaluating the previous task before training' : 'evaluating the previous task';
   const restoreDigest = isBefore ? sourceState : '';
   return evaluate({ ...state, phase: 'Evaluating', reason }, { split: 'retention', restoreDigest });
 }
@@ -239,7 +238,7 @@ interface Evaluation {
   readonly temperatures?: readonly number[];
   readonly isForThresholds?: true;
   readonly isOfServed?: true;
-  /** The stage whose network is evaluated; by default the cursor's. */
+  /** The stage whose model is evaluated; by default the cursor's. */
   readonly stage?: number;
 }
 
@@ -258,7 +257,7 @@ function ownersOf({ plan, generation }: JobState, split: EvaluatedSet): readonly
   return assignParts(plan.parts[split] ?? 0, generation?.members.length ?? 0);
 }
 
-/** Directs the same work to other members; what the former ones found is dropped. */
+/** Reissues the same work to a new generation and drops the partial results. */
 export function directAgain(state: JobState, work: Exclude<Work, { train: unknown }>): Decision {
   switch (work.kind) {
     case 'evaluate':
@@ -273,21 +272,21 @@ export function directAgain(state: JobState, work: Exclude<Work, { train: unknow
   }
 }
 
-/** Has member 0 store what all members hold. The bytes are the same, whichever member stores them. */
+/** Directs member 0 to store the training state, which is identical on all members. */
 export function storeState(state: JobState, isBest: boolean): Decision {
   return store(state, { isBest, reason: isBest ? 'a new best epoch' : 'end of a stage' });
 }
 
-/** Stores what the first stage begins with, in case it has to be rolled back. */
+/** Stores the first stage's initial state in case of a rollback. */
 function storeSource(state: JobState): Decision {
-  return store(state, { isBest: false, reason: 'what training begins with' });
+  return store(state, { isBest: false, reason: 'the initial weights' });
 }
 
 function store(state: JobState, { isBest, reason }: { readonly isBest: boolean; readonly reason: string }): Decision {
   return issueDirective({ ...state, phase: 'Storing', reason }, { kind: 'store', member: 0, isBest });
 }
 
-/** Goes on after an epoch was evaluated and stored: with the next epoch, the next stage, or the test. */
+/** Continues after an epoch was evaluated and stored: with the next epoch, the next stage, or the test. */
 export function goOnAfterEpoch(state: JobState, now: number): Decision {
   const stage = currentStage(state);
   if (stage.ended === null) {
@@ -298,7 +297,7 @@ export function goOnAfterEpoch(state: JobState, now: number): Decision {
   return isWorse(state) ? rollBackStage(state, now, {}) : leaveStage(state, now);
 }
 
-/** Whether the current stage is one that is undone for its best epoch, which is worse than that of the stage before. */
+/** Whether the current stage must be rolled back because its best epoch is worse than the previous stage's. */
 function isWorse(state: JobState): boolean {
   const { stage, best } = currentStage(state);
   const { onWorse, metric } = stagePlan(state, stage);
@@ -318,14 +317,14 @@ function nextEpoch(state: JobState, now: number, entry: Pick<Entry, 'restoreDige
 function leaveStage(state: JobState, now: number): Decision {
   const closed = closeStage(state, now);
   const next = enterNextStage(closed, now);
-  // The stage is kept first, because a job that pauses here deletes every state that it does not need itself.
+  // The stage is cached first, because a job that pauses here deletes every state that it does not need itself.
   return { state: next.state, effects: [keepStage(closed), ...next.effects] };
 }
 
-/** Undoes the current stage: what it began with is in force again, as if the stage were not there. Counters go on. */
+/** Rolls the current stage back to its initial state. Step and epoch counters are not reset. */
 export function rollBackStage(state: JobState, now: number, why: Omit<RolledBack, 'toEpoch'>): Decision {
   const { entry, best, ...stage } = currentStage(state);
-  invariant(entry !== undefined, 'a stage that may be rolled back knows what it began with');
+  invariant(entry !== undefined, 'a stage that can be rolled back must record its initial state');
   const rolledBack: RolledBack = { ...why, toEpoch: entry.epoch === sourceEpoch ? null : entry.epoch };
   const undone: StageRecord = { ...stage, entry, rolledBack, best: best && { ...best, stored: null } };
   const stages = [...state.stages.slice(0, -1), undone];
@@ -356,36 +355,34 @@ export function afterLastStage(state: JobState, now: number): Decision {
 }
 
 function nothingLeft({ plan }: JobState): string {
-  if (plan.isToFinish) return 'found no best epoch that was stored; expected one: go on without --finish';
+  if (plan.isToFinish) return 'no epoch has been saved yet, so there is nothing to export; resume without --finish';
   const names = plan.stages.map(({ name }) => `"${name}"`).join(', ');
   return (
-    `found every stage rolled back (${names}); expected one whose epochs cost the old task at most ` +
-    `retention.maxDrop, which is ${plan.retention?.maxDrop}. Lower rates or fewer thawed layers forget less`
+    `every stage was rolled back (${names}) because accuracy on the previous task dropped by more than ` +
+    `retention.maxDrop (${plan.retention?.maxDrop}). Lower the learning rate or unfreeze fewer layers`
   );
 }
 
-/** Tests the served model in the stage of the chosen weights, so that both take the same frozen features. */
+/** Tests the served model in the stage of the selected weights, so that both use the same frozen features. */
 function testServed(state: JobState, restoreDigest: string): Decision {
-  const testing: JobState = { ...state, phase: 'Evaluating', reason: 'testing the model that is served' };
+  const testing: JobState = { ...state, phase: 'Evaluating', reason: 'testing the currently served model' };
   return evaluate(testing, { split: 'test', restoreDigest, stage: chosenWeights(state).stage, isOfServed: true });
 }
 
-/**
- * Fits the temperature to the chosen weights on the validation set. The test set would not do: it measures the result.
- */
+/** Fits temperature scaling for the selected weights on the validation set, so that the test set stays held out. */
 function fitTemperature(state: JobState): Decision {
-  const fitting: JobState = { ...state, phase: 'Evaluating', reason: 'fitting the temperature' };
+  const fitting: JobState = { ...state, phase: 'Evaluating', reason: 'calibrating with temperature scaling' };
   return evaluate(fitting, { split: 'validation', ...chosen(state), temperatures: temperatureGrid });
 }
 
-/** Evaluates the chosen weights on the validation set, by which each label gets its threshold. */
+/** Evaluates the selected weights on the validation set to choose a decision threshold per label. */
 function chooseThresholds(state: JobState): Decision {
-  const choosing: JobState = { ...state, phase: 'Evaluating', reason: 'choosing the thresholds of the labels' };
+  const choosing: JobState = { ...state, phase: 'Evaluating', reason: 'choosing per-label thresholds' };
   return evaluate(choosing, { split: 'validation', ...chosen(state), isForThresholds: true });
 }
 
 export function test(state: JobState): Decision {
-  const testing: JobState = { ...state, phase: 'Evaluating', reason: 'testing the chosen weights' };
+  const testing: JobState = { ...state, phase: 'Evaluating', reason: 'testing the selected weights' };
   const { temperature } = state.calibration ?? {};
   const temperatures = temperature === undefined ? [] : [temperature, 1];
   return evaluate(testing, { split: 'test', ...chosen(state), temperatures });
@@ -396,9 +393,9 @@ function chosen(state: JobState): Required<Pick<Evaluation, 'restoreDigest' | 's
   return { restoreDigest: restoreOf(state, stored), stage };
 }
 
-/** Ends the work of the trainers, which may leave while the result is written. */
+/** Releases the trainers and requests the export of the trained model. */
 export function exportResult(state: JobState): Decision {
-  // Unfinished snapshots are of no use once training is over.
+  // Unfinished checkpoints are of no use once training is over.
   const pending = { ...state.pending, schedules: [], snapshots: [] };
   const exporting: JobState = { ...state, pending, phase: 'Exporting', reason: 'writing the model and the report' };
   const { state: directed, effects } = issueDirective(exporting, {

@@ -1,6 +1,6 @@
-// How long the job still takes, and how long it takes at most. Steps are reckoned from those of the newest stage that
-// has measured ones, and from what the plan says of both stages: one to come may compute much more. A stage's first
-// epoch says little, because frozen layers run in it for all later epochs.
+// Estimates the job's remaining time (ETA) and its maximum duration. Step times are extrapolated from the newest
+// measured stage using the plan's cost estimates, because a later stage can be much more expensive. A stage's first
+// epoch is not representative, because it also fills the feature cache.
 
 import { epochsOf, type JobPlan, type StagePlan, totalSteps, type UsualTimes } from '@thaw/common/job/job-plan.ts';
 import type { Heartbeat__Output } from '@thaw/proto/gen/thaw/v1/Heartbeat.ts';
@@ -16,17 +16,17 @@ interface Known extends Pick<JobState, 'stages'>, Partial<Pick<JobState, 'genera
 interface Reached {
   /** The last step that any trainer has applied. */
   readonly step: number;
-  /** How long the last step took; 0 where that is not known. */
+  /** How long the last step took; 0 if that is not known. */
   readonly stepSeconds: number;
   /** The share of the job's steps that is done. */
   readonly ratio: number;
-  /** How long the first pass that is under way takes in all; 0 where none is. */
+  /** Total duration of the feature pass in progress, or 0 if there is none. */
   readonly passSeconds: number;
-  /** Whether the stage still has its first pass before it. */
+  /** Whether the stage's feature pass has yet to start. */
   readonly isPassAhead: boolean;
-  /** How long the job has waited for a first sign of the pass before it, or for its trainers. */
+  /** How long the job has waited for the feature pass to start, or for its trainers. */
   readonly waitedSeconds: number;
-  /** How long an epoch was validated and stored; absent until one has shown it. */
+  /** Time to validate and store an epoch. Absent until measured. */
   readonly betweenSeconds?: number | undefined;
 }
 
@@ -36,7 +36,7 @@ interface Measured {
   readonly seconds: number;
 }
 
-/** Seconds that the job still takes, without what is left of the pass that is under way; 0 while nothing is known. */
+/** Remaining seconds of the job, excluding the feature pass in progress. 0 if unknown. */
 export function remainingSeconds(state: Known, reached: Reached, stepsOf: StepsOf = likelySteps): number {
   const { plan, stages } = state;
   const current = Math.max(0, stages.length - 1);
@@ -60,27 +60,24 @@ export function remainingSeconds(state: Known, reached: Reached, stepsOf: StepsO
   return waiting + training + pass(passes + plan.usualTimes.testSeconds);
 }
 
-/** Most steps that are left of each stage. */
+/** Upper bound on the remaining steps of each stage. */
 function stepsLeft(plan: TimedPlan, current: number, ratio: number): number[] {
   const toCome = plan.stages.map(({ steps }, stage) => (stage > current ? steps : 0));
   toCome[current] = Math.max(0, totalSteps(plan) * (1 - ratio) - sumOf(toCome));
   return toCome;
 }
 
-/** Seconds that are left of the probe, which each trainer runs before the first stage. */
+/** Remaining seconds of the determinism check that each trainer runs before the first stage. */
 function startSeconds({ probeSeconds = 0 }: UsualTimes, { waitedSeconds }: Reached): number {
   return Math.max(0, probeSeconds - waitedSeconds);
 }
 
-/**
- * Seconds of a pass that have probably passed already, while no trainer computes it yet: half of it at most, however
- * slow the start is.
- */
+/** Estimated elapsed seconds of a pass that no trainer has reported on yet, capped at half of the pass. */
 function begunPass(passSeconds: number, { isPassAhead, waitedSeconds }: Reached): number {
   return isPassAhead ? Math.min(waitedSeconds, passSeconds / 2) : 0;
 }
 
-/** Seconds that a job takes at most on processors of usual pace; null where no pace is known. */
+/** Maximum duration of a job on typical CPUs in seconds, or null without time estimates. */
 export function wholeSeconds(plan: TimedPlan): number | null {
   if (!plan.usualTimes) return null;
   const nothing = { step: 0, stepSeconds: 0, ratio: 0, passSeconds: 0, isPassAhead: true, waitedSeconds: 0 };
@@ -99,9 +96,9 @@ function measuredStep(stages: readonly StageRecord[], { step, stepSeconds }: Rea
 }
 
 /**
- * Seconds that a trainer's first pass takes in all. A pass begins slowly, with programs to start and a graph to build:
- * its own pace counts as much as the usual one once a quarter is done, and more and more after that. As long as nothing
- * is done, it takes as long again as it has taken.
+ * Estimates the total seconds of a trainer's feature pass. A pass starts slowly, because it launches decoders and
+ * builds a graph, so the measured throughput is blended with the plan's estimate; both have equal weight at 25%. Before
+ * any progress, the estimate is at least twice the elapsed time.
  */
 export function wholePassSeconds(state: Known, { done, total, phaseSeconds }: PassBeat): number {
   const { plan, stages, generation } = state;
@@ -112,24 +109,21 @@ export function wholePassSeconds(state: Known, { done, total, phaseSeconds }: Pa
   return (phaseSeconds + weight * usualOfOne) / (share + weight);
 }
 
-/** Share of a pass whose own pace says as much as the usual one. */
+/** Fraction of a pass at which the measured throughput has the same weight as the plan's estimate. */
 const usualWeight = 0.25;
 
 type PassBeat = Pick<Heartbeat__Output, 'done' | 'total' | 'phaseSeconds'>;
 
-/**
- * Below this share of the usual time a pass has read what an earlier run computed, and says nothing of how fast
- * trainers compute.
- */
+/** A pass below this fraction of its estimated time was served from the cache and does not indicate compute speed. */
 const computedMin = 0.3;
 
-/** Seconds in which an epoch is validated and stored, where no epoch has shown it. */
+/** Default seconds to validate and store an epoch, until measured. */
 const usualEpochSeconds = 0.1;
 
-/** Seconds of a step beside computing, where none was measured: the exchange between trainers, and reading features. */
+/** Default overhead per step in seconds (gradient exchange and feature reads), until measured. */
 const usualStepSeconds = 0.02;
 
-/** Turns the usual times of one trainer into those of the trainers that there are. */
+/** Scales the plan's single-trainer time estimates to the actual trainers. */
 function paces(
   { plan, stages, generation }: Known,
   usual: UsualTimes,
@@ -144,7 +138,7 @@ function paces(
     seconds: usualStepSeconds + usualPace * (computing[0] ?? 0),
   };
   const ofKnown = computing[known] ?? 0;
-  // A step does more than compute. The rest, such as the exchange between trainers, takes as long in all stages.
+  // Overhead such as gradient exchange takes the same time in all stages.
   const pace = ofKnown > seconds / 2 ? seconds / ofKnown : usualPace;
   return {
     pass: (oneTrainer: number): number => (usualPace * oneTrainer) / trainers,
@@ -152,7 +146,7 @@ function paces(
   };
 }
 
-/** How long the newest first pass took, beside the usual time of one trainer; 0 where none was seen. */
+/** Duration of the newest feature pass relative to the single-trainer estimate, or 0 if none was measured. */
 function passPace(stages: readonly StageRecord[], usual: UsualTimes, passSeconds: number): number {
   const usualOf = (stage: number): number => usual.stages[stage]?.passSeconds ?? 0;
   const current = usualOf(stages.length - 1);
@@ -164,8 +158,8 @@ function passPace(stages: readonly StageRecord[], usual: UsualTimes, passSeconds
 }
 
 /**
- * The pace of the quickest of the newest epochs: others may have waited for a trainer that came, or for programs that
- * were written down. The first one counts where it is the only one.
+ * Step time of the fastest recent epoch, since other epochs may include waits for a joining trainer or for graph
+ * tracing. The first epoch is used only if it is the only one.
  */
 function secondsPerStep({ epochs }: StageRecord): number {
   const [first, ...others] = epochs;

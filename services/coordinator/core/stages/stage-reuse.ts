@@ -1,5 +1,5 @@
-// Nothing is trained twice: a finished stage's result is kept under its key, and a job whose first stages have stored
-// results begins after them, as if it had just trained them. Training waits for the answer of the search.
+// Stage reuse. A finished stage is cached under its key, and a job whose first stages are cached starts after them, as
+// if it had just trained them. Training waits for the cache lookup.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -24,7 +24,7 @@ export function nextKey(
   return stageKey(state, stage, inputOf(results));
 }
 
-/** Takes over the stages that the search has found, which then count as trained. */
+/** Adopts the stages found in the cache, which then count as trained. */
 export function onStagesFound(
   state: JobState,
   now: number,
@@ -43,7 +43,7 @@ export function onStagesFound(
 function adopt(state: JobState, now: number, { job, record: trained, held, key }: StageResult): JobState {
   const stage = state.stages.length;
   const { firstStep, steps, epochsDone, ended, best, startedAt, endedAt } = trained;
-  invariant(endedAt !== null && best !== null, 'a stage that was kept has ended');
+  invariant(endedAt !== null && best !== null, 'a cached stage must have ended');
   const epochs = keptEpochs(trained.epochs, best.epoch, state.plan);
   const adopted: StageRecord = { ...trained, epochs, stage, key, reused: { job: job.name, uid: job.uid } };
   const cursor = {

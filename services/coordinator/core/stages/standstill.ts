@@ -1,8 +1,8 @@
-// The time in which nobody trained, between a stop and a resume, counts for nothing.
+// Excludes the downtime between a stop and a resume from reported durations.
 
 import type { JobState } from '../state/state.ts';
 
-/** Leaves the time in which nobody trained out of all durations, by moving the start of what began before it. */
+/** Shifts the start times of the job and the current stage and epoch forward by the downtime. */
 export function withoutPause(state: JobState, now: number): JobState {
   const { at } = state.resumed;
   if (!at) return state;

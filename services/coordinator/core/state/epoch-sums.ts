@@ -12,7 +12,7 @@ interface SumsByField {
   readonly learningRate: number;
 }
 
-/** Reviver for JSON.parse: job states up to version 8 and snapshots of version 1 have one field for each figure. */
+/** Reviver for JSON.parse: job states up to version 8 and checkpoints of version 1 have one field for each metric. */
 export function reviveSums(_key: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null || !('lossSum' in value)) return value;
   const { lossSum: loss, penaltySum: penalty, correct, ...others } = value as SumsByField;

@@ -1,11 +1,14 @@
-// The job's event log, as entries of an outbox inside the stored state: an entry exists once the state that holds it
-// is stored, and leaves the outbox once the stream has acknowledged it. OUT/events.jsonl, the page and the report show
-// these entries and nothing else.
+// The job's event log, implemented as a transactional outbox in the stored state. An entry exists once its state is
+// stored, and leaves the outbox when the stream acknowledges it. OUT/events.jsonl, the live page and the report show
+// only these entries.
 
 import type { LogEntry } from '@thaw/common/results/job-event.ts';
 import type { JobState, OutboxEvent } from './state.ts';
 
-/** Most entries that may wait for the stream. More mean that the broker takes none, and the job stops. */
+/**
+ * Maximum number of unpublished entries. A longer outbox means that the broker is not accepting events, and the job
+ * stops.
+ */
 export const outboxEventsMax = 1000;
 
 export function record(state: JobState, now: number, entry: LogEntry): JobState {

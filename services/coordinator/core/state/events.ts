@@ -1,5 +1,5 @@
-// What can happen to a job, as the core sees it, and what it wants done in answer. The runtime turns sockets, files
-// and timers into events and effects back into messages; nothing here knows how.
+// The events that the core receives and the effects that it requests. The runtime translates sockets, files and timers
+// into events, and effects into messages.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { ErrorCode } from '@thaw/common/errors/catalogue.ts';
@@ -15,42 +15,42 @@ import type { JobState, RestorePoint, SeenSamples, Snapshot, StageResult } from 
 export type CoreEvent =
   /** The coordinator has taken the job under its own term. */
   | { readonly kind: 'started' }
-  /** Comes in place of `started` for a job that was begun before and is not finished. */
+  /** Replaces `started` for an unfinished job that has run before. */
   | {
       readonly kind: 'resumed';
       /** The plan as prepared again: the same job, perhaps with another number of trainers. */
       readonly plan: JobPlan;
       readonly runToken: string;
-      /** True when the same coordinator process goes on: waiting trainers are still there, and as many are wanted. */
+      /**
+       * True if the same coordinator process continues, so the waiting trainers and the requested count are unchanged.
+       */
       readonly isSameReign: boolean;
-      /** The newest undamaged snapshot; null when the job starts from the beginning. */
+      /** The newest intact checkpoint; null when the job starts from the beginning. */
       readonly snapshot: Snapshot | null;
-      /** The snapshot's own restore point, followed by older ones. */
+      /** The checkpoint's own restore point, followed by older ones. */
       readonly restorePoints: readonly RestorePoint[];
       readonly badSamples: SeenSamples;
       /** Why newer restore points cannot be used, one sentence each. */
       readonly damaged: readonly string[];
     }
-  /** Comes in place of `started` for a job whose coordinator was replaced while its trainers kept running. */
+  /** Replaces `started` after a coordinator failover during which the trainers kept running. */
   | { readonly kind: 'tookOver' }
-  /** A user asks for another number of trainers; `scaleProblem` says which numbers are refused. */
+  /** The user requests another number of trainers, which `scaleProblem` validates. */
   | { readonly kind: 'scale'; readonly replicas: number }
   | { readonly kind: 'hello'; readonly hello: Hello__Output }
   | { readonly kind: 'ready'; readonly from: string; readonly ready: Ready__Output }
   | { readonly kind: 'report'; readonly from: string; readonly report: Report__Output }
   /** Unreadable samples, each reported once: the runtime drops repetitions. */
   | { readonly kind: 'badSamples'; readonly from: string; readonly samples: BadSamples__Output['samples'] }
-  /**
-   * Stored results of the job's first stages, in order, and the unreadable samples in them that are not counted yet.
-   */
+  /** Cached results of the job's first stages, in order, with their unreadable samples that are not counted yet. */
   | {
       readonly kind: 'stagesFound';
       readonly results: readonly StageResult[];
-      /** The next stage as it was trained for fewer epochs; absent where nobody has. */
+      /** A cached run of the next stage with fewer epochs, if any. */
       readonly shorter?: StageResult;
       readonly badSamples: BadSamples__Output['samples'];
     }
-  /** The interval between two snapshots has passed. */
+  /** The interval between two checkpoints has passed. */
   | { readonly kind: 'snapshotDue' }
   | { readonly kind: 'snapshotTaken'; readonly from: string; readonly taken: SnapshotTaken__Output }
   /** The file of `keepSnapshot` is stored under this digest. */
@@ -63,15 +63,17 @@ export type CoreEvent =
   | { readonly kind: 'goodbye'; readonly from: string; readonly reason: string }
   /** The launcher has seen a trainer's process end. */
   | { readonly kind: 'exited'; readonly name: string; readonly pid: number; readonly reason: string }
-  /** A trainer is gone: its stream closed for too long, or it fell silent. If it returns, it counts as new. */
+  /**
+   * A trainer is lost: its stream was closed for too long, or its heartbeats stopped. If it returns, it counts as new.
+   */
   | { readonly kind: 'lost'; readonly from: string; readonly reason: string }
-  /** The job is to end in good order: with a snapshot, if anything was trained since the last one. */
+  /** Graceful shutdown, with a checkpoint if anything was trained since the last one. */
   | { readonly kind: 'stop'; readonly reason: string }
-  /** Training is to stop with a snapshot and release its trainers until `resume`. */
+  /** Save a checkpoint and release the trainers until `resume`. */
   | { readonly kind: 'suspend'; readonly reason: string }
   | { readonly kind: 'resume' }
   | { readonly kind: 'cancel'; readonly reason: string }
-  /** The coordinator itself cannot go on: broker gone, disk full. */
+  /** The coordinator itself has failed, for example because the broker is gone or the disk is full. */
   | { readonly kind: 'broken'; readonly code: ErrorCode; readonly message: string }
   | { readonly kind: 'exported'; readonly weightsDigest: string }
   /** The stream holds every outbox entry up to this sequence. */
@@ -80,19 +82,19 @@ export type CoreEvent =
 export type Effect =
   | { readonly kind: 'welcome'; readonly to: string }
   | { readonly kind: 'refuse'; readonly to: string; readonly code: ErrorCode; readonly message: string }
-  /** Tell a trainer that is no member any more to leave, under this revision. */
+  /** Direct a former member to leave, under this revision. */
   | { readonly kind: 'release'; readonly to: string; readonly revision: number; readonly reason: string }
   /** Close the trainer's stream, should it still be open. */
   | { readonly kind: 'disconnect'; readonly to: string }
-  /** No trainer holds the state any more: read the newest snapshot; `resumed` answers. */
+  /** Read the newest checkpoint, because no trainer holds the state. Results in `resumed`. */
   | { readonly kind: 'takeUp' }
-  /** Send the current directive now; until it is acknowledged the runtime repeats it by itself. */
+  /** Send the current directive. The runtime resends it until it is acknowledged. */
   | { readonly kind: 'direct'; readonly to: readonly string[] }
-  /** Send the open plan now; until it is answered the runtime repeats it by itself. */
+  /** Send the open plan. The runtime resends it until it is answered. */
   | { readonly kind: 'plan'; readonly to: readonly string[] }
-  /** Store the snapshot's file; `snapshotKept` answers. */
+  /** Store the checkpoint's file. Results in `snapshotKept`. */
   | { readonly kind: 'keepSnapshot'; readonly snapshot: Snapshot }
-  /** Look for results of this job's stages; `stagesFound` answers. */
+  /** Look up this job's stages in the cache. Results in `stagesFound`. */
   | { readonly kind: 'findStages' }
   | { readonly kind: 'keepStage'; readonly result: StageResult }
   | { readonly kind: 'export' }
@@ -100,7 +102,7 @@ export type Effect =
   | { readonly kind: 'discard'; readonly digest: string }
   /** Another coordinator has taken the job: exit without touching anything. */
   | { readonly kind: 'superseded'; readonly term: number }
-  /** The job is over; say goodbye and exit. */
+  /** The job has ended: close the sessions and exit. */
   | { readonly kind: 'ended' };
 
 export interface Decision {
@@ -108,7 +110,7 @@ export interface Decision {
   readonly effects: readonly Effect[];
 }
 
-/** One decision after another: the effects of both leave once the last state is stored. */
+/** Chains two decisions. The effects of both run once the final state is stored. */
 export function followedBy(decision: Decision, next: (state: JobState) => Decision): Decision {
   const { state, effects } = next(decision.state);
   return { state, effects: [...decision.effects, ...effects] };

@@ -8,7 +8,7 @@ export interface JobIdentity {
   readonly uid: string;
   /** 64 random bits in hexadecimal that mark the messages of this run. */
   readonly runToken: string;
-  /** 64 random bits in hexadecimal, drawn by each coordinator process. */
+  /** Id of the coordinator process: 64 random bits in hexadecimal. */
   readonly reign: string;
   readonly term: number;
 }

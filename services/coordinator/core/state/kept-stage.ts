@@ -1,5 +1,5 @@
-// A finished stage, as it is kept for other jobs: what it measured, and where its states are. This is enough to go on
-// after it as if it had just been trained.
+// The cache entry of a finished stage: its metrics and the digests of its states. Another job can continue from it as
+// if it had just trained the stage.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -8,20 +8,20 @@ import { lastStanding } from './standing.ts';
 import type { StageResult } from './state.ts';
 import { currentStage, type JobState } from './state.ts';
 
-/** Digests of the states without which a result cannot be used. */
+/** Digests of the states that a cached stage requires. */
 export function statesOf({ held, record }: StageResult): Digest[] {
   const best = record.best?.stored?.digest ?? held.digest;
   return best === held.digest ? [best] : [held.digest, best];
 }
 
-/** Digests of the states that a job needs to go on after these results, of which there is at least one. */
+/** Digests of the states that a job needs to continue after these cached stages (at least one). */
 export function statesAfter(results: readonly StageResult[]): Digest[] {
   const last = results.at(-1);
   const best = lastStanding(results.map(({ record }) => record))?.best?.stored;
   return [...new Set([last?.held, best].flatMap((stored) => stored?.digest ?? []))];
 }
 
-/** Keeps the result of the stage that has just ended, or after which blocks have just been ranked. */
+/** Caches the stage that has just ended, or after which blocks were just ranked. */
 export function keepStage(state: JobState): Effect {
   const { plan, uid, held } = state;
   const record = currentStage(state);

@@ -1,5 +1,5 @@
-// What members have reported on the current directive, once for each member. It is not stored: after a restart the
-// directive is sent again, and every trainer repeats the report it holds.
+// The members' reports on the current directive, one per member. They are not stored: after a restart, the directive is
+// resent and every trainer repeats its report.
 
 import type { Generation, JobState, Pending, Result } from './state.ts';
 
@@ -12,7 +12,7 @@ export const nothingPending: Pending = {
   testSums: null,
 };
 
-/** Notes a member's first report; a repetition changes nothing. */
+/** Records a member's first report; a repetition changes nothing. */
 export function withResult(state: JobState, from: string, result: Result): JobState {
   if (state.pending.results[from]) return state;
   return { ...state, pending: { ...state.pending, results: { ...state.pending.results, [from]: result } } };

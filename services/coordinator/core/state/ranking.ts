@@ -1,6 +1,6 @@
-// In which order blocks thaw: by the relative gradient norm (Auto-RGN of Lee et al., "Surgical Fine-Tuning Improves
-// Adaptation to Distribution Shifts", ICLR 2023), measured once, after the stage before the first one that asks for it.
-// The order is part of that stage's record, so whoever reuses the stage has the order too.
+// Ranks blocks for unfreezing by relative gradient norm (Auto-RGN of Lee et al., "Surgical Fine-Tuning Improves
+// Adaptation to Distribution Shifts", ICLR 2023). The ranking is measured once, just before the first stage that uses
+// it. It is stored in the preceding stage's record, so it is cached with that stage.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
@@ -9,30 +9,31 @@ import type { RankedBlock, Ranking } from '@thaw/common/results/figures.ts';
 import type { Ranked__Output } from '@thaw/proto/gen/thaw/v1/Ranked.ts';
 import type { JobState } from './state.ts';
 
-/** Sorts blocks by ratio, largest first. Equal ones keep the order reported, which begins nearest to the output. */
+/** Sorts blocks by descending ratio. Ties keep the reported order, from output to input. */
 export function rankBlocks({ blocks, count }: Ranked__Output): Ranking {
   const measured = blocks.map(
     ({ block, gradient, weights }): RankedBlock => ({
       block,
       gradient,
       weights,
-      // A block whose weights are all zero has nothing to be relative to, and thaws last.
+      // A block whose weights are all zero has no relative norm and is unfrozen last.
       ratio: weights === 0 ? 0 : gradient / weights,
     }),
   );
   return { samples: count, blocks: measured.sort((a, b) => b.ratio - a.ratio) };
 }
 
-/** What is wrong with a member's norms, in words; null when they can be ranked. */
+/** Validates a member's norms. Returns the problem, or null if they can be ranked. */
 export function normsProblem({ blocks, count }: Ranked__Output): string | null {
-  if (blocks.length === 0 || count === 0) return `measured ${blocks.length} blocks on ${count} samples; expected some`;
+  if (blocks.length === 0 || count === 0)
+    return `measured ${blocks.length} blocks on ${count} samples; expected at least one of each`;
   if (blocks.length > rankedBlocksMax) {
     return `measured ${blocks.length} blocks; at most ${rankedBlocksMax} are ranked`;
   }
   const bad = blocks.find(
     ({ gradient, weights }) => ![gradient, weights].every((norm) => norm >= 0 && norm < Infinity),
   );
-  return bad ? `measured norms of ${bad.block} that are no numbers: ${bad.gradient} and ${bad.weights}` : null;
+  return bad ? `measured invalid norms for ${bad.block}: ${bad.gradient} and ${bad.weights}` : null;
 }
 
 /** Index of the stage after which blocks are ranked; null in jobs that do not ask for it. */
@@ -43,18 +44,18 @@ function rankedAfter({ stages }: JobPlan): number | null {
 
 type Ranked = Pick<JobState, 'plan' | 'stages'>;
 
-/** The order in which blocks thaw; null until it is measured. */
+/** The unfreezing order, or null until it is measured. */
 export function rankingOf({ plan, stages }: Ranked): Ranking | null {
   const after = rankedAfter(plan);
   return after === null ? null : (stages[after]?.ranking ?? null);
 }
 
-/** Whether blocks have to be ranked before this stage can begin. */
+/** Whether blocks have to be ranked before this stage can start. */
 export function needsRanking(state: Ranked, stage: number): boolean {
   return state.plan.stages[stage]?.ranked !== undefined && rankingOf(state) === null;
 }
 
-/** Names of all blocks in the order in which they thaw; empty until it is measured. */
+/** Names of all blocks in unfreezing order. Empty until it is measured. */
 export function rankedNames(state: Ranked): string[] {
   return (rankingOf(state)?.blocks ?? []).map(({ block }) => block);
 }

@@ -1,5 +1,5 @@
-// Which blobs a job still needs besides its artifacts. Blobs that a decision makes useless are deleted once it is
-// stored.
+// Blob garbage collection: finds the blobs that a job needs besides its artifacts. Blobs that a decision leaves
+// unreferenced are deleted once the decision is stored.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
@@ -8,9 +8,9 @@ import { lastStanding } from './standing.ts';
 import type { JobState, Work } from './state.ts';
 
 /**
- * Digests of the states that a schedule refers to: the newest one, the current stage's best, the best of the last stage
- * before it that was not rolled back (because the current one may be), and what the current stage began with. Nothing
- * goes back further, and a reused stage has no other states.
+ * Digests of the states that a schedule references: the newest state, the current stage's best and initial states, and
+ * the best state of the last earlier stage that was not rolled back (in case the current one is). Older states are
+ * never needed, and a reused stage has no others.
  */
 export function statesNamed({ stages, held }: Pick<JobState, 'stages' | 'held'>): readonly Digest[] {
   const current = stages.at(-1);
@@ -18,7 +18,7 @@ export function statesNamed({ stages, held }: Pick<JobState, 'stages' | 'held'>)
   return [held, current?.best?.stored, before?.best?.stored, current?.entry].flatMap((stored) => stored?.digest ?? []);
 }
 
-/** Digests of all stored states and snapshots that the job needs, also those that unfinished snapshots refer to. */
+/** Digests of all stored states and checkpoints that the job needs, also those that unfinished checkpoints refer to. */
 export function referenced(state: JobState): ReadonlySet<string> {
   const { restorePoints, pending, directive } = state;
   const points = restorePoints.flatMap(({ digest, states }) => [digest, ...states]);
@@ -28,7 +28,7 @@ export function referenced(state: JobState): ReadonlySet<string> {
   return new Set([...points, ...restored, ...awaited, ...written, ...statesNamed(state)]);
 }
 
-/** The state that training is to begin with, even if all members have restored it already. */
+/** The state that training starts from, even if all members have already restored it. */
 function restoredBy(work: Work | undefined): readonly string[] {
   const train = work && 'train' in work ? work.train : null;
   return train && !['', sourceState].includes(train.restoreDigest) ? [train.restoreDigest] : [];

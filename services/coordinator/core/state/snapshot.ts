@@ -1,6 +1,6 @@
-// A snapshot: the tensors of one step, stored by a trainer, and the schedule as it stood then, so that training goes on
-// from both as if nothing had happened. It is a small file of its own that names the state by digest; a restore point
-// names the file.
+// A checkpoint consists of the tensors after one step, stored by a trainer, and the schedule at that step. Together
+// they resume training exactly. The checkpoint file is small and references the tensors by digest; a restore point
+// references the file.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -9,7 +9,7 @@ import { reviveSums } from './epoch-sums.ts';
 import { statesNamed } from './references.ts';
 import type { JobState, Schedule, SeenSamples, Snapshot } from './state.ts';
 
-/** Format version of a snapshot file. Version 2 stores figures by name. */
+/** Format version of a checkpoint file. Version 2 stores metrics by name. */
 const snapshotVersion = 2;
 const snapshotVersionsRead: readonly unknown[] = [1, snapshotVersion];
 const snapshotKind = 'thaw-snapshot';
@@ -22,12 +22,12 @@ export function statesIn({ state, schedule }: Snapshot): readonly Digest[] {
   return [...new Set([state.digest, ...statesNamed(schedule)])];
 }
 
-/** A snapshot file as text. `badSamples`: all unreadable samples that the job has met so far. */
+/** Serializes a checkpoint file. `badSamples` lists all unreadable samples so far. */
 export function encodeSnapshot(snapshot: Snapshot, badSamples: SeenSamples): string {
   return JSON.stringify({ kind: snapshotKind, version: snapshotVersion, numericsVersion, snapshot, badSamples });
 }
 
-/** Reads a snapshot file whose digest was checked. Throws VersionUnknown, also for a Thaw that computed other bits. */
+/** Parses a verified checkpoint file. Throws VersionUnknown for another format or numerics version. */
 export function decodeSnapshot(
   text: string,
   what: string,
@@ -43,8 +43,8 @@ export function decodeSnapshot(
   if (file.numericsVersion !== numericsVersion) {
     throw new ThawError(
       'VersionUnknown',
-      `${what}: found numerics version ${file.numericsVersion}; this Thaw computes the bits of version ${numericsVersion}, ` +
-        'so the run has to be finished by the Thaw that began it',
+      `${what}: found numerics version ${file.numericsVersion}, but this Thaw uses version ${numericsVersion}; ` +
+        'finish the run with the Thaw version that started it',
     );
   }
   return file as unknown as { snapshot: Snapshot; badSamples: SeenSamples };

@@ -1,5 +1,5 @@
-// The key that a stage's result is stored under: a digest of all that can change a bit of it. Stages with the same key
-// give the same weights, optimizer state, counters, best epoch and figures, whichever job they belong to.
+// The stage cache key: a digest of everything that can affect a stage's result. Stages with the same key have bitwise
+// identical weights, optimizer state, counters, best epoch and metrics in any job.
 
 import { type Digest, digestOfJson } from '@thaw/common/data/digest.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -8,7 +8,7 @@ import { rankedSet } from './ranking.ts';
 import { lastEpochOf, lastStanding } from './standing.ts';
 import type { JobState, StageRecord, StageResult, StoredState } from './state.ts';
 
-/** The states and counters that a stage begins with. */
+/** The states and counters that a stage starts with. */
 export interface StageInput {
   /** Digests of the state after the previous stage, and of the best one of the last stage that was not rolled back. */
   readonly state: string;
@@ -18,16 +18,14 @@ export interface StageInput {
   readonly step: number;
 }
 
-/**
- * The key of a stage, known once a trainer is ready. `input` is null for the first stage, which begins at the source.
- */
+/** The key of a stage, known once a trainer is ready. `input` is null for the first stage. */
 export function stageKey(state: Keyed, stage: number, input: StageInput | null): Digest {
   const facts = state.plan.stages[stage]?.facts;
-  invariant(facts !== undefined, `stage ${stage} is there`);
+  invariant(facts !== undefined, `stage ${stage} must exist`);
   return keyOf(state, stage, { kind: 'thaw-stage', stage: facts, input });
 }
 
-/** The key of the stage's epochs, which a longer stage begins with too; null where their number changes them. */
+/** The key under which a longer stage can reuse this stage's epochs. Null if the number of epochs affects them. */
 export function epochsKey(state: Keyed, stage: number, input: StageInput | null): Digest | null {
   const facts = state.plan.stages[stage]?.epochFacts;
   return facts === undefined ? null : keyOf(state, stage, { kind: 'thaw-epochs', stage: facts, input });
@@ -45,19 +43,19 @@ function keyOf(state: Keyed, stage: number, of: { kind: string; stage: string; i
     ...of,
     numericsVersion,
     engineClass,
-    // Where a trainer proves all stages at once, each stage's key depends on all of them.
+    // If a trainer reports one determinism check for all stages, each stage's key depends on all of them.
     probe: stageProbeDigests[stage] ?? probeDigest,
     job: plan.facts,
     data: plan.dataDigest,
     graph,
     ...(oldGraph !== undefined && { oldGraph }),
     weights,
-    // The blocks that the stage's `ranked(n)` stands for.
+    // The blocks that the stage's `ranked(n)` resolves to.
     ...(ranked && { ranked }),
   });
 }
 
-/** What a stage begins with after these finished ones, of which there is at least one. `held`: the state after them. */
+/** The input of the stage after these finished ones (at least one). `held` is the state after them. */
 export function inputAfter(stages: readonly StageRecord[], held: StoredState): StageInput {
   const last = stages.at(-1);
   const best = lastStanding(stages) ? lastStanding(stages)?.best?.stored : held;

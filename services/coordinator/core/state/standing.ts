@@ -1,5 +1,5 @@
-// Which stages count: all but those that were rolled back. What a stage begins with and which weights are the result
-// follow from the last of them.
+// Accepted stages are those that were not rolled back. The last one determines the next stage's initial state and the
+// final weights.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { StagePlan } from '@thaw/common/job/job-plan.ts';
@@ -12,7 +12,7 @@ export function lastStanding(stages: readonly StageRecord[]): StageRecord | unde
   return stages.findLast(({ rolledBack }) => rolledBack === undefined);
 }
 
-/** The state that a stage begins with if it is entered now; null stands for the source model, which is not stored. */
+/** The initial state of a stage that is entered now. Null means the pretrained model, which is not stored. */
 export function entryOf({ stages, held }: JobState, { onEnter }: Pick<StagePlan, 'onEnter'>): StoredState | null {
   const best = onEnter === 'restoreBest' ? lastStanding(stages)?.best?.stored : null;
   return best ?? held;
@@ -33,15 +33,15 @@ export interface ChosenWeights {
   readonly stored: StoredState;
 }
 
-/** The weights that are tested and exported. At least one stage must stand, and none may be left to train. */
+/** The weights to test and export. Requires at least one accepted stage and none left to train. */
 export function chosenWeights({ stages, plan, held }: JobState): ChosenWeights {
   const last = lastStanding(stages);
   const stored = plan.weights === 'best' ? last?.best?.stored : held;
-  invariant(last !== undefined && stored != null, 'a stage stands, and its best state and its last one are stored');
+  invariant(last !== undefined && stored != null, 'an accepted stage must exist, with its best and last states stored');
   return { stage: last.stage, epoch: stored.epoch, stored };
 }
 
-/** Whether the chosen weights replace the served model; null until they are tested, and in jobs that do not repeat. */
+/** Whether the selected weights replace the served model; null until they are tested, and in jobs that do not repeat. */
 export function servingOf({ plan, test, servedTest }: JobState): Serving | null {
   return plan.repeat && test ? judgeRun(plan.repeat, metricsIn(test), servedTest) : null;
 }

@@ -1,6 +1,6 @@
-// Everything the coordinator knows about a job that must outlive it, stored after each decision, before anything is
-// sent. It is plain JSON, small (under stateBytesMax), without clocks. Results of the current directive are in
-// `pending`, which is not stored, because trainers repeat their reports.
+// The job's durable state, which is stored after each decision and before any message is sent. It is plain JSON,
+// smaller than stateBytesMax, and has no timers. Reports on the current directive are in `pending`, which is not
+// stored, because trainers repeat them.
 
 import type { Digest } from '@thaw/common/data/digest.ts';
 import type { EvaluationSums } from '@thaw/common/evaluation/evaluation-sums.ts';
@@ -25,7 +25,7 @@ import type { Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
 import type { SnapshotTaken__Output } from '@thaw/proto/gen/thaw/v1/SnapshotTaken.ts';
 
 /**
- * Format version of the stored state. Version 9 stores figures by name; version 10 stores the number of classes, whose
+ * Format version of the stored state. Version 9 stores metrics by name; version 10 stores the number of classes, whose
  * names are in the manifest.
  */
 export const jobStateVersion = 10;
@@ -35,31 +35,33 @@ export const jobStateVersionMin = 8;
 export interface JobState {
   readonly version: typeof jobStateVersion;
   readonly uid: string;
-  /** 16 hex digits that mark the run; they stand first in every frame of the collective. */
+  /** 16 hex digits that identify the run. Every frame of the all-reduce starts with them. */
   readonly runToken: string;
   readonly term: number;
-  /** 16 hex digits drawn by each coordinator process, to tell whose write a stored state is when two claim a term. */
+  /**
+   * Random id of the coordinator process (16 hex digits). Identifies the writer when two processes claim the same term.
+   */
   readonly reign: string;
   /** Number of states that this coordinator process has stored. */
   readonly write: number;
   readonly plan: JobPlan;
-  /** When the job began, in milliseconds since 1970, moved on by the time in which it stood still. */
+  /** Start time of the job in Unix milliseconds, shifted forward by any downtime. */
   readonly startedAt: number;
   readonly phase: Phase;
-  /** Why the job is in this phase, in words. */
+  /** Why the job is in this phase. */
   readonly reason: string;
   readonly failure: JobFailure | null;
-  /** Number of trainers that the job should have, whether or not they are there. */
+  /** Desired number of trainers. */
   readonly wanted: number;
   /** Accepted trainers, sorted by incarnation. Those that train are in the generation; the others wait to join it. */
   readonly members: readonly Member[];
-  /** What computes the job's bits, as the first ready trainer reported it; the others must equal it. */
+  /** The engine that the first ready trainer reported. All other trainers must match it. */
   readonly engine: JobEngine | null;
-  /** True once the search for stages that were trained before is over; training waits for it. */
+  /** True once the stage cache lookup is done. Training waits for it. */
   readonly reuseKnown: boolean;
   readonly generation: Generation | null;
   readonly directive: DirectiveState | null;
-  /** What new trainers prepare while others train; null while there are none. */
+  /** The work of joining trainers while the others train, or null if none is joining. */
   readonly preparation: Preparation | null;
   /** Set once the first pass over the data is complete; absent before, and in jobs without one. */
   readonly isPassOver?: true;
@@ -69,34 +71,36 @@ export interface JobState {
   readonly stages: readonly StageRecord[];
   /** The newest stored state. Trainers hold the same one if its epoch is the cursor's. */
   readonly held: StoredState | null;
-  /** Stored snapshots that the job can continue from, newest first. */
+  /** Stored checkpoints that the job can continue from, newest first. */
   readonly restorePoints: readonly RestorePoint[];
   readonly openPlan: OpenPlan | null;
   /** Highest plan number so far; it keeps growing when the job is resumed. */
   readonly plansIssued: number;
   readonly resumed: ResumeRecord;
-  /** A step that some trainer has reached, at most a second old. Tells what a crash cost, and if a step can end. */
+  /**
+   * The latest step of any trainer, at most a second old. Used to count the steps lost in a crash and to plan halts.
+   */
   readonly reachedStep: number;
-  /** What follows as soon as the state of halted training is stored; null while training is not being stopped. */
+  /** The action to take once the halted state is stored, or null if training is not stopping. */
   readonly stopping: Stopping | null;
-  /** Why the job is suspended, in words; null while it is not. */
+  /** Why the job is suspended; null while it is not. */
   readonly suspended: string | null;
-  /** What the job had come to when it was suspended at its pause point; absent once it goes on, and in other jobs. */
+  /** The job's progress when it was suspended at its pause point. Absent after it resumes, and in other jobs. */
   readonly paused?: Paused;
   readonly badSamples: BadSamples;
   /** The fitted temperature; absent until it is fitted, and in jobs that do not ask for it. */
   readonly calibration?: Calibration;
-  /** From which probability on each label counts; absent until that is chosen, and in jobs without thresholds. */
+  /** Decision threshold of each label. Absent until chosen, and in jobs without thresholds. */
   readonly thresholds?: readonly number[];
-  /** How well the source model does its previous task before training; absent in jobs that do not measure it. */
+  /** Metrics of the pretrained model on its previous task. Absent in jobs without retention. */
   readonly oldTask?: ClassifierMetrics;
-  /** How well a language model does before training; absent in other jobs. */
+  /** Test results of a language model before training. Absent in other jobs. */
   readonly baseline?: Baseline;
-  /** How well the model that is served does on this run's test set; absent until it is tested, and where none is. */
+  /** Metrics of the served model on this run's test set. Absent until tested, or if no model is served. */
   readonly servedTest?: Metrics;
   readonly test: TestResult | null;
   readonly result: { readonly weightsDigest: string } | null;
-  /** What the feature cache saved, as trainers reported it; absent before the first report. */
+  /** Feature cache statistics from the trainers. Absent before the first report. */
   readonly featureGain?: FeatureGain;
   readonly eventSequence: number;
   readonly outbox: readonly OutboxEvent[];
@@ -104,26 +108,26 @@ export interface JobState {
 }
 
 export interface Stopping {
-  /** Why training stops, in words. */
+  /** Why training stops. */
   readonly reason: string;
-  /** What follows the stop. `wait`: the job waits for trainers, because the last one leaves. */
+  /** The action after the stop. `wait` means waiting for new trainers because the last one is leaving. */
   readonly next: 'end' | 'suspend' | 'wait';
   /**
-   * Whether the run has judged the epoch at whose end it pauses, and only waits for the snapshot of that epoch. Members
-   * have nothing to do again then, whoever is lost.
+   * Set once the epoch at the pause point is evaluated and only its checkpoint is outstanding. From then on, losing a
+   * member causes no work to be repeated.
    */
   readonly isJudged?: true;
 }
 
 export interface Paused extends TrialProgress {
   readonly at: PausePoint;
-  /** The epoch that was judged last; absent where none was, and in states of earlier versions. */
+  /** The last evaluated epoch. Absent if there is none, and in states from older versions. */
   readonly lastEpoch?: EpochRecord;
 }
 
 export interface ResumeRecord {
   readonly times: number;
-  /** Steps that were trained a second time, because they came after the snapshot that the job went back to. */
+  /** Steps that were repeated because they came after the restored checkpoint. */
   readonly stepsRedone: number;
   /** Where the interrupted epoch continues: the stored state and the sums up to it; null once it is trained. */
   readonly at: { readonly state: Digest; readonly sums: EpochSums__Output; readonly stoppedAt: number } | null;
@@ -132,7 +136,7 @@ export interface ResumeRecord {
 export interface JobEngine {
   readonly engineClass: EngineClass__Output;
   readonly probeDigest: string;
-  /** Digest of the part of the probe that each stage depends on; empty where trainers do not report it. */
+  /** Digest of the determinism check for each stage. Empty if trainers do not report it. */
   readonly stageProbeDigests: readonly string[];
 }
 
@@ -142,9 +146,9 @@ export interface Member {
   readonly pid: number;
   readonly ready: boolean;
   readonly metricsPort: number;
-  /** True for a trainer that comes on top of the number that the job wants. */
+  /** True for an extra trainer that does not count toward the desired number. */
   readonly isGuest: boolean;
-  /** Why the trainer has asked to leave, in words; absent while it stays. */
+  /** Why the trainer has asked to leave; absent while it stays. */
   readonly leaving?: string;
 }
 
@@ -168,7 +172,7 @@ export interface Preparation {
   /** The generation that will train once the new trainers are prepared. */
   readonly generation: Generation;
   readonly train: TrainWork;
-  /** Incarnations of the trainers that were told to prepare; `prepared` has those that have finished. */
+  /** Incarnations of the trainers that were directed to prepare. `prepared` lists those that have finished. */
   readonly joining: readonly string[];
   readonly prepared: readonly string[];
 }
@@ -178,21 +182,21 @@ export type Work =
   /** The first pass over the data, after which `train` follows. */
   | { readonly kind: 'pass'; readonly train: TrainWork }
   | ({ readonly kind: 'halt' } & Interrupted)
-  /** A member that holds the state stores it before training stands still for longer. */
+  /** A member stores the training state before a longer stop. */
   | ({ readonly kind: 'storeHalted'; readonly member: number } & Interrupted)
   | {
       readonly kind: 'evaluate';
       readonly stage: number;
       readonly epoch: number;
-      /** `retention` is the previous task's set, evaluated with the source's own classifier on the current backbone. */
+      /** `retention` is the previous task's data, evaluated with the pretrained classifier on the current backbone. */
       readonly split: EvaluatedSet;
       readonly partOwners: readonly number[];
       readonly restoreDigest: string;
       /** Temperatures to evaluate at; empty except while the temperature is fitted, and in the test after that. */
       readonly temperatures: readonly number[];
-      /** Set where the thresholds of labels are chosen by what comes out. */
+      /** Set if the predictions are used to choose per-label thresholds. */
       readonly isForThresholds?: true;
-      /** Set where the model that is served so far is tested, and not this run's. */
+      /** Set if the currently served model is tested instead of this run's. */
       readonly isOfServed?: true;
     }
   | { readonly kind: 'store'; readonly member: number; readonly isBest: boolean }
@@ -201,13 +205,13 @@ export type Work =
 
 export type EvaluatedSet = 'validation' | 'test' | 'retention';
 
-/** Training that stands still until its members are the wanted ones. */
+/** Training that is halted for a membership change. */
 export interface Interrupted {
-  /** Why training stops, in words. */
+  /** Why training stops. */
   readonly reason: string;
-  /** The training that was interrupted, or that is still to begin. */
+  /** The training that was interrupted, or that is still to start. */
   readonly train: TrainWork;
-  /** Incarnations that were told to do this training; what other trainers hold proves nothing. */
+  /** Incarnations that were directed to do this training. The state of other trainers is ignored. */
   readonly from: readonly string[];
 }
 
@@ -221,16 +225,16 @@ export interface TrainWork {
   /** Incarnations that restore the state while the others hold it; if empty, all restore it, if there is one. */
   readonly restoring: readonly string[];
   readonly resetOptimizer: boolean;
-  /** First step of the epoch, which lies before `firstStep` when the epoch is resumed in its middle. */
+  /** First step of the epoch. Precedes `firstStep` when training resumes mid-epoch. */
   readonly epochFirstStep: number;
   readonly soFar: EpochSums__Output | null;
-  /** Index of the member that stores the snapshot at the epoch's end. */
+  /** Index of the member that stores the checkpoint at the epoch's end. */
   readonly snapshotMember: number;
   /** The transfer of the state to members that lack it; null when all hold or restore it. */
   readonly handOver: StateTransfer | null;
 }
 
-/** A state transfer: members without the state get it in parts, between steps. Members go by incarnation. */
+/** A transfer of the state, in parts between steps, to members that lack it. Members are identified by incarnation. */
 export interface StateTransfer {
   readonly from: string;
   readonly to: readonly string[];
@@ -241,7 +245,7 @@ export interface StateTransfer {
   readonly wholeFrom: number;
 }
 
-/** Where the job is. Steps count from 1 over the whole job, epochs and stages from 0. */
+/** The job's position. Steps count from 1 over the whole job, epochs and stages from 0. */
 export interface Cursor {
   readonly stage: number;
   readonly epochInStage: number;
@@ -250,14 +254,14 @@ export interface Cursor {
   readonly step: number;
   readonly stageFirstStep: number;
   readonly epochStartedAt: number;
-  /** Seconds in which nothing was trained between the last two epochs; absent until there were two. */
+  /** Seconds between the last two epochs. Absent before the second epoch. */
   readonly betweenSeconds?: number;
 }
 
 export interface StoredState {
   readonly digest: Digest;
   readonly bytes: number;
-  /** The epoch at whose end the state was, counted over the whole job; `sourceEpoch` for what training begins with. */
+  /** The epoch that produced the state, counted over the whole job, or `sourceEpoch` for the initial state. */
   readonly epoch: number;
 }
 
@@ -266,15 +270,15 @@ export const sourceEpoch = -1;
 
 export interface StageRecord {
   readonly stage: number;
-  /** The key under which the stage's result is kept for other jobs. */
+  /** The stage's cache key. */
   readonly key: Digest;
-  /** The key under which a longer stage finds the same epochs; absent where it would not have them. */
+  /** The cache key under which a longer stage can reuse these epochs. Absent if they are not reusable. */
   readonly epochsKey?: Digest;
-  /** The job that trained the stage, if it was another one; times and figures are then from that job. */
+  /** The job that trained the stage, if it was another one; times and metrics are then from that job. */
   readonly reused: { readonly job: string; readonly uid: string } | null;
   readonly startedAt: number;
   readonly endedAt: number | null;
-  /** Why the stage ended, in words; null while it goes on. */
+  /** Why the stage ended; null while it continues. */
   readonly ended: string | null;
   readonly firstStep: number;
   readonly steps: number;
@@ -282,11 +286,11 @@ export interface StageRecord {
   /** The newest epochs and the best one; older ones are only in the event log (epochsKeptMax). */
   readonly epochs: readonly EpochRecord[];
   readonly plateau: PlateauState | null;
-  /** The state that the stage began with, in jobs that may have to go back to it. */
+  /** The stage's initial state, in jobs that can roll back. */
   readonly entry?: StoredState;
-  /** Set when the stage was rolled back: its figures are what it measured, its states are gone. */
+  /** Set if the stage was rolled back. Its metrics remain, but its states are deleted. */
   readonly rolledBack?: RolledBack;
-  /** The order in which blocks thaw, measured with the stage's best weights where a later stage asks for it. */
+  /** The unfreezing order, measured with this stage's best weights if a later stage needs it. */
   readonly ranking?: Ranking;
   /** The stage's best epoch so far; `stored` is null until a member has stored its state. */
   readonly best: { readonly epoch: number; readonly value: number; readonly stored: StoredState | null } | null;
@@ -297,7 +301,7 @@ export interface Baseline {
   readonly completions: Completions;
 }
 
-/** The tokens that the model wrote after each of the plan's prompts. */
+/** The tokens that the model generated for each of the plan's prompts. */
 export type Completions = readonly (readonly number[])[];
 
 /** Result of the test, which also has each metric of the task under its own name. */
@@ -309,7 +313,7 @@ export interface TestResult {
   readonly epoch: number;
   /** Cross-entropy at the fitted temperature and at 1, whatever the job's loss is. */
   readonly crossEntropy?: { readonly tempered: number; readonly plain: number };
-  /** What a language model wrote after the prompts. */
+  /** A language model's completions of the prompts. */
   readonly completions?: Completions;
 }
 
@@ -332,19 +336,20 @@ export function currentStage(state: JobState): StageRecord {
   return state.stages.at(-1) as StageRecord;
 }
 
-/** A plan: something that all members do after the same step. */
+/** A plan is an action that all members perform after the same step. */
 export type OpenPlan = { readonly number: number } & (
   | { readonly kind: 'snapshot'; readonly member: number }
-  /** `revision`: the directive to halt. `wanted`: how many trainers the job should have had before the change. */
+  /** `revision` is the directive to halt, and `wanted` the desired number of trainers before the change. */
   | { readonly kind: 'halt'; readonly revision: number; readonly wanted: number }
 );
 
-/** What was decided up to the directive that the snapshot's step belongs to. */
+/** The schedule's progress as of the directive that contains the checkpoint's step. */
 export interface Schedule extends Pick<JobState, 'cursor' | 'stages' | 'held' | 'startedAt'> {
   readonly oldTask?: NonNullable<JobState['oldTask']>;
   readonly baseline?: NonNullable<JobState['baseline']>;
 }
 
+/** A training checkpoint. Stored keys, events and protobuf messages call it `snapshot`. */
 export interface Snapshot {
   readonly jobDigest: string;
   readonly state: { readonly digest: Digest; readonly bytes: number };
@@ -352,20 +357,20 @@ export interface Snapshot {
   readonly step: number;
   readonly sums: EpochSums__Output;
   readonly schedule: Schedule;
-  /** Seconds for which training paused for the snapshot, on the member that took longest. */
+  /** Seconds for which training paused for the checkpoint, on the member that took longest. */
   readonly pauseSeconds: number;
-  /** Milliseconds since 1970, for people and for durations. */
+  /** Unix milliseconds, used for display and durations. */
   readonly at: number;
 }
 
-/** A stored snapshot that the job can continue from. */
+/** A stored checkpoint that the job can continue from. */
 export interface RestorePoint {
-  /** Digest of the snapshot's file. */
+  /** Digest of the checkpoint's file. */
   readonly digest: Digest;
   readonly stage: number;
   readonly epoch: number;
   readonly step: number;
-  /** All stored states that the snapshot refers to, its own first. */
+  /** All stored states that the checkpoint refers to, its own first. */
   readonly states: readonly Digest[];
 }
 
@@ -377,10 +382,10 @@ export interface PlateauState {
 }
 
 export interface OutboxEvent {
-  /** `term.sequence`, by which the stream recognises an entry that is published twice. */
+  /** `term.sequence`, which the stream uses for deduplication. */
   readonly id: string;
   readonly sequence: number;
-  /** Milliseconds since 1970, shown to people; no decision reads it. */
+  /** Unix milliseconds, for display only. */
   readonly at: number;
   readonly entry: LogEntry;
 }
@@ -390,18 +395,18 @@ export interface Pending {
   readonly results: Readonly<Record<string, Result>>;
   /** The schedules that the newest training directives depend on, by revision; at most schedulesKeptMax. */
   readonly schedules: readonly { readonly revision: number; readonly schedule: Schedule }[];
-  /** Snapshots that some members have not answered for yet, with the answers by incarnation. */
+  /** Checkpoints that not all members have reported yet, with the reports by incarnation. */
   readonly snapshots: readonly {
     readonly revision: number;
     readonly step: number;
     readonly answers: Readonly<Record<string, SnapshotTaken__Output>>;
   }[];
   /**
-   * States stored for snapshots that were abandoned. They are deleted with the next restore point, not at once: a
+   * States stored for checkpoints that were abandoned. They are deleted with the next restore point, not at once: a
    * trainer that repeats the step stores the same bytes again.
    */
   readonly dropped: readonly { readonly digest: string; readonly step: number }[];
-  /** Snapshots that all members have answered for, while their files are written. */
+  /** Checkpoints that all members have reported and whose files are being written. */
   readonly writing: readonly Snapshot[];
   /** Sums over the test set, once they are known. They are not stored, because only the report needs them. */
   readonly testSums: EvaluationSums | null;
@@ -420,7 +425,7 @@ export interface StageResult {
   readonly stageName: string;
   readonly record: StageRecord;
   /**
-   * The state at the stage's end, or for a rolled-back stage the one that it began with. The state of its best epoch is
+   * The state at the stage's end, or for a rolled-back stage the one that it started with. The state of its best epoch is
    * in the record.
    */
   readonly held: StoredState;

@@ -1,5 +1,4 @@
-// The job's state as bytes, as it is stored under the job's key: with a version, bounded, and without what trainers
-// repeat.
+// Serializes the job state for JetStream KV: versioned, limited in size, and without the pending reports.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
@@ -14,7 +13,7 @@ export function encodeState(state: JobState): Uint8Array {
   const { pending: _, ...stored } = state;
   const bytes = new TextEncoder().encode(JSON.stringify(stored));
   if (bytes.length > stateBytesMax) {
-    throw new ThawError('Internal', `the job's state takes ${bytes.length} bytes; at most ${stateBytesMax} are stored`);
+    throw new ThawError('Internal', `the job state has ${bytes.length} bytes; the limit is ${stateBytesMax}`);
   }
   return bytes;
 }
@@ -26,7 +25,7 @@ export function decodeState(bytes: Uint8Array): JobState {
   if (!(stored.version >= jobStateVersionMin && stored.version <= jobStateVersion)) {
     throw new ThawError(
       'VersionUnknown',
-      `the stored job state has version ${stored.version}; this Thaw knows versions ${jobStateVersionMin} to ${jobStateVersion}`,
+      `the stored job state has version ${stored.version}; this Thaw supports versions ${jobStateVersionMin} to ${jobStateVersion}`,
     );
   }
   const engine = stored.engine && { ...stored.engine, engineClass: currentClass(stored.engine.engineClass) };
@@ -48,9 +47,8 @@ function planOf(stored: JobPlan): JobPlan {
 }
 
 /**
- * Whether `b` needs no write once `a` is stored. Unchanged fields are the same objects in both. An outbox that only got
- * shorter needs none: its entries would be sent twice, and the event log knows what it holds. A new entry changes
- * eventSequence too.
+ * Whether storing `b` is unnecessary once `a` is stored. Unchanged fields are identical objects. A shorter outbox needs
+ * no write, because the event log deduplicates resent entries. A new entry also changes eventSequence.
  */
 export function sameStored(a: JobState, b: JobState): boolean {
   const keys = Object.keys({ ...a, ...b }) as (keyof JobState)[];

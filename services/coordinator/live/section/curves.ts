@@ -1,5 +1,4 @@
-// Curves of a run under way: one point for each epoch as in the report, and the loss step by step, which moves within
-// an epoch.
+// Live learning curves: one point per epoch, as in the report, and the loss per step, which updates during an epoch.
 
 import { secondsText, shortText } from '@thaw/common/text/number-text.ts';
 import { lineChart } from '@thaw/pages/chart/line-chart.ts';
@@ -34,12 +33,12 @@ export function drawEpochs(
   const times = [seriesOf('time', 3, epochs, [])(({ seconds }) => seconds)];
   const time = { id: 'chart-seconds', series: times, yText: secondsText, ...chartsFrame(run) };
   const kept = oldTask ? [oldTaskFigure(run, oldTask)] : [];
-  return { figures: [...figures, ...kept, figure('Time of an epoch', time)], legend };
+  return { figures: [...figures, ...kept, figure('Time per epoch', time)], legend };
 }
 
 export function curvesSection({ epochCharts: charts, losses }: LiveData): Section {
   const steps = stepChart(losses);
-  const before = note("Curves of losses and accuracies begin at the first epoch's end.");
+  const before = note('Loss and accuracy curves appear after the first epoch.');
   const body = charts ? chartsMarkup(charts, steps) : [before, markup`<div class="charts">${steps}</div>`];
   return { id: 'curves', title: 'Curves', body };
 }
@@ -48,7 +47,7 @@ export function curvesSection({ epochCharts: charts, losses }: LiveData): Sectio
 function stepChart(losses: LiveData['losses']): readonly Markup[] {
   const [first, last] = [losses[0], losses.at(-1)];
   if (!first || !last || losses.length < 2) return [];
-  const title = 'Training loss, step by step';
+  const title = 'Training loss per step';
   const chart = lineChart({
     id: 'chart-steps',
     title,

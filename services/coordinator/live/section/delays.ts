@@ -1,5 +1,4 @@
-// Reasons why a run is not faster, one sentence each. It names only what was measured or is known, and nothing that
-// usually helps.
+// Describes a run's bottlenecks, one sentence each. Reports only measured facts, never generic advice.
 
 import { adviceText } from '@thaw/common/results/advice-text.ts';
 import { countText, groupedText } from '@thaw/pages/number-text.ts';
@@ -21,7 +20,7 @@ export function delays(data: LiveData): string[] {
 function missingTrainers({ status: { state, trainersReady, trainersWanted } }: LiveData): string[] {
   if (state === 'Gathering' || state === 'Suspended' || trainersReady >= trainersWanted) return [];
   const verb = trainersReady === 1 ? 'is' : 'are';
-  return [`Only ${trainersReady} of the ${countText(trainersWanted, 'trainer')} ${verb} ready that the job wants.`];
+  return [`Only ${trainersReady} of ${countText(trainersWanted, 'trainer')} ${verb} ready.`];
 }
 
 function betterNumber({ status }: LiveData): string[] {
@@ -32,15 +31,13 @@ function betterNumber({ status }: LiveData): string[] {
 function awaitedTrainer({ status, awaited }: LiveData): string[] {
   if (!awaited || status.state !== 'Training') return [];
   const share = Math.round(100 * awaited.share);
-  return [`The others wait for ${awaited.trainer} ${share} % of the time: it is slower, or has more to compute.`];
+  return [`The other trainers wait for ${awaited.trainer} ${share} % of the time: it is slower or has more work.`];
 }
 
 function computedAgain({ state: { featureGain } }: LiveData): string[] {
   if (!featureGain || featureGain.misses === 0) return [];
   const times = groupedText(featureGain.misses);
-  return [
-    `The frozen layers ran ${times} times for a sample whose features had no room: more of trainers.cache would keep them.`,
-  ];
+  return [`Features were recomputed ${times} times because they did not fit in the cache; increase trainers.cache.`];
 }
 
 function slowReading({ lastEpoch }: LiveData): string[] {
@@ -48,5 +45,5 @@ function slowReading({ lastEpoch }: LiveData): string[] {
   if (!parts) return [];
   const total = parts.data + parts.features + parts.compute + parts.exchange + parts.apply;
   const share = total > 0 ? parts.data / total : 0;
-  return share < shareMin ? [] : [`Reading samples took ${Math.round(100 * share)} % of the last epoch's steps.`];
+  return share < shareMin ? [] : [`Data loading took ${Math.round(100 * share)} % of the last epoch's step time.`];
 }

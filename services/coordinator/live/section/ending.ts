@@ -1,4 +1,4 @@
-// The top of the page once the run is over: its result, where that lies, and what can be done next.
+// The top of the page after the run has ended: the outcome, output paths and next steps.
 
 import { lossWords } from '@thaw/common/results/metric-text.ts';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -15,7 +15,7 @@ export function endingMarkup(data: LiveData): Markup {
   const code = state === 'Failed' ? `[${reason}] ` : '';
   const why = isGood ? null : markup`<p>${code}${message}</p>`;
   const facts = factList([...testFacts(data), ...placeFacts(data), ...nextFacts(data)]);
-  const last = data.isOver ? note('The run is over: this page stays as it is.') : null;
+  const last = data.isOver ? note('The run has ended. This page no longer updates.') : null;
   return markup`<div class="end ${isGood ? 'good' : 'bad'}"><h2>${state}</h2>${why}${facts}${last}</div>`;
 }
 
@@ -32,10 +32,10 @@ function placeFacts({ status, out }: LiveData): Fact[] {
 }
 
 function nextFacts({ status: { state, reason, name }, out, isOutElsewhere }: LiveData): Fact[] {
-  if (isOutElsewhere) return [['from a cluster', typed(`thaw results ${name}`)]];
-  // With other samples or another limit it would be another job, which cannot be resumed.
+  if (isOutElsewhere) return [['to download', typed(`thaw results ${name}`)]];
+  // Changing the samples or the limit changes the job, so the run could not be resumed.
   const goesOn = state !== 'Succeeded' && reason !== 'TooManyBadSamples';
-  return goesOn ? [['to go on', typed(`thaw run --resume ${shellWord(out)}`)]] : [];
+  return goesOn ? [['to resume', typed(`thaw run --resume ${shellWord(out)}`)]] : [];
 }
 
 function typed(text: string): Markup {

@@ -18,7 +18,7 @@ export function eventsSection({ log: { events, eventsDropped, snapshot }, state 
       : null;
   const stored: Insert =
     snapshot && state.phase !== 'Succeeded'
-      ? note([timeOf(snapshot), ` ${snapshot.told.text}: a run that is stopped goes on from there.`])
+      ? note([timeOf(snapshot), ` ${snapshot.told.text}. A stopped run resumes from this checkpoint.`])
       : null;
   return { id: 'events', title: 'Events', body: [stored, list(newest.slice(0, shownMax)), more] };
 }

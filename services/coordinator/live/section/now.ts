@@ -1,5 +1,4 @@
-// The top of the page while the run goes on: what it is doing, how far and how good it is, how long it may still take,
-// and what slows it down.
+// The top of the page during a run: current activity, progress, metrics, remaining time and bottlenecks.
 
 import { figuresOfSet, figureWords, mainFigure, metricText } from '@thaw/common/results/metric-text.ts';
 import { isWaiting, phaseWords, trainersExpected } from '@thaw/common/results/phase-words.ts';
@@ -35,7 +34,7 @@ function stateText({ status }: LiveData): string {
 function progressMarkup({ status }: LiveData): Insert {
   const { progress, trainersReady } = status;
   const trainers: Tile = ['trainers', `${trainersReady} of ${trainersExpected(status)}`, 'ready'];
-  // Before training has begun there is nothing to measure.
+  // Before training has started there is nothing to measure.
   if (!progress || status.generation === 0) return tiles([trainers]);
   const { ratio, remainingSeconds, loss, metrics, pace, paceUnit, learningRate } = progress;
   const validation = figuresOfSet(metrics, 'validation');
@@ -45,8 +44,8 @@ function progressMarkup({ status }: LiveData): Insert {
   return [
     markup`<progress max="100" value="${percent}" aria-label="done">${percent} %</progress>`,
     tiles([
-      ['done', shareText(ratio), 'of the steps at most'],
-      ['time left', known(remainingSeconds, secondsText(remainingSeconds)), 'at the pace so far'],
+      ['done', shareText(ratio), 'of the maximum steps'],
+      ['time left', known(remainingSeconds, secondsText(remainingSeconds)), 'at the current speed'],
       ['training loss', known(loss, figureText(loss)), trained && loss > 0 ? figureWords(trained) : ''],
       validation && validated
         ? [
@@ -54,9 +53,9 @@ function progressMarkup({ status }: LiveData): Insert {
             metricText(validated.name, validated.value),
             `loss ${figureText(validation.loss)}`,
           ]
-        : ['validation', none, "after the epoch's end"],
+        : ['validation', none, 'after the first epoch'],
       [
-        `${paceUnit} a second`,
+        `${paceUnit} per second`,
         known(pace, rateText(pace)),
         `learning rate ${known(learningRate, shortText(learningRate))}`,
       ],

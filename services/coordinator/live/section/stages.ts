@@ -1,4 +1,4 @@
-// The stages of the schedule: those that are done, reused, under way, or still to come.
+// The stages of the schedule: done, reused, running or pending.
 
 import { epochsOf, type StagePlan } from '@thaw/common/job/job-plan.ts';
 import { metricText, metricTitle } from '@thaw/common/results/metric-text.ts';
@@ -11,18 +11,18 @@ import type { LiveData } from '../live-data.ts';
 export function stagesSection({ state, isOver }: LiveData): Section {
   const cards = state.plan.stages.map((plan, index) => {
     const record = state.stages.find(({ stage }) => stage === index) ?? null;
-    const words = record ? recordWords(record, isOver) : isOver ? 'not begun' : 'to come';
+    const words = record ? recordWords(record, isOver) : isOver ? 'not started' : 'pending';
     const facts = record ? recordFacts(plan, record) : [atMost(plan)];
-    return markup`<article class="${words === 'now' ? 'current' : 'other'}"><h3><span class="ordinal">${index + 1}</span> ${plan.name} <em class="phase">${words}</em></h3>${factList(facts)}</article>`;
+    return markup`<article class="${words === 'running' ? 'current' : 'other'}"><h3><span class="ordinal">${index + 1}</span> ${plan.name} <em class="phase">${words}</em></h3>${factList(facts)}</article>`;
   });
   return { id: 'stages', title: 'Stages', body: markup`<div class="cards">${cards}</div>` };
 }
 
 function recordWords({ reused, rolledBack, endedAt }: StageRecord, isOver: boolean): string {
-  if (rolledBack) return 'undone';
+  if (rolledBack) return 'rolled back';
   if (reused) return 'reused';
   if (endedAt !== null) return 'done';
-  return isOver ? 'not finished' : 'now';
+  return isOver ? 'not finished' : 'running';
 }
 
 function atMost(plan: StagePlan): Fact {
@@ -37,7 +37,7 @@ function recordFacts(plan: StagePlan, record: StageRecord): Fact[] {
     ...(reused ? ([['trained by', reused.job]] as const) : []),
     ...(endedAt === null
       ? []
-      : ([[reused ? 'time then' : 'time', secondsText((endedAt - startedAt) / 1000)]] as const)),
+      : ([[reused ? 'original time' : 'time', secondsText((endedAt - startedAt) / 1000)]] as const)),
     ...(ended === null ? [] : ([['ended because', ended]] as const)),
   ];
 }

@@ -9,28 +9,28 @@ import type { LiveData } from '../live-data.ts';
 
 interface Row {
   readonly name: string;
-  readonly does: string;
+  readonly activity: string;
   readonly shards: string;
 }
 
 export function trainersSection({ state, heartbeat, isOver }: LiveData): Section {
   const frame = { id: 'trainers', title: 'Trainers' };
-  if (isOver) return { ...frame, body: note('They have left: the run is over.') };
-  if (state.members.length === 0) return { ...frame, body: note('None is there.') };
+  if (isOver) return { ...frame, body: note('The run has ended and all trainers have exited.') };
+  if (state.members.length === 0) return { ...frame, body: note('No trainers are connected.') };
   const members = state.members.toSorted((a, b) => compareNumbered(a.name, b.name));
   const rows = members.map(
     (member): Row => ({
       name: member.isGuest ? `${member.name} (guest)` : member.name,
-      does: workWords(state, member, heartbeat(member.incarnation)),
+      activity: workWords(state, member, heartbeat(member.incarnation)),
       shards: rangesText(shardsOf(state, member)),
     }),
   );
   const table = tableMarkup<Row>({
-    caption: `The training set has ${groupedText(state.plan.shards)} shards, dealt to those who train`,
+    caption: `The training set has ${groupedText(state.plan.shards)} shards, assigned to the active trainers`,
     rows,
     columns: [
       { title: 'trainer', cell: ({ name }) => name },
-      { title: 'does', cell: ({ does }) => does },
+      { title: 'activity', cell: ({ activity }) => activity },
       { title: 'shards', cell: ({ shards }) => shards },
     ],
   });
@@ -44,30 +44,30 @@ function shardsOf({ generation }: JobState, { incarnation }: Member): number[] {
 
 function workWords(state: JobState, member: Member, beat: Heartbeat__Output | null): string {
   const { leaving, ready, incarnation } = member;
-  if (leaving !== undefined) return `trains until the others go on without it: ${leaving}`;
-  if (!ready) return 'proves that it computes what the others compute';
-  const joins = state.preparation?.joining.includes(incarnation) ? 'gets ready to join: ' : '';
-  if (!beat) return `${joins}has not said yet`;
-  const waits = beat.waitingFor === '' ? '' : `, waits for ${beat.waitingFor}`;
+  if (leaving !== undefined) return `leaving once the other trainers take over: ${leaving}`;
+  if (!ready) return 'running the determinism check';
+  const joins = state.preparation?.joining.includes(incarnation) ? 'preparing to join: ' : '';
+  if (!beat) return `${joins}no heartbeat yet`;
+  const waits = beat.waitingFor === '' ? '' : `, waiting for ${beat.waitingFor}`;
   return `${joins}${phaseWord(beat)}${waits}`;
 }
 
-/** Words for a trainer's phase. Within a step, phases change too fast to be read, and have one word together. */
+/** Describes a trainer's phase. The phases within a step change too fast to read, so they share one label. */
 function phaseWord({ phase, done, total }: Heartbeat__Output): string {
   const counts = total > 0 ? ` ${groupedText(Math.min(done, total))} of ${groupedText(total)}` : '';
   switch (phase) {
     case 'compute':
     case 'exchange':
     case 'apply':
-      return 'trains';
+      return 'training';
     case 'features':
-      return `computes features${counts}`;
+      return `computing features${counts}`;
     case 'evaluate':
-      return `evaluates${counts}`;
+      return `evaluating${counts}`;
     case 'loading':
-      return 'loads model and data';
+      return 'loading model and data';
     default:
-      return 'waits for work';
+      return 'idle';
   }
 }
 

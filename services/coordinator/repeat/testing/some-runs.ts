@@ -1,4 +1,4 @@
-// Folders of runs of a job that repeats, with as much in them as later runs read.
+// Test fixtures: output folders of a recurring job, with just the files that later runs read.
 
 import path from 'node:path';
 import { resultFiles } from '@thaw/common/results/result-files.ts';
@@ -21,7 +21,7 @@ export function runOf(day: number): string {
   return `films-3001${String(day).padStart(2, '0')}-020000`;
 }
 
-/** Writes the folder of a run and returns it. `pid`: the process that is still at work there. */
+/** Writes a run's folder and returns its path. `pid` marks the run as still running. */
 export async function writeRun(out: string, prepared = nightly, pid: number | null = null): Promise<string> {
   const files = resultFiles(out);
   await makeFolder(path.dirname(files.jobMark));

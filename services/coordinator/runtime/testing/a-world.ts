@@ -1,4 +1,4 @@
-// A coordinator whose ports are all in memory, and write down what happens at them.
+// A coordinator for tests, with in-memory ports that record their calls.
 
 import { createLogger } from '@thaw/common/system/logger.ts';
 import type { JobState } from '../../core/state/state.ts';
@@ -6,7 +6,7 @@ import { Coordinator, type CoordinatorPorts, type FirstEvent } from '../coordina
 
 interface World {
   readonly coordinator: Coordinator;
-  /** What happened at the ports, in order. */
+  /** The calls to the ports, in order. */
   readonly journal: string[];
   readonly saved: JobState[];
 }
@@ -60,7 +60,7 @@ export function aWorld(taken: JobState, changes: Partial<CoordinatorPorts> = {},
   return { coordinator: new Coordinator(taken, ports, firstEvent), journal, saved };
 }
 
-/** Lets everything that is due happen, without real time. */
+/** Runs all pending callbacks without waiting for real time. */
 export async function settled(): Promise<void> {
   for (let i = 0; i < 20; i++) await new Promise((resolve) => setImmediate(resolve));
 }

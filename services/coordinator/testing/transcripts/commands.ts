@@ -1,5 +1,4 @@
-// The commands of a transcript. Each has the name of the event in core/state/events.ts that it stands for, or of the
-// result that trainers report.
+// The commands of a transcript. Each is named after an event in core/state/events.ts or a result that trainers report.
 
 import type { JobPlan } from '@thaw/common/job/job-plan.ts';
 import type { Report, Report__Output } from '@thaw/proto/gen/thaw/v1/Report.ts';
@@ -15,9 +14,9 @@ export interface Line {
 }
 
 export interface Command {
-  /** What follows the command's name; options that it does not mention are refused. */
+  /** The command's arguments. Options that are not listed here are rejected. */
   readonly usage: string;
-  /** What happens to the job, all of it in one turn of the coordinator. */
+  /** The command's events, all processed in one turn of the coordinator. */
   events(line: Line, play: Play): readonly CoreEvent[];
 }
 
@@ -31,7 +30,7 @@ export const commands: Readonly<Record<string, Command>> = {
   },
   hello: { usage: 'TRAINER…', events: hellos },
   ready: { usage: 'TRAINER…', events: readies },
-  stagesFound: { usage: '(none is trained already)', events: () => [noStages] },
+  stagesFound: { usage: '(no stage is cached)', events: () => [noStages] },
   reached: { usage: 'STEP', events: ({ words }) => [{ kind: 'reached', step: numberIn(words[0]) }] },
   trained: { usage: '[TRAINER…] digest=DIGEST', events: reports },
   evaluated: { usage: '[TRAINER…] accuracy=SHARE (in tenths)', events: reports },
@@ -47,7 +46,7 @@ export const commands: Readonly<Record<string, Command>> = {
   snapshotKept: { usage: '(its file is stored)', events: snapshotKept },
   lost: {
     usage: 'TRAINER…',
-    events: (line) => trainersIn(line).map((from) => ({ kind: 'lost', from, reason: 'it fell silent' })),
+    events: (line) => trainersIn(line).map((from) => ({ kind: 'lost', from, reason: 'no heartbeat' })),
   },
   leaving: {
     usage: 'TRAINER…',
@@ -56,7 +55,7 @@ export const commands: Readonly<Record<string, Command>> = {
   scale: { usage: 'COUNT', events: ({ words }) => [{ kind: 'scale', replicas: numberIn(words[0]) }] },
   suspend: { usage: '', events: () => [{ kind: 'suspend', reason: 'the machines are needed elsewhere' }] },
   resume: { usage: '', events: () => [{ kind: 'resume' }] },
-  resumed: { usage: '(the newest snapshot is read)', events: snapshotRead },
+  resumed: { usage: '(the newest checkpoint is read)', events: snapshotRead },
   stop: { usage: '', events: () => [{ kind: 'stop', reason: 'Ctrl-C' }] },
   tookOver: { usage: '(by another coordinator process)', events: takeOver },
   exported: { usage: '', events: () => [{ kind: 'exported', weightsDigest: 'sha256:weights' }] },
@@ -110,14 +109,14 @@ function speakers(line: Line, { state }: Play): readonly string[] {
   return line.words.length > 0 ? trainersIn(line) : (state.generation?.members ?? []).map((one) => one.incarnation);
 }
 
-/** What trainers report of the work that they have, which has to be what the command is named after. */
+/** The trainers' reports on their current work, which must match the command's name. */
 function reports(line: Line, play: Play): readonly CoreEvent[] {
   const { accuracy = 0.5, digest } = line.options;
   const own = play.reports([Math.round(10 * Number(accuracy))]);
   return speakers(line, play).map((from) => {
     const report = own.get(from);
     if (report?.result !== line.name) {
-      throw new Error(`found ${line.name}; expected ${report?.result ?? 'no report'}, by what trainers are told to do`);
+      throw new Error(`found ${line.name}; expected ${report?.result ?? 'no report'}, given the current directive`);
     }
     const { trained = null } = report;
     const said = trained && digest ? { ...trained, stateDigest: digest } : trained;
@@ -153,7 +152,7 @@ function snapshotsTaken(line: Line, play: Play): readonly CoreEvent[] {
 
 function snapshotKept(_: Line, { state }: Play): readonly CoreEvent[] {
   const { writing } = state.pending;
-  if (writing.length === 0) throw new Error('found no snapshot whose file is being written; expected one');
+  if (writing.length === 0) throw new Error('no checkpoint file is being written');
   return writing.map((snapshot) => ({ kind: 'snapshotKept', digest: `sha256:file-${snapshot.step}`, snapshot }));
 }
 
@@ -165,7 +164,7 @@ function snapshotRead(_: Line, { state, effects }: Play): readonly CoreEvent[] {
   return [{ kind: 'resumed', plan, runToken, isSameReign: true, ...read }];
 }
 
-/** Leaves the state as another process finds it, which then takes the next term. */
+/** Round-trips the state through storage and increments the term, as a failover does. */
 function takeOver(_: Line, play: Play): readonly CoreEvent[] {
   const stored = decodeState(encodeState(play.state));
   play.state = { ...stored, term: stored.term + 1 };

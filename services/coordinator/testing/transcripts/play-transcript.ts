@@ -1,13 +1,13 @@
-// Plays the transcripts of core/testdata, which are written as those of etcd-io/raft: a comment, a command, `----`, and
-// what the command has changed. Each command is one turn of the coordinator: its events are decided, the state is
-// stored, and only then does anything leave.
+// Runs the transcripts of core/testdata, which use the data-driven format of etcd-io/raft: a comment, a command, `----`
+// and the resulting changes. Each command is one turn of the coordinator: decide, store the state, then run the
+// effects.
 
 import { Play } from '../builders.ts';
 import { commands, type Line, planOf } from './commands.ts';
 import { stateStored, tellChanges } from './tell-changes.ts';
 import { tellEffects } from './tell-effects.ts';
 
-/** The transcript with what its commands change when they are played. Throws an error that names the line at fault. */
+/** Returns the transcript with the actual output of its commands. Errors include the line number. */
 export function playTranscript(file: string, text: string): string {
   let play: Play | null = null;
   let isAnswer = false;
@@ -53,5 +53,5 @@ function turn(play: Play, line: Line): string[] {
   play.state = before;
   play.effects.splice(sent);
   const dropped = changes.filter((change) => change !== stateStored);
-  return [...dropped, 'state not stored: all of this is dropped, and nothing leaves'];
+  return [...dropped, 'state not stored: these changes are dropped, and no effect runs'];
 }

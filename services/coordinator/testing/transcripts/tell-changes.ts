@@ -1,11 +1,11 @@
-// What a decision has changed in the state, as a person would tell it: a line for everything that is other than before.
-// Whoever reads transcripts learns from these lines what a state holds, so they use the words of docs/ARCHITECTURE.md.
+// Describes the state changes of a decision, one line per change. Transcripts double as documentation, so the lines use
+// the terms of docs/ARCHITECTURE.md.
 
 import { isTakingOver } from '../../core/membership/state-transfer.ts';
 import type { Generation, JobState, Member } from '../../core/state/state.ts';
 import { sameStored } from '../../core/state/stored-form.ts';
 
-/** All that is other than before, and whether it is stored. `before`: null to be told everything. */
+/** Lists the changes and whether the state is stored. If `before` is null, lists the whole state. */
 export function tellChanges(before: JobState | null, after: JobState): string[] {
   const known = before ? aspects(before) : {};
   const changed = Object.entries(aspects(after)).filter(([what, told]) => told !== (known[what] ?? none));
@@ -18,7 +18,7 @@ export function tellChanges(before: JobState | null, after: JobState): string[] 
   ];
 }
 
-/** Stands before everything that leaves the coordinator. */
+/** The line that precedes all effects. */
 export const stateStored = 'state stored';
 
 const none = 'none';
@@ -35,12 +35,12 @@ function aspects(state: JobState): Readonly<Record<string, string>> {
     members: listed(members.map(memberText)),
     preparing: listed(namesOf(members, (one) => joining.includes(one) && !prepared.includes(one))),
     generation: generation ? `${generation.number}, ${hostsText(generation)}` : none,
-    'open plan': openPlan ? `${openPlan.number}, a ${openPlan.kind}` : none,
+    'open plan': openPlan ? `${openPlan.number}, a ${openPlan.kind === 'halt' ? 'halt' : 'checkpoint'}` : none,
     step: state.cursor.step > 0 ? `${state.cursor.step}` : none,
     'without the state': listed(namesOf(generation?.members, (one) => train !== null && isTakingOver(train, one))),
     'best epoch': best ? `accuracy ${best.value}${best.stored ? ', stored' : ''}` : none,
-    'epochs without a better one': plateau ? `${plateau.stale}` : none,
-    snapshots: listed(state.restorePoints.map(({ step }) => `after step ${step}`)),
+    'epochs without improvement': plateau ? `${plateau.stale}` : none,
+    checkpoints: listed(state.restorePoints.map(({ step }) => `after step ${step}`)),
   };
 }
 
@@ -63,7 +63,7 @@ function hostsText({ members, shardOwners }: Generation): string {
   return members.map(({ name }, member) => `${name} with shards ${rangesIn(shardsOf(member))}`).join(', ');
 }
 
-/** Ascending numbers with their runs drawn together: `0-2 5`. */
+/** Formats ascending numbers as ranges: `0-2 5`. */
 function rangesIn(numbers: readonly number[]): string {
   const ends = numbers.filter((number) => !numbers.includes(number + 1));
   return numbers
@@ -72,11 +72,11 @@ function rangesIn(numbers: readonly number[]): string {
     .join(' ');
 }
 
-/** Names members that have answered while others have not; null where there are none. Answers are never stored. */
+/** Names the members that have reported while others have not, or returns null. Reports are never stored. */
 function unstoredAnswers({ generation, pending }: JobState): string | null {
   const [snapshot] = pending.snapshots;
   const from = snapshot?.answers ?? pending.results;
   const names = namesOf(generation?.members, (one) => from[one] !== undefined);
   if (names.length === 0 || names.length === generation?.members.length) return null;
-  return `answers in memory: ${names.join(', ')}`;
+  return `reports in memory: ${names.join(', ')}`;
 }

@@ -1,5 +1,4 @@
-// What the coordinator does about a decision, as a person would tell it: what each trainer is told, and what the
-// coordinator does itself.
+// Describes the effects of a decision: the messages to each trainer and the coordinator's own actions.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import { sourceState } from '@thaw/common/wire/source-state.ts';
@@ -8,7 +7,7 @@ import type { Effect } from '../../core/state/events.ts';
 import type { JobState, TrainWork, Work } from '../../core/state/state.ts';
 import { aHello } from '../builders.ts';
 
-/** A line for each message, with all who get it, in the order in which they leave. `state`: as it is stored. */
+/** One line per message with all its recipients, in sending order. `state` is the stored state. */
 export function tellEffects(state: JobState, effects: readonly Effect[]): string[] {
   const receivers = new Map<string, string[]>();
   for (const effect of effects) {
@@ -19,7 +18,7 @@ export function tellEffects(state: JobState, effects: readonly Effect[]): string
   return [...receivers].map(([text, to]) => (to.length > 0 ? `to ${to.join(', ')}: ${text}` : `coordinator: ${text}`));
 }
 
-/** The name with which a trainer of this incarnation says hello in tests. */
+/** The name of the test trainer with this incarnation. */
 function nameOf(incarnation: string): string {
   return aHello(Number.parseInt(incarnation, 16)).name;
 }
@@ -40,13 +39,13 @@ function effectText(state: JobState, effect: Effect): string | null {
     case 'plan':
       return planText(state);
     case 'takeUp':
-      return 'reads the newest snapshot';
+      return 'reads the newest checkpoint';
     case 'keepSnapshot':
-      return `writes the file of the snapshot after step ${effect.snapshot.step}`;
+      return `writes the file of the checkpoint after step ${effect.snapshot.step}`;
     case 'findStages':
-      return 'looks for stages that are trained already';
+      return 'looks for cached stages';
     case 'keepStage':
-      return `keeps the result of stage "${effect.result.stageName}" for other jobs`;
+      return `caches stage "${effect.result.stageName}" for other jobs`;
     case 'export':
       return 'writes the model and the report';
     case 'discard':
@@ -62,7 +61,7 @@ function effectText(state: JobState, effect: Effect): string | null {
 
 function planText({ openPlan }: JobState): string | null {
   if (!openPlan) return null;
-  const what = openPlan.kind === 'halt' ? 'halt' : 'copy your state for a snapshot';
+  const what = openPlan.kind === 'halt' ? 'halt' : 'copy your state for a checkpoint';
   return `plan ${openPlan.number}, ${what} after the first step in which all know the plan`;
 }
 
@@ -80,7 +79,7 @@ function workText(state: JobState, work: Work): string {
     case 'pass':
       return 'compute the features of your part of the data';
     case 'halt':
-      return 'halt, and say which step you have applied';
+      return 'halt, and report your last applied step';
     case 'evaluate': {
       const restored = work.restoreDigest === '' ? '' : ` with ${stateNamed(state, work.restoreDigest)}`;
       return `evaluate the ${work.split} set${restored}`;
@@ -89,9 +88,9 @@ function workText(state: JobState, work: Work): string {
     case 'storeHalted':
       return `${state.generation?.members[work.member]?.name} stores its state`;
     case 'rank':
-      return 'measure which blocks to thaw first';
+      return 'rank the blocks for unfreezing';
     case 'finish':
-      // A failure ends with the digests of all members, which say nothing here.
+      // Omit the members' digests at the end of a failure message.
       return `finish, because ${work.reason.split(': ').slice(0, 2).join(': ')}`;
     default:
       return assertNever(work, 'work');
@@ -109,8 +108,8 @@ function trainText(state: JobState, train: TrainWork): string {
 }
 
 function stateNamed({ resumed, stages, plan }: JobState, digest: string): string {
-  if (digest === sourceState) return 'the source model';
-  if (digest === resumed.at?.state) return 'the state of the snapshot';
+  if (digest === sourceState) return 'the pretrained model';
+  if (digest === resumed.at?.state) return 'the checkpoint';
   const best = stages.find((stage) => stage.best?.stored?.digest === digest);
   return best ? `the best state of stage "${plan.stages[best.stage]?.name}"` : 'the newest stored state';
 }

@@ -1,5 +1,5 @@
-// A folder in the form of MLflow's own file store (`mlruns`), for MLFLOW_TRACKING_URI with a path. New versions of MLflow
-// read one where MLFLOW_ALLOW_FILE_STORE is true, or after `mlflow migrate-filestore`.
+// Writes MLflow's file store format (`mlruns`) when MLFLOW_TRACKING_URI is a path. Recent MLflow versions read it only
+// with MLFLOW_ALLOW_FILE_STORE=true, or after `mlflow migrate-filestore`.
 
 import { randomBytes, randomInt } from 'node:crypto';
 import { appendFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
@@ -8,18 +8,18 @@ import { writeFileWhole } from '@thaw/common/system/write-file.ts';
 import { parse, stringify } from 'yaml';
 import type { KeyValue, MlflowStatus, MlflowStore } from './mlflow-store.ts';
 
-/** The numbers that the file has for a status. */
+/** Numeric status codes of the file store. */
 const statusNumbers: Readonly<Record<MlflowStatus, number>> = { RUNNING: 1, FINISHED: 3, FAILED: 4, KILLED: 5 };
 const localSource = 4;
 
-/** `now`: milliseconds since 1970. */
+/** `now`: Unix milliseconds. */
 export function mlflowFolder(root: string, now: () => number): MlflowStore {
   const folderOf = async (runId: string): Promise<string> => {
     for (const experiment of await readdir(root)) {
       const runs = await namesIn(path.join(root, experiment));
       if (runs.includes(runId)) return path.join(root, experiment, runId);
     }
-    throw new Error(`${root} holds no run ${runId}`);
+    throw new Error(`${root} contains no run ${runId}`);
   };
   const makeExperiment = async (id: string, name: string): Promise<void> => {
     const times = { creation_time: now(), last_update_time: now() };
@@ -36,7 +36,7 @@ export function mlflowFolder(root: string, now: () => number): MlflowStore {
         const meta = await readMeta(path.join(root, id)).catch(() => null);
         if (meta?.name === name && meta.experiment_id !== undefined) return String(meta.experiment_id);
       }
-      // MLflow wants the experiment 0 to be there.
+      // MLflow requires experiment 0 to exist.
       if (!ids.includes('0')) await makeExperiment('0', 'Default');
       if (name === 'Default') return '0';
       const id = `${randomInt(1e8, 1e9)}${randomInt(1e8, 1e9)}`;
@@ -85,9 +85,9 @@ async function readMeta(folder: string): Promise<Meta> {
 }
 
 async function writeMeta(folder: string, meta: Meta): Promise<void> {
-  // Ids are digits that MLflow wants as texts; it reads YAML 1.1.
+  // MLflow reads YAML 1.1 and expects the numeric ids as strings.
   const text = stringify(meta, { version: '1.1', defaultStringType: 'QUOTE_DOUBLE', defaultKeyType: 'PLAIN' });
-  await writeFileWhole(path.join(folder, 'meta.yaml'), text, 'telling MLflow how the run goes');
+  await writeFileWhole(path.join(folder, 'meta.yaml'), text, 'logging to MLflow');
 }
 
 async function writeValues(folder: string, values: readonly KeyValue[]): Promise<void> {

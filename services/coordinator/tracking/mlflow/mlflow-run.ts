@@ -1,5 +1,5 @@
-// The run of MLflow that shows a job. It is begun when the first figures are sent, and written down in the output
-// folder, so that a job that is taken up again goes on in the same one.
+// A job's MLflow run. It is created when the first metrics are sent and recorded in the output folder, so that a
+// resumed job continues the same run.
 
 import { readFile } from 'node:fs/promises';
 import { writeJsonWhole } from '@thaw/common/system/write-file.ts';
@@ -8,28 +8,28 @@ import { type KeyValue, type MlflowBatch, MlflowRefusal, type MlflowStore } from
 import type { RunFigures } from './run-figures.ts';
 
 export interface MlflowRunOptions {
-  /** Opens the place where runs are, without asking it for anything. */
+  /** Opens the tracking store without sending a request. */
   readonly open: () => Promise<MlflowStore>;
-  /** Where runs are, without credentials. */
+  /** The tracking URI without credentials. */
   readonly place: string;
-  /** A run that somebody else has begun; undefined begins one. */
+  /** Id of an existing run, or undefined to create one. */
   readonly runId: string | undefined;
-  /** The experiment of a run that begins: by its id, or else by its name. */
+  /** The experiment of a new run, by name or id. */
   readonly experiment: { readonly id?: string | undefined; readonly name?: string | undefined };
   readonly job: { readonly uid: string; readonly name: string; readonly digest: string };
   readonly user: string;
-  /** When the job began, in milliseconds since 1970. */
+  /** When the job started, in Unix milliseconds. */
   readonly startedAt: number;
   readonly out: string;
-  /** The file that says which run of MLflow it is. */
+  /** The file that records the MLflow run id. */
   readonly record: string;
   readonly parameters: Parameters;
 }
 
 export interface MlflowRun {
-  /** Number of the last event whose figures MLflow has. */
+  /** Sequence number of the last event whose metrics were sent. */
   readonly sequence: number;
-  /** Throws MlflowRefusal for what MLflow does not take; it has the rest then. */
+  /** Throws MlflowRefusal if MLflow rejects part of the update. The rest is still sent. */
   send(figures: RunFigures): Promise<void>;
 }
 
@@ -40,15 +40,15 @@ interface RunRecord {
   readonly uid: string;
   readonly place: string;
   readonly runId: string;
-  /** Whether the run has the job's settings. */
+  /** Whether the job's parameters have been logged. */
   readonly isDescribed: boolean;
   readonly sequence: number;
 }
 
-/** The one that MLflow has from the start. */
+/** Id of MLflow's default experiment. */
 const defaultExperiment = '0';
 const valuesInRequest = 100;
-/** The longest value in characters: later servers take more. */
+/** Maximum value length in characters. Newer servers accept more. */
 const valueCharactersMax = 500;
 
 export async function openMlflowRun(options: MlflowRunOptions): Promise<MlflowRun> {
@@ -58,7 +58,7 @@ export async function openMlflowRun(options: MlflowRunOptions): Promise<MlflowRu
   const keep = async (changes: Partial<RunRecord>): Promise<RunRecord> => {
     const begun = { version: recordVersion, uid: job.uid, place, runId: '', isDescribed: false, sequence: 0 } as const;
     known = { ...begun, ...known, ...changes };
-    await writeJsonWhole(record, known, 'keeping which run of MLflow this is');
+    await writeJsonWhole(record, known, 'recording the MLflow run id');
     return known;
   };
   return {
@@ -69,7 +69,7 @@ export async function openMlflowRun(options: MlflowRunOptions): Promise<MlflowRu
       const { runId, isDescribed } = known ?? (await keep({ runId: await beginRun(store, options) }));
       let refusal = isDescribed ? null : await describe(store, runId, options);
       if (!isDescribed) await keep({ isDescribed: true });
-      // How the run stands is told also where its last figures are refused: it would seem to go on for ever.
+      // Update the status even if the last metrics are rejected, or the run would appear to be running forever.
       if (metrics.length + tags.length > 0)
         refusal = (await refusalOf(store.logBatch(runId, { metrics, tags: tags.map(shortened) }))) ?? refusal;
       if (status) await store.updateRun(runId, status.name, status.endTime);
@@ -94,7 +94,7 @@ async function beginRun(store: MlflowStore, options: MlflowRunOptions): Promise<
   return store.createRun({ experimentId, name: job.name, user, startTime });
 }
 
-/** Adds the job's settings to a run. Returns what was refused; settings of a run cannot be changed. */
+/** Logs the job's parameters and returns any rejection. A run's parameters are immutable. */
 async function describe(store: MlflowStore, runId: string, options: MlflowRunOptions): Promise<MlflowRefusal | null> {
   const { job, user, out, parameters } = options;
   const source = { 'mlflow.source.name': 'thaw', 'mlflow.source.type': 'LOCAL', 'mlflow.user': user };
@@ -111,7 +111,7 @@ async function describe(store: MlflowStore, runId: string, options: MlflowRunOpt
   return refusal;
 }
 
-/** Why MLflow does not take what is sent; null where it does. Throws what may pass. */
+/** Returns MLflow's permanent rejection, or null on success. Throws transient errors. */
 function refusalOf(sending: Promise<void>): Promise<MlflowRefusal | null> {
   return sending.then(
     () => null,
@@ -122,7 +122,7 @@ function refusalOf(sending: Promise<void>): Promise<MlflowRefusal | null> {
   );
 }
 
-/** The values as MLflow takes them: names may have letters, digits and some signs. */
+/** Sanitizes values for MLflow, whose keys allow only letters, digits and a few punctuation characters. */
 function valuesOf(values: Parameters): readonly KeyValue[] {
   return Object.entries(values).map(([key, value]) =>
     shortened({ key: key.replace(/[^\w./ :-]/g, '_'), value: String(value) }),

@@ -1,5 +1,5 @@
-// MLflow's tracking server, by its REST API: https://mlflow.org/docs/latest/api_reference/rest-api.html. Errors say what the server
-// said, and never what was sent.
+// Client for MLflow's REST API: https://mlflow.org/docs/latest/api_reference/rest-api.html. Errors quote the server's
+// response, never the request.
 
 import { readFile } from 'node:fs/promises';
 import type { MlflowEnvironment } from '@thaw/common/environment/mlflow-environment.ts';
@@ -7,7 +7,7 @@ import { fetchOutside } from '@thaw/common/network/outside-fetch.ts';
 import { MlflowRefusal, type MlflowStore } from './mlflow-store.ts';
 
 const requestMilliseconds = 10_000;
-/** Characters of an answer that an error quotes. */
+/** Maximum length of a response quoted in an error. */
 const quotedCharactersMax = 300;
 
 export async function mlflowServer(env: MlflowEnvironment): Promise<MlflowStore> {
@@ -40,7 +40,7 @@ export async function mlflowServer(env: MlflowEnvironment): Promise<MlflowStore>
       const made = await ask<{ readonly experiment_id: string }>('POST', 'experiments/create', { name }).catch(
         orMissing,
       );
-      // Another run may have made it a moment ago.
+      // Another run may have created the experiment concurrently.
       return made?.experiment_id ?? (await find()).experiment.experiment_id;
     },
     async createRun({ experimentId, name, user, startTime }) {
@@ -70,7 +70,7 @@ function orMissing(thrown: unknown): null {
   throw thrown;
 }
 
-/** Answers that another request would get too; 401 and 403 are not among them, as rights can be given meanwhile. */
+/** Statuses that are not retried. 401 and 403 are retried, because permissions can be granted in the meantime. */
 const refusals: ReadonlySet<number> = new Set([400, 404, 413, 422]);
 
 function refusalOf(status: number, text: string): Error {
@@ -86,7 +86,9 @@ function messageIn(text: string): string {
   }
 }
 
-/** The header that MLflow's client would send; null without credentials. `inAddress`: user and password of the address. */
+/**
+ * The Authorization header that MLflow's own client would send, or null. `inAddress` is the URL's user and password.
+ */
 async function authorizationOf(
   { token, username, password, credentialsFile }: MlflowEnvironment,
   inAddress: readonly string[],

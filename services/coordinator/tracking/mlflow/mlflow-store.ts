@@ -1,9 +1,9 @@
-// What Thaw asks of MLflow: its server and its folders take the same.
+// The interface to MLflow, implemented by both the REST client and the file store.
 
 export interface MlflowMetric {
   readonly key: string;
   readonly value: number;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly timestamp: number;
   readonly step: number;
 }
@@ -29,14 +29,14 @@ export interface NewRun {
 }
 
 export interface MlflowStore {
-  /** The experiment's id; one that is not there is made. */
+  /** Returns the experiment's id, creating the experiment if necessary. */
   experimentOf(name: string): Promise<string>;
   /** Returns the run's id. */
   createRun(run: NewRun): Promise<string>;
-  /** Throws MlflowRefusal for what would be refused again. */
+  /** Throws MlflowRefusal for permanent errors. */
   logBatch(runId: string, batch: MlflowBatch): Promise<void>;
   updateRun(runId: string, status: MlflowStatus, endTime: number | null): Promise<void>;
 }
 
-/** MLflow has read a request and takes it not. Any other error may pass. */
+/** A permanent rejection by MLflow. All other errors count as transient. */
 export class MlflowRefusal extends Error {}

@@ -1,17 +1,18 @@
-// What MLflow is told of a run, under the names of its own logging for Keras: `loss` and `val_loss` by epoch. Pure.
+// Converts run events to MLflow updates, with the metric names of MLflow's Keras autologging (`loss`, `val_loss`).
+// Pure.
 
 import type { JobEvent } from '@thaw/common/results/job-event.ts';
 import type { MeasuredSet } from '../run-points.ts';
 import type { RunNews } from '../tracker.ts';
 import type { KeyValue, MlflowMetric, MlflowStatus } from './mlflow-store.ts';
 
-/** One request, and what follows it. */
+/** One log-batch request and the status change that follows it. */
 export interface RunFigures {
   readonly metrics: readonly MlflowMetric[];
   readonly tags: readonly KeyValue[];
-  /** Set where the run has ended or goes on. */
+  /** Set if the run has ended or resumed. */
   readonly status: { readonly name: MlflowStatus; readonly endTime: number | null } | null;
-  /** Number of the last event whose figures are all sent with these; 0 where there is none. */
+  /** Sequence number of the last event that this update completes, or 0. */
   readonly sequence: number;
 }
 
@@ -22,10 +23,10 @@ const prefixes: Readonly<Record<MeasuredSet, string>> = {
   retention: 'retention_',
 };
 
-/** The most metrics and tags together that MLflow takes at once. */
+/** MLflow's limit on metrics plus tags per request. */
 export const entitiesMax = 1000;
 
-/** The figures of events after number `after`, in as many requests as they need. */
+/** Converts the events after sequence number `after` into as many requests as necessary. */
 export function figuresOf({ events, losses }: RunNews, after: number): readonly RunFigures[] {
   const fresh = events.filter(({ event }) => event.sequence > after);
   const metrics = [
@@ -49,7 +50,7 @@ export function figuresOf({ events, losses }: RunNews, after: number): readonly 
   })).filter((one) => one.metrics.length > 0 || one.status !== null);
 }
 
-/** Both as one request; null where that is too large, or the run has ended in between. */
+/** Merges two updates. Returns null if the result is too large or the run's status changes in between. */
 export function joined(one: RunFigures, next: RunFigures): RunFigures | null {
   const entities = [one, next].reduce((sum, { metrics, tags }) => sum + metrics.length + tags.length, 0);
   if (one.status !== null || entities > entitiesMax) return null;

@@ -1,4 +1,4 @@
-// Sends figures of a run to MLflow. Nobody waits for it: what it does not take at once is kept and sent later, with one warning.
+// Logs a run's metrics to MLflow in the background. Updates that fail are queued and retried, with one warning.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { reasonOf } from '@thaw/common/network/fetch-failure.ts';
@@ -9,14 +9,14 @@ import { figuresOf, joined, type RunFigures } from './run-figures.ts';
 
 export interface MlflowOptions extends MlflowRunOptions {
   readonly warn: (message: string) => void;
-  /** Between two requests that are answered, and after one that is not. */
+  /** Delay after a successful request. `retryMilliseconds` is the delay after a failed one. */
   readonly paceMilliseconds?: number;
   readonly retryMilliseconds?: number;
 }
 
-/** Requests that wait for a server that is away, of up to a thousand figures each; beyond them the oldest go. */
+/** Maximum number of queued requests, of up to 1,000 metrics each. The oldest are dropped first. */
 const requestsMax = 1000;
-/** How long the end of a run waits for MLflow: where it answers, and where it did not. */
+/** Flush timeout at the end of a run, for a reachable and an unreachable server. */
 const closingMilliseconds = { answering: 10_000, away: 2000 } as const;
 
 export async function showInMlflow(options: MlflowOptions): Promise<Tracker> {
@@ -33,7 +33,7 @@ export async function showInMlflow(options: MlflowOptions): Promise<Tracker> {
     isWarned = true;
   };
 
-  /** Returns whether the figures are done with. */
+  /** Sends an update. Returns false if it must be retried. */
   const isSent = async (figures: RunFigures): Promise<boolean> => {
     try {
       await run.send(figures);
@@ -41,11 +41,11 @@ export async function showInMlflow(options: MlflowOptions): Promise<Tracker> {
       return true;
     } catch (thrown) {
       const reason = reasonOf(thrown);
-      // What MLflow refuses once it would refuse again, and what follows would wait for ever.
+      // A rejected update would be rejected again and block the queue forever.
       const isRefused = thrown instanceof MlflowRefusal;
       isAway = !isRefused;
-      const later = isRefused ? 'leaves it out there' : 'shows it there later';
-      warnOnce(`MLflow at ${place}: ${reason}; the run goes on, and ${later}`);
+      const later = isRefused ? 'the rejected values are skipped' : 'logging will be retried';
+      warnOnce(`MLflow at ${place}: ${reason}; training continues, and ${later}`);
       return isRefused;
     }
   };
@@ -64,7 +64,7 @@ export async function showInMlflow(options: MlflowOptions): Promise<Tracker> {
     });
   };
   const keep = (figures: RunFigures): void => {
-    // The first may be on its way.
+    // The first update may be in flight.
     const last = waiting.length > 1 ? waiting.pop() : undefined;
     const both = last && joined(last, figures);
     waiting.push(...(both ? [both] : [...(last ? [last] : []), figures]));
@@ -82,7 +82,7 @@ export async function showInMlflow(options: MlflowOptions): Promise<Tracker> {
       if (waiting.length > 0) send();
       const most = closingMilliseconds[isAway ? 'away' : 'answering'];
       await Promise.race([sending, delay(most, undefined, { ref: false })]);
-      if (waiting.length > 0) warn(`MLflow at ${place} was not told how the run ended; the output folder has it`);
+      if (waiting.length > 0) warn(`could not log the run's outcome to MLflow at ${place}; see the output folder`);
     },
   };
 }

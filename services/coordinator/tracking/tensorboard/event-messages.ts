@@ -1,4 +1,4 @@
-// What TensorBoard's event files hold: protobuf messages, of which these are the fields that Thaw writes.
+// The protobuf messages of TensorBoard's event files, reduced to the fields that Thaw writes.
 // https://github.com/tensorflow/tensorboard/tree/master/tensorboard/compat/proto, and hparams in
 // https://github.com/tensorflow/tensorboard/blob/master/tensorboard/plugins/hparams/plugin_data.proto
 
@@ -48,7 +48,7 @@ const root = protobuf.Root.fromJSON({
     },
     SessionEnd: { fields: { status: { type: 'int32', id: 1 }, endSeconds: { type: 'double', id: 2 } } },
     Entry: { fields: { key: { type: 'string', id: 1 }, value: { type: 'HParam', id: 2 } } },
-    /** Any of google.protobuf.Value. Its fields are called as `typeof` calls their values. */
+    /** A subset of google.protobuf.Value. The fields are named after the `typeof` of their values. */
     HParam: {
       fields: {
         number: { type: 'double', id: 2 },
@@ -69,7 +69,7 @@ interface Value {
 }
 
 export interface TimedValues {
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly at: number;
   readonly step: number;
   readonly values: readonly Value[];
@@ -79,7 +79,7 @@ function encoded(event: object): Buffer {
   return framed(eventMessage.encode(eventMessage.fromObject(event)).finish());
 }
 
-/** The record that every event file begins with. */
+/** The record that every event file starts with. */
 export function firstRecord(at: number): Buffer {
   return encoded({ wallTime: at / 1000, fileVersion: 'brain.Event:2' });
 }
@@ -88,7 +88,7 @@ export function valuesRecord({ at, step, values }: TimedValues): Buffer {
   return encoded({ wallTime: at / 1000, step, summary: { value: values } });
 }
 
-/** A value in a file, and the number there where it belongs to a curve. */
+/** A summary value in an event file. `value` is null unless it is a scalar. */
 export interface FoundValue {
   readonly tag: string;
   readonly step: number;

@@ -1,5 +1,5 @@
-// Frames of TensorFlow's record files: a length, its checksum, the bytes and theirs. The checksums are CRC-32C, masked as
-// TensorFlow does, so that records inside of records do not check out by chance.
+// TFRecord framing: length, length checksum, data, data checksum. The checksums are CRC-32C, masked as in TensorFlow so
+// that nested records do not validate by chance.
 // https://www.tensorflow.org/tutorials/load_data/tfrecord#tfrecords_format_details
 
 /** CRC-32C's polynomial, bits reversed. */
@@ -32,7 +32,7 @@ export function framed(record: Uint8Array): Buffer {
   return frame;
 }
 
-/** The whole records of a file, up to the first damaged one. The last may have been cut off with its writer. */
+/** Reads the complete records up to the first corrupt one. A killed writer can leave the last one truncated. */
 export function recordsIn(file: Buffer): Buffer[] {
   const records: Buffer[] = [];
   for (let at = 0; at + headBytes + crcBytes <= file.length; ) {

@@ -1,6 +1,6 @@
-// OUT/tensorboard as Keras' TensorBoard callback writes one: runs `train` and `validation` with curves such as `epoch_loss`, and
-// here `test` and `retention` too; the job's parameters are above them. Each process writes files of its own, because
-// TensorBoard reads on in the newest, and adds only what the earlier ones do not have.
+// Writes OUT/tensorboard in the layout of Keras' TensorBoard callback: the runs `train` and `validation`, plus `test`
+// and `retention`, with scalars such as `epoch_loss`. Hyperparameters are in the parent folder. TensorBoard follows
+// only the newest file, so each process writes its own files and skips the points that earlier files have.
 
 import { type FileHandle, mkdir, open, readdir, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -20,14 +20,14 @@ import {
 
 export interface TensorboardOptions {
   readonly folder: string;
-  /** The job's own, by which what an earlier job has left in the folder is known, and removed. */
+  /** The job's uid. Event files of other jobs in the folder are removed. */
   readonly uid: string;
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly now: number;
   readonly parameters: Parameters;
 }
 
-/** The run that has no curves: TensorBoard looks for parameters above the runs that they belong to. */
+/** The root run, which has no scalars. TensorBoard expects hyperparameters in the parent of their runs. */
 const above = '.';
 
 interface CurveFile {
@@ -53,9 +53,9 @@ export async function openTensorboard({ folder, now, uid, parameters }: Tensorbo
     values: [parametersValue(parameters, now), textValue('job', tableOf(parameters))],
   });
   await fileOf(above).flush();
-  // Of how a run ended, TensorBoard shows the first that it finds: a run that goes on has not ended.
+  // TensorBoard shows the first end status that it finds, so a resumed run must remove the old one.
   for (const old of found[0]?.files ?? []) await rm(old, { force: true });
-  // It is written last, because the events begin with those of earlier processes, which may have failed.
+  // The end status is written last, because the replayed events can include the failure of an earlier process.
   let ending: TimedValues | null = null;
 
   return {
@@ -81,7 +81,7 @@ export async function openTensorboard({ folder, now, uid, parameters }: Tensorbo
   };
 }
 
-/** The parameters for people, as Markdown. */
+/** Formats the parameters as a Markdown table. */
 function tableOf(parameters: Parameters): string {
   const rows = Object.entries(parameters).map(
     ([name, value]) => `| ${name} | ${String(value).replaceAll('|', '\\|')} |`,
@@ -100,7 +100,7 @@ interface EarlierFiles {
   readonly newest: number;
 }
 
-/** What earlier processes of the job have written of a run. Files of earlier jobs are removed. */
+/** Reads the event files of the job's earlier processes, and removes those of other jobs. */
 async function earlierFiles(folder: string, uid: string): Promise<EarlierFiles> {
   const entries = await readdir(folder).catch(() => []);
   const steps = new Map<string, number>();
@@ -121,7 +121,7 @@ async function earlierFiles(folder: string, uid: string): Promise<EarlierFiles> 
   return { files, steps, newest };
 }
 
-/** A file that is made with its first value. `before`: the last step of each curve that is in an earlier one. */
+/** An event file that is created on its first value. `before` has each tag's last step in earlier files. */
 function curveFile(file: string, before: ReadonlyMap<string, number>): CurveFile {
   const steps = new Map(before);
   let waiting: Buffer[] = [];

@@ -1,6 +1,5 @@
-// Decides what has to be done for a job that repeats, like reconcile.ts for one that trains. One run is under way at a
-// time, and however many times of the schedule have passed meanwhile, one run follows for all of them. Which model is
-// served is decided by each run itself.
+// Reconciles a recurring job. Only one run is active at a time, and any number of missed schedule times result in a
+// single run. Each run decides for itself whether its model is served.
 
 import type { FineTuneJob, FineTuneJobStatus } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/common/cluster/names.ts';
@@ -10,9 +9,9 @@ import { cancelReason, nextRunTime, type RepeatFacts, runUnderWay } from './repe
 import { repeatStatus } from './repeat-status.ts';
 
 export interface RepeatDecision {
-  /** Name of the run that begins now; null where none does. */
+  /** Name of the run to start now, or null. */
   readonly begin: string | null;
-  /** The merge patch that brings the user's wishes to the run under way; null where it has them. */
+  /** The merge patch that applies spec changes to the active run, or null if it is up to date. */
   readonly change: { readonly run: string; readonly body: object } | null;
   /** Runs whose objects are deleted. Their folders are removed by later runs. */
   readonly remove: readonly FineTuneJob[];
@@ -42,7 +41,7 @@ function isDue(facts: RepeatFacts): boolean {
   return next !== null && (next <= facts.now || (asked !== undefined && asked !== status?.repeat?.asked));
 }
 
-/** Wishes are passed on only when the job has changed, so that a run may scale itself, or be scaled by its own name. */
+/** The spec is propagated only when the parent changes, so that a run can autoscale or be scaled directly. */
 function changeOf(facts: RepeatFacts, { metadata }: FineTuneJob): RepeatDecision['change'] {
   const { name: run, annotations: held = {} } = metadata;
   const why = cancelReason(facts);

@@ -1,4 +1,4 @@
-// What the operator knows of a job that repeats. Such a job has no pods: like a CronJob it has runs, which are jobs.
+// The observed state of a recurring job. Like a CronJob, it has no pods of its own and creates a job for each run.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations, nameLengthMax } from '@thaw/common/cluster/names.ts';
@@ -9,9 +9,9 @@ import { recorded } from '../outcome.ts';
 
 export interface RepeatFacts {
   readonly job: FineTuneJob;
-  /** The job's runs that are there, the oldest first. */
+  /** The job's existing runs, oldest first. */
   readonly runs: readonly FineTuneJob[];
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly now: number;
 }
 
@@ -19,19 +19,19 @@ export function runUnderWay({ runs }: RepeatFacts): FineTuneJob | undefined {
   return runs.findLast((job) => recorded({ job }) === null);
 }
 
-/** Why the job is to end, where its user wants that. */
+/** The cancellation reason, if the user has cancelled the job. */
 export function cancelReason({ job }: RepeatFacts): string | undefined {
   return job.metadata.annotations?.[annotations.cancelled];
 }
 
-/** When the newest run was begun, also if it has been deleted since; null before the first one. */
+/** Start time of the newest run, even if it has been deleted. Null before the first run. */
 export function lastRunTime({ job, runs }: RepeatFacts): number | null {
   const times = [job.status?.repeat?.lastRunTime, runs.at(-1)?.metadata.creationTimestamp];
   const known = times.flatMap((time) => (time === undefined ? [] : [new Date(time).getTime()]));
   return known.length === 0 ? null : Math.max(...known);
 }
 
-/** When the schedule has the next run, which may be past; null where it has none. */
+/** The next scheduled time, which can be in the past, or null if there is none. */
 export function nextRunTime(facts: RepeatFacts): number | null {
   const { repeat, suspend } = facts.job.spec;
   if (!repeat || suspend || cancelReason(facts) !== undefined || recorded(facts) || refusalOf(facts)) return null;
@@ -39,12 +39,12 @@ export function nextRunTime(facts: RepeatFacts): number | null {
   return last === null ? facts.now : nextTime(repeat, last);
 }
 
-/** Why the job can have no runs: what the API server could not check. */
+/** Validates the fields that the API server cannot check. Returns the problem, or null. */
 export function refusalOf({ job: { metadata, spec } }: RepeatFacts): Problem | null {
   const [problem] = spec.repeat ? timetableProblems(spec.repeat) : [];
   if (problem) return { reason: 'JobInvalid', message: `${problem.path.join('.')}: ${problem.message}` };
   const most = nameLengthMax - stampLength;
   if (metadata.name.length <= most) return null;
-  const expected = `expected at most ${most}, because the names of its runs have their times at the end`;
+  const expected = `expected at most ${most}, because a timestamp is appended to the name of each run`;
   return { reason: 'JobInvalid', message: `metadata.name: found ${metadata.name.length} characters; ${expected}` };
 }

@@ -1,5 +1,5 @@
-// The status of a job that repeats: that of its run while one is under way, and otherwise when the next one begins. It
-// outlives the runs, so that it keeps what they have come to.
+// The status of a recurring job: the active run's status, or otherwise the time of the next run. It retains the latest
+// outcome after runs are deleted.
 
 import {
   type ConditionType,
@@ -18,7 +18,7 @@ type Shown = Pick<FineTuneJobStatus, 'state' | 'reason' | 'progress'> & {
   readonly stated: Partial<Record<ConditionType, Stated>>;
 };
 
-/** `begun`: name of the run that begins now; null where none does. */
+/** Builds the status. `begun` is the name of the run that starts now, or null. */
 export function repeatStatus(facts: RepeatFacts, begun: string | null): FineTuneJobStatus {
   const { job, runs, now } = facts;
   const repeat = runsStatus(facts, begun);
@@ -67,7 +67,7 @@ function newestName({ job, runs }: RepeatFacts): string | undefined {
     .at(-1);
 }
 
-/** The newest run if it is over. An older one says nothing new, also where newer ones have been deleted. */
+/** The newest run, if it has ended. Older runs are ignored even if newer ones were deleted. */
 function newestEnded(facts: RepeatFacts): FineTuneJob | undefined {
   return facts.runs.find((job) => job.metadata.name === newestName(facts) && recorded({ job }) !== null);
 }
@@ -88,15 +88,15 @@ function ofRun(run: FineTuneJob, { state, reason, progress, trainers }: FineTune
 
 function between(facts: RepeatFacts, { isUnderWay, lastRun, lastEnd, nextRunTime: next }: RepeatStatus): Shown {
   const Suspended = no('NotAsked', 'spec.suspend is false');
-  if (isUnderWay) return { state: 'Pending', stated: { Running: no('Starting', `${lastRun} begins`), Suspended } };
+  if (isUnderWay) return { state: 'Pending', stated: { Running: no('Starting', `${lastRun} is starting`), Suspended } };
   const why = recorded(facts)?.message ?? cancelReason(facts);
   if (why !== undefined) {
-    const Failed: Stated = { status: 'True', reason: 'Cancelled', message: why || 'cancelled by its user' };
-    const over = 'the job is over';
+    const Failed: Stated = { status: 'True', reason: 'Cancelled', message: why || 'cancelled by the user' };
+    const over = 'the job has ended';
     return { state: 'Cancelled', stated: { Running: no('Cancelled', over), Suspended: no('Over', over), Failed } };
   }
   if (facts.job.spec.suspend) {
-    const held: Stated = { status: 'True', reason: 'Suspended', message: 'no run is under way, and none begins' };
+    const held: Stated = { status: 'True', reason: 'Suspended', message: 'no run is active, and none will start' };
     return { state: 'Suspended', stated: { Running: no('Suspended', 'spec.suspend is true'), Suspended: held } };
   }
   const refusal = refusalOf(facts);
@@ -107,11 +107,11 @@ function between(facts: RepeatFacts, { isUnderWay, lastRun, lastEnd, nextRunTime
       stated: { Running: no(refusal.reason, refusal.message), Suspended },
     };
   }
-  const message = [next ? `the next run begins at ${next}` : 'the schedule has no more times', lastEnd].filter(Boolean);
+  const message = [next ? `the next run starts at ${next}` : 'no further runs are scheduled', lastEnd].filter(Boolean);
   return { state: 'Scheduled', stated: { Running: no('Scheduled', message.join('; ')), Suspended } };
 }
 
-/** A run that has failed is told until a later one has ended otherwise. */
+/** Reports a failed run until a later run ends without failing. */
 function degraded(facts: RepeatFacts): Stated {
   const run = newestEnded(facts);
   const end = run && recorded({ job: run });
@@ -119,7 +119,7 @@ function degraded(facts: RepeatFacts): Stated {
     return { status: 'True', reason: end.reason, message: `${run.metadata.name} has failed: ${end.message}` };
   }
   const before = conditionOf(facts.job, 'Degraded');
-  if (end || !before) return no('AllWell', 'the last run has not failed');
+  if (end || !before) return no('AllWell', 'the last run did not fail');
   return { status: before.status, reason: before.reason, message: before.message };
 }
 

@@ -1,6 +1,5 @@
-// Decides what has to be done for one sweep from its current state, like reconcile.ts for one job. What its trials do
-// next is decided as on a laptop (advance.ts). The status holds every trial, and is stored before anything is done to
-// their jobs.
+// Reconciles one sweep. Trial scheduling is shared with local sweeps (advance.ts). The status records every trial and
+// is stored before any trial's job is changed.
 
 import { conditionOf } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweepStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
@@ -17,7 +16,7 @@ import { type TrialChange, trialChanges } from './wanted-trials.ts';
 
 export interface SweepDecision {
   readonly status: FineTuneSweepStatus;
-  /** What is done to the jobs of trials, once the status is stored. */
+  /** Changes to apply to the trials' jobs after the status is stored. */
   readonly changes: readonly TrialChange[];
 }
 
@@ -26,7 +25,7 @@ export function reconcileSweep(facts: SweepFacts): SweepDecision {
   const end = recorded(facts);
   if (end || !('parsed' in read) || isChanged(facts, read)) {
     const outcome = end ?? (sweep.status?.begunWith === undefined && !('parsed' in read) ? refused(read) : null);
-    // The best trial of a sweep that has failed or was cancelled is tested no more.
+    // A failed or cancelled sweep does not test its best trial.
     const chosen = outcome?.type === 'Complete' ? (sweep.status?.winner ?? null) : null;
     const changes = outcome ? trialChanges(facts, null, { trials: [], winner: chosen, outcome }) : [];
     return { status: sweepStatus(facts, null, outcome), changes };
@@ -39,20 +38,20 @@ export function reconcileSweep(facts: SweepFacts): SweepDecision {
   };
 }
 
-/** The end that the sweep has come to, or that its user wants. */
+/** The sweep's recorded outcome, or its cancellation by the user. */
 function recorded({ sweep }: SweepFacts): Outcome | null {
   const ends = (['Complete', 'Failed'] as const).map((type) => conditionOf(sweep, type));
   const end = ends.find((condition) => condition?.status === 'True');
   if (end) return { type: end.type as Outcome['type'], reason: end.reason, message: end.message };
   const why = sweep.metadata.annotations?.[annotations.cancelled];
-  return why === undefined ? null : { type: 'Failed', reason: 'Cancelled', message: why || 'cancelled by its user' };
+  return why === undefined ? null : { type: 'Failed', reason: 'Cancelled', message: why || 'cancelled by the user' };
 }
 
 function refused(problem: { readonly reason: string; readonly message: string }): Outcome {
   return { type: 'Failed', reason: problem.reason, message: problem.message };
 }
 
-/** Whether the sweep is another one than it was begun with, so that its trials would be others too. */
+/** Whether the sweep's spec has changed since its start in a way that would produce different trials. */
 function isChanged({ sweep }: SweepFacts, plan: SweepPlan): boolean {
   return sweep.status?.begunWith !== undefined && sweep.status.begunWith !== lastingDigest(plan);
 }
@@ -66,8 +65,8 @@ function stateOf(facts: SweepFacts, plan: SweepPlan): SweepState {
 }
 
 /**
- * How many trials may train now. Where the user does not say, there is always one more than there is room for, so that
- * the cluster's quotas decide, and a search that learns from results is not ahead of them.
+ * Maximum number of concurrent trials. By default, exactly one trial waits for resources, so the cluster's quotas set
+ * the parallelism and an adaptive search does not run ahead of its results.
  */
 function atOnce(facts: SweepFacts, { parsed }: SweepPlan, trials: readonly Trial[]): number {
   const running = trials.filter(({ state }) => state === 'running');
@@ -83,7 +82,7 @@ function outcomeOf(facts: SweepFacts, { winner, failure }: SweepState): Outcome 
   return winner === null ? null : tested(facts, winner);
 }
 
-/** The end of a sweep whose best trial is tested; null while it is not. */
+/** The sweep's outcome once its best trial is tested, otherwise null. */
 function tested(facts: SweepFacts, winner: number): Outcome | null {
   const job = jobOfTrial(facts, winner);
   const name = trialName(facts.sweep, winner);
@@ -92,5 +91,7 @@ function tested(facts: SweepFacts, winner: number): Outcome | null {
     return { type: 'Failed', reason: failed.reason, message: `${name}, the best trial: ${failed.message}` };
   }
   const isComplete = job && conditionOf(job, 'Complete')?.status === 'True';
-  return isComplete ? { type: 'Complete', reason: 'Chosen', message: `${name} is the best trial, and tested` } : null;
+  return isComplete
+    ? { type: 'Complete', reason: 'Chosen', message: `${name} is the best trial and has been tested` }
+    : null;
 }

@@ -1,4 +1,4 @@
-// What the operator knows of one sweep at one moment: the object, what its file means, and the jobs that are its trials.
+// The observed state of one sweep: the FineTuneSweep object, its parsed plan and its trials' jobs.
 
 import type { FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweep } from '@thaw/common/cluster/fine-tune-sweep.ts';
@@ -9,17 +9,17 @@ import type { Problem } from '../facts.ts';
 
 export interface SweepFacts {
   readonly sweep: FineTuneSweep;
-  /** What the sweep's file means, or what is wrong with it. */
+  /** The parsed sweep, or its validation error. */
   readonly read: SweepPlan | Problem;
   /** Every FineTuneJob of the namespace by its name. */
   readonly jobs: ReadonlyMap<string, FineTuneJob>;
-  /** Why the API server took no further job, such as a quota; null where it did. */
+  /** Why the API server rejected a new job, such as a quota, or null. */
   readonly refusal: Problem | null;
-  /** Time at which these facts were read, in milliseconds since 1970. */
+  /** Time at which these facts were read, in Unix milliseconds. */
   readonly now: number;
 }
 
-/** Digest of what may not change while the sweep runs, because its trials would be others. */
+/** Digest of the fields that determine the trials and must not change during the sweep. */
 export function lastingDigest({ parsed }: SweepPlan): string {
   const {
     halving,
@@ -32,7 +32,7 @@ export function lastingDigest({ parsed }: SweepPlan): string {
   return digestOfJson({ ...lasting, halving: halving ?? null });
 }
 
-/** The job of a trial; undefined where there is none, or where the name belongs to another job. */
+/** The job of a trial; undefined if there is none, or where the name belongs to another job. */
 export function jobOfTrial({ sweep, jobs }: SweepFacts, number: number): FineTuneJob | undefined {
   const job = jobs.get(trialName(sweep, number));
   return job && isOfSweep(sweep, job) ? job : undefined;

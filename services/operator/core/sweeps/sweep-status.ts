@@ -1,4 +1,4 @@
-// The status of a FineTuneSweep: what `kubectl get` prints, every trial, and the conditions with their reasons.
+// Builds the status of a FineTuneSweep: the columns of `kubectl get`, the trials and the conditions.
 
 import { type Condition, conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { FineTuneSweepStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
@@ -11,10 +11,10 @@ import type { Outcome } from '../outcome.ts';
 import { isOfSweep, jobOfTrial, lastingDigest, type SweepFacts } from './sweep-facts.ts';
 import { recordOf, shortened } from './trial-record.ts';
 
-/** How far a sweep is, and what its file means. */
+/** A sweep's progress and parsed plan. */
 type Known = SweepState & { readonly plan: SweepPlan };
 
-/** `state`: null for a sweep that is over, and for one whose file says nothing, which keep the trials that they have. */
+/** Builds the status. `state` is null for an ended or invalid sweep, whose recorded trials stay unchanged. */
 export function sweepStatus(facts: SweepFacts, state: Known | null, outcome: Outcome | null): FineTuneSweepStatus {
   const { sweep, now } = facts;
   const before = sweep.status;
@@ -91,41 +91,41 @@ interface Now {
 
 function runningOf(facts: SweepFacts, { state, outcome, training }: Now): Stated {
   const { sweep, read, jobs } = facts;
-  if (outcome) return no(outcome.reason, 'the sweep is over');
+  if (outcome) return no(outcome.reason, 'the sweep has ended');
   if (!state) {
     if (!('parsed' in read)) return no(read.reason, read.message);
-    return no('Changed', 'found other fields than the sweep was begun with; put them back, or create another sweep');
+    return no('Changed', 'the spec has changed since the sweep started; revert the change or create a new sweep');
   }
   if (sweep.spec.suspend) return no('Suspended', 'spec.suspend is true');
   const { winner } = state;
   if (training > 0) {
     if (winner !== null)
       return { status: 'True', reason: 'Testing', message: `${trialName(sweep, winner)} is the best trial` };
-    return { status: 'True', reason: 'Training', message: 'trials train, and the best ones go on' };
+    return { status: 'True', reason: 'Training', message: 'trials are training; the best ones are promoted' };
   }
   const [first] = wantedRuns(state.plan, state);
-  if (!first) return no('Starting', 'the next trial begins');
+  if (!first) return no('Starting', 'the next trial is starting');
   const name = trialName(sweep, first.trial.number);
   const job = jobOfTrial(facts, first.trial.number);
   if (!job && jobs.has(name)) {
     return no(
       'NameTaken',
-      `found a FineTuneJob ${name} that is no trial of this sweep; delete it, or name the sweep otherwise`,
+      `the FineTuneJob ${name} exists but is not a trial of this sweep; delete it or rename the sweep`,
     );
   }
   if (!job && facts.refusal) return no(facts.refusal.reason, facts.refusal.message);
-  const { reason, message } = (job && conditionOf(job, 'Running')) ?? { reason: 'Starting', message: 'it begins' };
+  const { reason, message } = (job && conditionOf(job, 'Running')) ?? { reason: 'Starting', message: 'starting' };
   return no(reason, `${name}: ${message}`);
 }
 
 function suspendedOf(facts: SweepFacts, outcome: Outcome | null): Stated {
-  if (outcome) return no('Over', 'the sweep is over');
+  if (outcome) return no('Over', 'the sweep has ended');
   if (!facts.sweep.spec.suspend) return no('NotAsked', 'spec.suspend is false');
   const isOver = (job: FineTuneJob): boolean =>
     (['Complete', 'Failed', 'Suspended'] as const).some((type) => conditionOf(job, type)?.status === 'True');
   return jobsOf(facts).every(isOver)
-    ? { status: 'True', reason: 'Suspended', message: 'every trial is stored, and no pod is left' }
-    : no('Suspending', 'trials are stored; then their pods go');
+    ? { status: 'True', reason: 'Suspended', message: 'all trials are saved and their pods have terminated' }
+    : no('Suspending', 'trials are saving checkpoints before their pods terminate');
 }
 
 function wordOf({

@@ -1,5 +1,6 @@
-// The record of a trial in the sweep's status, and what its job adds to it. The record is small, because a sweep may have a
-// thousand trials and an object 1.5 MB: values are kept as places in their ranges, and texts have a limit.
+// A trial's record in the sweep status, updated from its job. Records are compact because a sweep can have 1,000 trials
+// and an object is limited to 1.5 MB: hyperparameters are stored as positions in their ranges (`places`), and strings
+// are truncated.
 
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import type { TrialStatus } from '@thaw/common/cluster/fine-tune-sweep.ts';
@@ -48,21 +49,21 @@ export function shortened(text: string, charactersMax = settingsCharactersMax): 
   return text.length > charactersMax ? `${text.slice(0, charactersMax - 1)}…` : text;
 }
 
-/** Where a trial pauses, as the annotation of its job says it. */
+/** Serializes a pause point for the job's annotation. */
 export function pauseText({ shape }: SweepPlan, { stage, epochs }: PausePoint): string {
   return JSON.stringify({ stage, epochs, comparedBy: shape.metric });
 }
 
-/** The trial with what its job has come to since. A job counts once its pods are gone, so that it can go on at once. */
+/** Updates a trial from its job. A paused job counts only once its pods are gone, so that it can resume immediately. */
 export function heard(plan: SweepPlan, trial: Trial, job: FineTuneJob | undefined): Trial {
   if (trial.state !== 'running') return trial;
-  // Its job is about to be created. An operator that stored the trial may have known fewer rules for jobs.
+  // The job is about to be created. Validate again, because an older operator may have recorded the trial.
   if (!job) return unlessImpossible(plan.parsed, trial);
   const failed = conditionOf(job, 'Failed');
   if (failed?.status === 'True') return afterRun(trial, { failure: `[${failed.reason}] ${failed.message}` });
   if (conditionOf(job, 'Complete')?.status === 'True') {
     if (plan.rules.testAll) return afterRun(trial, testedIn(plan, job));
-    return afterRun(trial, { failure: 'it was tested before it could be compared' });
+    return afterRun(trial, { failure: 'the trial was tested before it could be compared' });
   }
   const { paused } = job.status ?? {};
   const isAtRest = conditionOf(job, 'Suspended')?.status === 'True';
@@ -72,7 +73,7 @@ export function heard(plan: SweepPlan, trial: Trial, job: FineTuneJob | undefine
   return afterRun(trial, { standing: isJudged ? { epochs, value, loss } : null, isTrained });
 }
 
-/** What a job that is tested says of itself: the last validation, by which trials are ordered, and the test. */
+/** Reads a tested job's last validation metrics, which rank the trials, and its test metrics. */
 function testedIn({ shape: { metric, epochs } }: SweepPlan, { status }: FineTuneJob): Parameters<typeof afterRun>[1] {
   const numbersIn = (texts: Readonly<Record<string, string>> = {}): Record<string, number> =>
     Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, Number(text)]));

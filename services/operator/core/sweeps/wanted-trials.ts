@@ -1,5 +1,5 @@
-// What has to be done to the jobs of a sweep's trials, by comparing them with the sweep's record: to create one, to let it go on
-// to where it pauses next, to suspend it with the sweep, or to end it once another trial is better.
+// Diffs the trials' jobs against the sweep's status: creates a job, advances it to its next pause point, suspends it
+// with the sweep, or cancels it once another trial is better.
 
 import { conditionOf, type FineTuneJob } from '@thaw/common/cluster/fine-tune-job.ts';
 import { annotations } from '@thaw/common/cluster/names.ts';
@@ -14,7 +14,7 @@ export type TrialChange =
   | {
       readonly kind: 'create';
       readonly trial: Trial;
-      /** Where the job pauses; null for the best trial, which goes on to its end. */
+      /** The pause point, or null for the best trial, which runs to completion. */
       readonly pause: string | null;
     }
   /** A merge patch of the job. */
@@ -24,14 +24,14 @@ interface Sought extends Omit<SweepState, 'failure'> {
   readonly outcome: Outcome | null;
 }
 
-/** `plan`: null where the sweep's file says nothing, or nothing more. */
+/** Computes the changes. `plan` is null if the sweep is invalid or has ended. */
 export function trialChanges(facts: SweepFacts, plan: SweepPlan | null, state: Sought): readonly TrialChange[] {
   const { winner, outcome } = state;
   const left = inTheRace(facts, plan, state);
   const ended = [...facts.jobs.values()].flatMap((job) => {
     const isOut = isOfSweep(facts.sweep, job) && !left.includes(job.metadata.name);
     return isOut
-      ? cancelled(job, winner === null && outcome ? 'its sweep is over' : 'another trial of its sweep is better')
+      ? cancelled(job, winner === null && outcome ? 'the sweep has ended' : 'another trial of the sweep is better')
       : [];
   });
   if (!plan || outcome) return ended;
@@ -39,13 +39,13 @@ export function trialChanges(facts: SweepFacts, plan: SweepPlan | null, state: S
     const pause = at && pauseText(plan, at);
     const job = jobOfTrial(facts, trial.number);
     if (job) return goingOn(job, { pause, suspend: plan.parsed.sweep.spec.suspend });
-    // A name that another job has is not taken from it.
+    // Never take over an unrelated job with the same name.
     return facts.jobs.has(trialName(facts.sweep, trial.number)) ? [] : [{ kind: 'create', trial, pause }];
   });
   return [...ended, ...changed];
 }
 
-/** Names of the jobs that can still be chosen or go on. Of trained trials only the best one can. */
+/** Names of the jobs that can still win or continue. Only the best of the fully trained trials can. */
 function inTheRace({ sweep }: SweepFacts, plan: SweepPlan | null, { trials, winner, outcome }: Sought): string[] {
   if (winner !== null) return [trialName(sweep, winner)];
   if (!plan || outcome) return [];
