@@ -1,10 +1,10 @@
-// A trainer that `thaw run` has started before its coordinator listens loads the engine, and then waits for the launcher
-// to say the rest of its environment: one line of JSON on stdin.
+// `thaw run` may start a trainer before the coordinator is listening. That trainer preloads the engine, then waits for
+// the launcher to send the remaining environment variables as one line of JSON on stdin.
 
 import { createInterface } from 'node:readline';
 import { loadTensorflowAhead } from './engine/tensorflow/load-tensorflow.ts';
 
-/** The whole environment; null where the launcher has gone without a word. */
+/** Returns the complete environment, or null if the launcher exited without sending it. */
 export async function awaitLauncher(env: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEnv | null> {
   if (env.THAW_LAUNCHED !== '1' || env.THAW_COORDINATOR) return env;
   if (env.THAW_THREADS_AHEAD) await loadTensorflowAhead(Number(env.THAW_THREADS_AHEAD));

@@ -1,7 +1,7 @@
-// The trainer process: reads the environment, starts the comms thread, trains until told to finish. The exit status is
-// 0 when the coordinator ended the job or let the trainer go, 1 after an error of its own, and 143 when it left without
-// being let go. On a cluster (THAW_REPLACED=1) a trainer that is done waits for SIGTERM, because it would only be
-// started again.
+// The trainer process: reads the environment, starts the comms thread, and trains until directed to finish. The exit
+// status is 0 if the coordinator ended the job or released the trainer, 1 after an error, and 143 if the trainer left
+// without being released. On a cluster (THAW_REPLACED=1), a finished trainer waits for SIGTERM, because exiting would
+// only restart it.
 
 import { randomBytes } from 'node:crypto';
 import v8 from 'node:v8';

@@ -91,7 +91,7 @@ function stepMetrics(registers: Registry[]) {
   return {
     seconds: new Histogram({
       name: 'thaw_trainer_step_seconds',
-      help: 'Seconds of one step, split by part: data, features, compute, exchange, apply.',
+      help: 'Step duration in seconds, by part: data, features, compute, exchange, apply.',
       labelNames: ['part'],
       buckets: stepBuckets,
       registers,
@@ -103,7 +103,7 @@ function stepMetrics(registers: Registry[]) {
     }),
     nonFinite: new Counter({
       name: 'thaw_trainer_nonfinite_steps_total',
-      help: 'Steps whose loss or gradient held NaN or infinity.',
+      help: 'Steps with NaN or infinity in the loss or gradient.',
       registers,
     }),
     reduced: new Counter({
@@ -118,19 +118,19 @@ function featureMetrics(registers: Registry[]) {
   return {
     computed: new Counter({
       name: 'thaw_trainer_features_computed_total',
-      help: 'Samples whose frozen layers ran, by what they started from: pixels, or the stored boundary.',
+      help: 'Samples that ran through frozen layers, by starting point: pixels, or a cached boundary.',
       labelNames: ['from'],
       registers,
     }),
     hits: new Counter({
       name: 'thaw_trainer_feature_cache_hits_total',
-      help: 'Rows read instead of computed, by where they were: memory, disk; pixels: samples not decoded again.',
+      help: 'Feature cache hits by level: memory or disk for features, pixels for decoded samples.',
       labelNames: ['level'],
       registers,
     }),
     misses: new Counter({
       name: 'thaw_trainer_feature_cache_misses_total',
-      help: 'Feature rows computed for one use, because the cache was full.',
+      help: 'Feature cache misses: samples computed for a single use because the cache was full.',
       registers,
     }),
     cacheBytes: new Gauge({
@@ -146,12 +146,12 @@ function featureMetrics(registers: Registry[]) {
     decoded: new Counter({ name: 'thaw_trainer_images_decoded_total', help: 'Samples decoded.', registers }),
     corrupt: new Counter({
       name: 'thaw_trainer_feature_cache_corrupt_total',
-      help: 'Damaged or unfinished entries found on disk; they are computed again.',
+      help: 'Corrupt or incomplete feature cache entries found on disk; they are recomputed.',
       registers,
     }),
     bad: new Counter({
       name: 'thaw_trainer_bad_samples_total',
-      help: 'Unreadable samples that this trainer met, by set.',
+      help: 'Unreadable samples that this trainer encountered, by split.',
       labelNames: ['set'],
       registers,
     }),
@@ -162,15 +162,19 @@ function snapshotMetrics(registers: Registry[]) {
   return {
     taken: new Counter({
       name: 'thaw_trainer_snapshots_total',
-      help: 'Copies made of the state of training.',
+      help: 'Checkpoints taken of the training state.',
       registers,
     }),
     seconds: new Counter({
       name: 'thaw_trainer_snapshot_pause_seconds_total',
-      help: 'Seconds that training stood still for copies of its state.',
+      help: 'Seconds that training paused for checkpoints.',
       registers,
     }),
-    bytes: new Gauge({ name: 'thaw_trainer_snapshot_bytes', help: 'Size of the newest one.', registers }),
+    bytes: new Gauge({
+      name: 'thaw_trainer_snapshot_bytes',
+      help: 'Size of the latest checkpoint in bytes.',
+      registers,
+    }),
   };
 }
 
@@ -178,7 +182,7 @@ function exchangeMetrics(registers: Registry[]) {
   return {
     refused: new Counter({
       name: 'thaw_trainer_frames_refused_total',
-      help: 'Frames dropped before use, by reason.',
+      help: 'All-reduce frames dropped, by reason.',
       labelNames: ['reason'],
       registers,
     }),
@@ -189,13 +193,13 @@ function blobMetrics(registers: Registry[]) {
   return {
     fetched: new Counter({
       name: 'thaw_trainer_fetched_bytes_total',
-      help: 'Blob bytes fetched, by who sent them: coordinator, trainer.',
+      help: 'Blob bytes downloaded, by source: coordinator, trainer.',
       labelNames: ['from'],
       registers,
     }),
     seconds: new Counter({
       name: 'thaw_trainer_fetch_seconds_total',
-      help: 'Seconds until blobs were there, whoever of this host fetched them.',
+      help: 'Seconds spent waiting for blobs, including downloads by other trainers on this host.',
       registers,
     }),
     served: new Counter({
@@ -205,7 +209,7 @@ function blobMetrics(registers: Registry[]) {
     }),
     dropped: new Counter({
       name: 'thaw_trainer_blob_peers_dropped_total',
-      help: 'Trainers that broke off a blob (lost) or sent wrong bytes (damaged), by name.',
+      help: 'Peers dropped during a blob download, by name and reason: lost (disconnected) or damaged (corrupt data).',
       labelNames: ['peer', 'reason'],
       registers,
     }),
@@ -216,10 +220,14 @@ function sampleMetrics(registers: Registry[]) {
   return {
     fetched: new Counter({
       name: 'thaw_trainer_samples_fetched_total',
-      help: 'Samples fetched from the coordinator, a bucket or a web server, because the data is not on this machine.',
+      help: 'Samples downloaded from the coordinator, a bucket or a web server because the data is not local.',
       registers,
     }),
-    bytes: new Counter({ name: 'thaw_trainer_sample_fetched_bytes_total', help: 'Their bytes.', registers }),
+    bytes: new Counter({
+      name: 'thaw_trainer_sample_fetched_bytes_total',
+      help: 'Bytes of downloaded samples.',
+      registers,
+    }),
   };
 }
 
@@ -257,41 +265,44 @@ function gpuMetrics(registry: Registry, gpu: () => GpuMonitor | null): void {
 /** Gauges that are read off the progress board when metrics are scraped. */
 function boardMetrics(registry: Registry, board: ProgressBoard): void {
   const gauge = readGauges(registry);
-  /** A gauge of steps, which is absent before the first step. */
+  /** A gauge for a per-step metric; it is absent before the first step. */
   const ofSteps = (name: string, help: string, field: BoardField) =>
     gauge(name, help, () => (board.get('stepSeconds') > 0 ? board.get(field) : null));
-  gauge('thaw_trainer_generation', 'Generation that this trainer works in.', () => board.get('generation'));
+  gauge('thaw_trainer_generation', 'Generation number of the current trainer group.', () => board.get('generation'));
   gauge('thaw_trainer_stage', 'Index of the stage, from 0.', () => board.get('stage'));
   gauge('thaw_trainer_epoch', 'Job-global epoch, from 0.', () => board.get('epoch'));
   gauge('thaw_trainer_step', 'Last applied step.', () => board.get('step'));
-  gauge('thaw_trainer_phase', `What it does: ${phases.map((name, i) => `${i} ${name}`).join(', ')}.`, () =>
+  gauge('thaw_trainer_phase', `Current phase: ${phases.map((name, i) => `${i} ${name}`).join(', ')}.`, () =>
     phases.indexOf(board.phase()),
   );
-  gauge('thaw_trainer_ticks', 'Micro-batches, blocks and chunks done; stands still when hung.', () =>
+  gauge('thaw_trainer_ticks', 'Micro-batches, blocks and chunks done; stops rising if the trainer hangs.', () =>
     board.get('ticks'),
   );
   ofSteps('thaw_trainer_loss', 'Training loss of the last step, penalty included.', 'loss');
   ofSteps('thaw_trainer_accuracy', 'Training accuracy of the last step, 0..1.', 'accuracy');
   ofSteps('thaw_trainer_learning_rate', 'Learning rate of the last step.', 'learningRate');
   ofSteps('thaw_trainer_gradient_norm', 'Global norm of the last gradient, before clipping.', 'gradientNorm');
-  ofSteps('thaw_trainer_samples_per_second', 'Samples of all members per second in the last step.', 'samplesPerSecond');
+  ofSteps(
+    'thaw_trainer_samples_per_second',
+    'Samples per second over all trainers in the last step.',
+    'samplesPerSecond',
+  );
   const counter = readCounters(registry);
   counter(
     'thaw_trainer_samples_prepared_total',
-    'Samples read, decoded and taken through the frozen layers before steps need them, or found computed.',
+    'Samples whose features were prepared ahead of training: computed by the frozen layers or found in the cache.',
     () => board.get('prepared'),
   );
   counter(
     'thaw_trainer_sample_wait_seconds_total',
-    'Of the seconds in phase features: that the engine waited for samples to be read and decoded.',
+    'Seconds of the features phase that the engine spent waiting for data loading.',
     () => board.get('allWaitedSeconds'),
   );
-  // The board is read while another thread writes it, so that a phase that ends just then may seem a moment shorter
-  // than before.
+  // Another thread writes the board concurrently, so a phase's total may briefly appear to decrease.
   const reached = new Map<string, number>();
   readLabelledCounter(registry, {
     name: 'thaw_trainer_phase_seconds_total',
-    help: 'Seconds spent in each phase; together all the time since the trainer began. exchange: also waiting for slower trainers.',
+    help: 'Seconds in each phase, summing to the uptime. The exchange phase includes waiting for slower trainers.',
     labelNames: ['phase'],
     read: () =>
       phases.map((phase) => {

@@ -1,10 +1,10 @@
-// Reads at most one block ahead of its use. A block that is not the next one taken was read for nothing.
+// Prefetches at most one block of samples. The prefetched block is discarded if a different one is requested next.
 
 import type { InputBlock, LoadBlock } from './input-level.ts';
 import { refKey, type SampleRef } from './level.ts';
 
 export interface BlockAhead {
-  /** Returns a block, read ahead or read at once. `following`: the samples that come after it, as in LoadBlock. */
+  /** Returns the prefetched block, or loads it now. `following` lists the upcoming samples, as in LoadBlock. */
   take(refs: readonly SampleRef[], following?: readonly SampleRef[]): Promise<InputBlock>;
   start(refs: readonly SampleRef[], following?: readonly SampleRef[]): void;
 }
@@ -21,7 +21,7 @@ export function blockAhead(loadBlock: LoadBlock): BlockAhead {
     start(refs, following) {
       if (refs.length === 0) return;
       ahead = { key: keyOf(refs), block: loadBlock(refs, following) };
-      ahead.block.catch(() => {}); // thrown where it is taken; one that nobody takes must not stay unhandled
+      ahead.block.catch(() => {}); // take() surfaces the error; a discarded block must not reject unhandled
     },
   };
 }

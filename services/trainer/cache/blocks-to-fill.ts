@@ -1,6 +1,7 @@
-// Chooses the blocks of a fill one at a time, because another process may want the same rows meanwhile: the trainer that
-// has taken over the shards of a killed one, and the new one that prepares for them. With one cache folder they share
-// that work. Each leaves out what the other has stored or claimed, and waits for claimed rows when no others are left.
+// Chooses the blocks of a cache fill one at a time, because another process may need the same rows concurrently: for
+// example, the trainer that took over a killed trainer's shards, and the replacement that is preparing for them.
+// Processes with the same cache folder share that work. Each skips rows that the other has stored or claimed, and waits
+// for claimed rows only when nothing else is left.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { findRowsOfOthers } from './disk/rows-of-others.ts';
@@ -11,7 +12,7 @@ import type { Level, SampleRef } from './level.ts';
 export interface ToFill {
   readonly level: Level;
   readonly refs: readonly SampleRef[];
-  /** Samples for the places that are free in the last block. */
+  /** Extra samples for the unused positions of the last block. */
   readonly spare: readonly SampleRef[];
 }
 
@@ -22,21 +23,21 @@ export interface BlockToFill {
 }
 
 /**
- * A claim holds for so many times the time of the block before, within which it is renewed. That is how long a process
- * that hangs can keep others waiting.
+ * A claim lasts this many times the duration of the previous block, and is renewed before it expires. This bounds how
+ * long a hung process can keep others waiting.
  */
 const claimBlocks = 4;
 const claimSecondsMin = 5;
-/** How long a claim holds before any block was timed. */
+/** Duration of a claim before any block has been timed. */
 const firstClaimSeconds = 30;
 const lookMilliseconds = 20;
 
-/** Yields blocks until each of `refs` is held or was yielded. A block has to be stored before the next is asked for. */
+/** Yields blocks until each of `refs` is cached or has been yielded. Store each block before requesting the next. */
 export async function* blocksToFill(toFill: ToFill, options: FeatureSourceOptions): AsyncGenerator<BlockToFill> {
   const { level } = toFill;
   const { store, board, checkpoint } = options;
   const left = rowsLeft(toFill, options);
-  // Rows that will not lie on disk are of no use to anybody who waits for them.
+  // Only rows that will be written to disk are claimed, since other processes cannot read the rest.
   const claim = (refs: readonly SampleRef[], seconds = 0): void =>
     store.claims?.claim(level, store.disk?.roomFor(level) ? refs : [], seconds);
   let claimSeconds = firstClaimSeconds;
@@ -65,7 +66,7 @@ export async function* blocksToFill(toFill: ToFill, options: FeatureSourceOption
   yield* refusedBlocks(level, left.unproven, options);
 }
 
-/** The rows of a fill that were not chosen yet. */
+/** Tracks the rows of a fill that are not yet assigned to a block. */
 function rowsLeft({ level, refs, spare }: ToFill, { store, blockSize, board }: FeatureSourceOptions) {
   const unproven: SampleRef[] = [];
   const spareLeft = [...spare];
@@ -90,7 +91,7 @@ function rowsLeft({ level, refs, spare }: ToFill, { store, blockSize, board }: F
     }
     claimed.push(...before);
     if (block.length === 0 || block.length === blockSize) return block;
-    // Proving rows takes a block of its own, and computing them in free places takes nothing.
+    // Verifying rows costs an extra block, whereas recomputing them in unused positions is free.
     if (block.length + unproven.length <= blockSize) block.push(...unproven.splice(0));
     const free = spareLeft.splice(0).filter((ref) => !isHeld(ref) && !isUnproven(ref) && !isClaimed(ref));
     const added = free.slice(0, blockSize - block.length);
@@ -99,14 +100,14 @@ function rowsLeft({ level, refs, spare }: ToFill, { store, blockSize, board }: F
   };
   return {
     take,
-    /** Rows that others have stored meanwhile, and that may not be used before they are proved. */
+    /** Rows that other processes stored during the fill. They must be verified before use. */
     unproven,
     areClaimed: (): boolean => claimed.length > 0,
     untouched: (count: number): readonly SampleRef[] => refs.slice(next, next + count),
   };
 }
 
-/** Proves rows that others have stored meanwhile, and yields those that have to be computed here after all. */
+/** Verifies rows that other processes stored during the fill, and yields those that must be recomputed. */
 async function* refusedBlocks(
   level: Level,
   unproven: readonly SampleRef[],

@@ -1,35 +1,35 @@
-// Counts what the cache does: how often frozen layers run, and what is read instead.
+// Feature cache counters: runs of the frozen prefix, hits and misses.
 
 import { type CostsByLevel, type Savings, savingsOf } from './level-costs.ts';
 
-/** What was chosen for rows of a level that another process left on disk, and the seconds of one sample. */
+/** The decision to read or recompute a level that another process cached on disk, with per-sample timings. */
 export interface FeatureChoice {
   readonly level: string;
   /** Whether the rows are read from disk; else they are computed again. */
   readonly reads: boolean;
-  /** Whether the rows have other bits than this engine computes. */
+  /** Whether the cached rows differ bitwise from this engine's output. */
   readonly otherBits: boolean;
   readonly readSeconds: number;
   readonly computeSeconds: number;
 }
 
 export interface FeatureCounts {
-  /** Samples whose frozen layers ran, by what they started from: `pixels`, or the stored boundary. */
+  /** Samples that ran through frozen layers, keyed by starting level: `pixels` or a cached boundary. */
   readonly computed: Map<string, number>;
-  /** Rows that training and evaluation read, by where they were held. */
+  /** Cache hits during training and evaluation, per tier. */
   memoryHits: number;
   diskHits: number;
   /** Rows computed for one use, because they did not fit. */
   misses: number;
-  /** Samples decoded, and samples that were held so. */
+  /** Samples that were decoded, and cache hits on decoded samples. */
   decoded: number;
   inputHits: number;
-  /** Entries on disk that their checksum refused. */
+  /** Disk entries with a checksum mismatch. */
   corrupt: number;
-  /** Samples that were computed only to compare rows on disk with, and what came of it. */
+  /** Samples computed only to verify rows on disk, and the resulting decisions. */
   proved: number;
   choices: readonly FeatureChoice[];
-  /** Costs of each level since the process began; taking the counts leaves them as they are. */
+  /** Costs of each level since the process started; takeCounts() does not reset them. */
   readonly costs: CostsByLevel;
   /** The savings that takeSavings() has returned so far. */
   toldSavings: Savings;
@@ -54,12 +54,12 @@ export function addComputed({ computed }: FeatureCounts, from: string, samples: 
   if (samples > 0) computed.set(from, (computed.get(from) ?? 0) + samples);
 }
 
-/** Samples whose frozen layers ran, whatever they started from. */
+/** Total number of samples that ran through frozen layers, from any starting level. */
 export function samplesComputed({ computed }: FeatureCounts): number {
   return [...computed.values()].reduce((sum, samples) => sum + samples, 0);
 }
 
-/** Returns the counts and starts again from 0. */
+/** Returns the counters and resets them. */
 export function takeCounts(counts: FeatureCounts): FeatureCounts {
   const taken = { ...counts, computed: new Map(counts.computed) };
   counts.computed.clear();
@@ -67,10 +67,7 @@ export function takeCounts(counts: FeatureCounts): FeatureCounts {
   return taken;
 }
 
-/**
- * What the cache has spared since this was last asked. An estimate that falls, as costs are measured again, adds
- * nothing.
- */
+/** Returns the savings since the last call. If new timings lower the estimate, the increment is zero. */
 export function takeSavings(counts: FeatureCounts): Savings {
   const { costs, toldSavings: told } = counts;
   const found = savingsOf(costs);

@@ -1,4 +1,4 @@
-// What the features of a stage are computed with, and the ways to compute them.
+// Options for computing a stage's features, including the routes from cached levels to the stage's cache boundary.
 
 import type { ProgressBoard } from '../comms/progress-board.ts';
 import type { BlockLayout } from './block-positions.ts';
@@ -9,40 +9,40 @@ import type { Level, SampleRef } from './level.ts';
 import type { StoreFit } from './store-fit.ts';
 import type { StoredNumbers } from './stored-numbers.ts';
 
-/** One way to compute rows of the stage's boundary. */
+/** A route through the frozen prefix that computes rows of the stage's cache boundary. */
 export interface Way {
-  /** The level that the way starts from; null: the samples. */
+  /** The starting level; null if the route starts from the samples. */
   readonly from: Level | null;
-  /** Boundaries that it passes and that later stages read. */
+  /** Intermediate boundaries on the route that later stages read. */
   readonly passes: readonly Level[];
   /**
-   * Computes rows of the stage's boundary, then of each level of `passes`, in the numbers of their levels. `input`: a
-   * block of `from`.
+   * Computes rows of the stage's boundary, then of each level in `passes`, each in its level's storage dtype. `input`
+   * is a block of `from`.
    */
   run(input: Uint8Array): StoredNumbers[];
 }
 
 export interface FeatureSourceOptions extends BlockLayout {
   /**
-   * The level of the stage's boundary. Null where the prefix computes nothing: its rows are made from the samples each
-   * time and never held.
+   * The level of the stage's boundary. Null if the frozen prefix computes nothing: rows are then derived from the
+   * samples on each use and never cached.
    */
   readonly level: Level | null;
   readonly boundaryFloats: number;
-  /** Ways to compute a row, the best first; the last one starts from the samples. */
+  /** Routes in order of preference; the last one starts from the samples. */
   readonly ways: readonly Way[];
-  /** The level that `loadBlock` keeps; null while no stage would read it. */
+  /** The level in which `loadBlock` caches decoded samples; null if no stage would read it. */
   readonly inputLevel: Level | null;
   readonly loadBlock: LoadBlock;
-  /** Samples that this process has read anyway, by which it proves rows of others first. */
+  /** Samples that this process has already read. They are preferred for verifying rows from other processes. */
   readonly readBefore?: readonly SampleRef[];
   readonly store: FeatureStore;
   readonly counts: FeatureCounts;
   readonly board: ProgressBoard;
-  /** Called between blocks; throws when the work at hand was superseded. */
+  /** Cancellation point, called between blocks; throws if the current work was superseded. */
   readonly checkpoint: () => Promise<void>;
   /** Called once, when a fill leaves samples out because the store is full. */
   readonly onFull?: (fit: StoreFit) => void;
-  /** Called when rows on disk were compared with computed ones, with what was chosen and why. */
+  /** Called with the read-or-recompute decision after rows on disk were verified. */
   readonly onChoice?: (choice: FeatureChoice) => void;
 }

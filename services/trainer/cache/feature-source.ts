@@ -1,7 +1,7 @@
-// Gives features, which are computed at most once while they fit the store. A missing row is computed from the deepest
-// boundary that is held on the way to it, else from the samples; what a pass computes on its way for later stages is
-// kept too. The next block is read while this one computes. Blocks always have the engine's fixed size; short ones are
-// padded with zeros whose rows are thrown away.
+// Provides features, computing each at most once as long as they fit in the store. A missing row is computed from the
+// deepest cached boundary before it, or else from the sample. Intermediate outputs that later stages need are cached
+// too. The next block is prefetched while the current one is computed. Blocks always have the engine's fixed size;
+// short blocks are zero-padded, and the padding rows are discarded.
 
 import { setImmediate as turn } from 'node:timers/promises';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -26,24 +26,25 @@ export interface FeatureRows {
 
 export interface FeatureSource {
   /**
-   * Computes what is missing of `refs`, in order, into the store, until the store is full. It is a phase of its own. `later`: samples
-   * that will be asked for some time; they take the places that are free in the last block, which takes as long without them.
+   * Computes and caches the missing rows of `refs` in order, until the store is full. This is a separate progress
+   * phase. `later` lists samples that will be needed eventually; they fill the unused positions of the last block at no
+   * extra cost.
    */
   fill(refs: readonly SampleRef[], later?: readonly SampleRef[]): Promise<void>;
   /**
-   * Computes rows of `refs` that no trainer has into the shared place alone: others may need them, and this process
-   * needs the room for something else.
+   * Computes the rows of `refs` that no trainer has, and writes them only to the shared cache: other trainers may need
+   * them, and this process needs its local space for other rows.
    */
   share(refs: readonly SampleRef[]): Promise<void>;
   /**
-   * Makes every one of `refs` readable by rows() until the next call, whether it fits the store or not. `upcoming`: the
-   * refs of the next call; the first block that they will miss is read meanwhile.
+   * Makes all of `refs` readable by rows() until the next call, even if they do not fit in the store. `upcoming` is the
+   * `refs` of the next call; their first block of cache misses is prefetched.
    */
   prepare(refs: readonly SampleRef[], upcoming?: readonly SampleRef[]): Promise<void>;
   rows(refs: readonly SampleRef[], rows: number): FeatureRows;
 }
 
-/** Bytes that are copied between two checks whether the work is still wanted. */
+/** Bytes copied between two cancellation checks. */
 const spreadBytes = 16 * 2 ** 20;
 const spreadRowsMax = 1024;
 
@@ -51,13 +52,13 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
   const { level, boundaryFloats: floats, store, counts, blockSize } = options;
   const blocks = blockAhead(options.loadBlock);
   const costs = level && costsOf(counts.costs, level);
-  /** Rows that are held for one use only: they did not fit, or only the disk has them. */
+  /** Rows held for a single use, because they did not fit in the cache or are cached only on disk. */
   let passing = new Map<string, Row>();
   let saidFull = false;
 
   const isHeld = (ref: SampleRef): boolean => level !== null && store.tierOf(level, ref) !== null;
 
-  /** The samples whose rows are held nowhere. Counts where the others are held, and reads those on disk. */
+  /** Returns the samples that are not cached. Counts the hits per tier and reads the rows that are on disk. */
   const absentOf = async (refs: readonly SampleRef[]): Promise<readonly SampleRef[]> => {
     if (!level || !costs) return refs;
     const onDisk = refs.filter((ref) => store.tierOf(level, ref) === 'disk');
@@ -76,9 +77,7 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
     return absent;
   };
 
-  /**
-   * Computes one block along one way. Returns rows of the boundary, and puts rows of later boundaries into the store.
-   */
+  /** Computes one block along a route. Returns the boundary's rows and caches the rows for later stages. */
   const runBlock = (way: Way, block: readonly SampleRef[], { input, present }: InputBlock): Entry[] => {
     const [own, ...passed] = runAtPositions(way.run, block, input, options).map((features) =>
       entriesOf(block, present, features, blockSize),
@@ -110,7 +109,7 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
           next,
           following.filter((ref) => !next.includes(ref)),
         );
-        // Computing stops this thread, so what reads the next block has to hear of it before.
+        // Computing blocks this thread, so yield to the event loop first to let the prefetch start.
         await turn();
         keep(runBlock(way, wanted, input));
       }
@@ -149,7 +148,7 @@ export function featureSource(options: FeatureSourceOptions): FeatureSource {
       if (level) await computeToStore({ level, refs: absent, spare }, compute, options);
       else await decode(absent, options);
     } finally {
-      // What was computed before other work came is published too.
+      // Publish partial results too if the fill was interrupted.
       await store.shared?.publish();
     }
     if (!isForOthers) sayWhenFull(refs, filled);
@@ -193,7 +192,7 @@ type Compute = (
   upcoming?: readonly SampleRef[],
 ) => Promise<void>;
 
-/** Counts the time of a block, and tells the disk what a row takes from its sample, over whatever level it came. */
+/** Records a block's duration, and reports the total time per row, from sample to boundary, to the disk tier. */
 function noteTime({ from, passes }: Way, block: Timing, { level, counts, store }: FeatureSourceOptions): void {
   if (!level) return;
   const { fromInput, fromHeld } = costsOf(counts.costs, level);
@@ -221,7 +220,7 @@ async function computeToStore(
   }
 }
 
-/** Copies rows between memory, this machine's disk and the shared place, to wherever they are missing. */
+/** Copies rows between memory, the local disk and the shared cache, to every tier that lacks them. */
 async function spreadRows(
   level: Level,
   refs: readonly SampleRef[],
@@ -243,14 +242,14 @@ async function spreadRows(
 
 type WayChoice = Pick<FeatureSourceOptions, 'ways' | 'store'>;
 
-/** The first way whose start is held for the sample. */
+/** Returns the first route whose starting level is cached for the sample. */
 function wayOf(ref: SampleRef, { ways, store }: WayChoice): Way {
   const way = ways.find(({ from }) => from === null || store.tierOf(from, ref) !== null);
-  invariant(way !== undefined, 'the last way to features starts from the samples');
+  invariant(way !== undefined, 'the last route to the features starts from the samples');
   return way;
 }
 
-/** The samples of each way, with ways in their order and samples in theirs. */
+/** Groups samples by route, preserving the order of both. */
 function byWay(refs: readonly SampleRef[], options: WayChoice): Map<Way, SampleRef[]> {
   const groups = new Map<Way, SampleRef[]>(options.ways.map((way) => [way, []]));
   for (const ref of refs) groups.get(wayOf(ref, options))?.push(ref);
@@ -262,7 +261,7 @@ interface PlannedBlock {
   readonly wanted: readonly SampleRef[];
 }
 
-/** The blocks to compute, with ways in their order and samples in theirs. */
+/** Plans the blocks to compute, preserving the order of routes and samples. */
 function plannedBlocks(refs: readonly SampleRef[], options: FeatureSourceOptions): PlannedBlock[] {
   return [...byWay(refs, options)].flatMap(([way, group]) =>
     packBlocks(group, options).map((wanted) => ({ way, wanted })),
@@ -276,7 +275,7 @@ async function waitedFor<T>(samples: Promise<T>, board: ProgressBoard): Promise<
   return loaded;
 }
 
-/** Fills the level of samples, for a prefix that computes nothing. */
+/** Caches decoded samples, for a frozen prefix that computes nothing. */
 async function decode(
   refs: readonly SampleRef[],
   { loadBlock, blockSize, board, checkpoint }: FeatureSourceOptions,
@@ -289,7 +288,7 @@ async function decode(
   }
 }
 
-/** Reads a block of held rows. `lost`: samples whose rows turned out to be damaged, and are not held any more. */
+/** Reads a block of cached rows. `lost` lists the samples whose rows were corrupt and have been dropped. */
 async function heldBlock(
   from: Level,
   refs: readonly SampleRef[],

@@ -1,88 +1,85 @@
-// Rows wherever they are held: memory first, then this machine's disk, then a place that machines share. Everything
-// that is written goes to all of them as far as each has room: memory for speed, the disk for the next process, the
-// shared place for other machines. A reader cannot tell the difference, save by the counts.
+// The tiered feature store: memory first, then the local disk, then a cache shared between machines. Writes go to every
+// tier that has room: memory for speed, disk for later processes, the shared cache for other machines. The tier that
+// serves a read is visible only in the counters.
 
 import type { Demand, Entry, Level, Row, SampleRef } from './level.ts';
 import type { MemoryRows } from './memory-rows.ts';
 
-/** Rows of features in one folder. Work that the folder does not allow any more is left undone, without an error. */
+/** Cached rows in one folder. Operations that fail on the folder are skipped without throwing. */
 export interface DiskRows {
-  /** Whether the folder has a row that may be used: one that this program wrote on this machine, or a proved one. */
+  /** Whether the folder has a usable row: one written by this program on this machine, or a verified one. */
   has(level: Level, ref: SampleRef): boolean;
-  /**
-   * Whether the folder has a row of another process that may not be used yet: none of the level was compared with one
-   * of this process.
-   */
+  /** Whether the folder has a row from another process that is unusable until the level has been verified. */
   hasUnproven(level: Level, ref: SampleRef): boolean;
-  /** Finds what other processes have written since the level was opened, or since this was last called. */
+  /** Scans for rows that other processes have written since the level was opened or last scanned. */
   lookAgain(level: Level): Promise<void>;
-  /**
-   * Reads rows, proved or not, in the order of `refs`. Undefined for one that is not there, or that its checksum
-   * refuses.
-   */
+  /** Reads rows, verified or not, in the order of `refs`. A missing or corrupt row is undefined. */
   read(level: Level, refs: readonly SampleRef[]): Promise<readonly (Uint8Array | undefined)[]>;
   append(level: Level, entries: readonly Entry[]): void;
   allot(demands: readonly Demand[]): void;
   roomFor(level: Level): number;
   retain(levels: readonly Level[]): void;
-  /** Says how long a row that this process has appended took from its sample; absent where nobody asks. */
+  /** Records the time to compute one appended row from its sample; absent in tiers that do not need it. */
   timed?(level: Level, rowSeconds: number): void;
-  /** Says that the level's rows have this process's bits, and how long one took from its sample. */
+  /** Marks the level as verified, and records the time to compute one row from its sample. */
   prove(level: Level, rowSeconds?: number): void;
-  /** Ends reading and writing of the level. */
+  /** Disables reading and writing of the level. */
   leave(level: Level): void;
   isLeft(level: Level): boolean;
   /** Bytes that this process has written to the folder. */
   readonly bytesWritten: number;
 }
 
-/** Rows in a place that other machines read and write too. */
+/** Cached rows in storage that other machines also read and write. */
 export interface SharedRows extends DiskRows {
-  /** Resolves when other machines can read what was appended until now. */
+  /** Resolves when other machines can read all rows appended so far. */
   publish(): Promise<void>;
-  /** Waits while more is on its way to the shared place than should lie in memory. */
+  /** Applies backpressure: waits while pending uploads use too much memory. */
   keepPace(): Promise<void>;
-  /** The samples of `refs` that the place has, in the order in which they are read fastest. */
+  /** Returns the samples of `refs` that the shared cache contains, in the fastest read order. */
   inOrder(level: Level, refs: readonly SampleRef[]): SampleRef[];
 }
 
 /** Which rows the processes with one cache folder are computing. */
 export interface RowClaims {
-  /** Claims rows for so many seconds, in place of those that this process has claimed of the level before. */
+  /** Claims rows for `seconds`, replacing this process's previous claim on the level. */
   claim(level: Level, refs: readonly SampleRef[], seconds: number): void;
-  /** Reads the claims of other processes as they are now, and returns whether one of them holds a row. */
+  /** Reads the current claims of other processes, and returns a function that tests whether a row is claimed. */
   ofOthers(level: Level): (ref: SampleRef) => boolean;
 }
 
 export interface FeatureStore {
-  /** Where the row is held. Damage to an entry on disk is found only by reading it. */
+  /** The tier that contains the row. Corruption on disk is detected only on reading. */
   tierOf(level: Level, ref: SampleRef): 'memory' | 'disk' | null;
   /**
-   * Reads rows in the order of `refs`; undefined for one that is not held, or not intact. Rows from disk move to memory
-   * where they fit.
+   * Reads rows in the order of `refs`; a missing or corrupt row is undefined. Rows from disk are promoted to memory if
+   * they fit.
    */
   read(level: Level, refs: readonly SampleRef[]): Promise<readonly (Row | undefined)[]>;
   /** The row, if it is in memory. */
   inMemory(level: Level, ref: SampleRef): Row | undefined;
   write(level: Level, entries: readonly Entry[]): void;
-  /** Shares the budgets out before a fill, most needed level first. `isForOthers`: only the shared place takes rows. */
+  /**
+   * Allocates the budgets to levels before a fill, highest priority first. With `isForOthers`, only the shared cache
+   * accepts rows.
+   */
   allot(demands: readonly Demand[], isForOthers?: boolean): void;
   /** How many rows the level's shares still have room for. */
   roomFor(level: Level): number;
-  /** Says which levels may still be read; the others leave memory. */
+  /** Declares which levels are still needed; all others are evicted from memory. */
   retain(levels: readonly Level[]): void;
   /**
-   * Rows that are worth copying: those that only the shared place holds, as many as have room nearer by, in the order
-   * in which they are read fastest; and those that it alone lacks.
+   * Returns the rows to replicate: those found only in the shared cache (as many as fit locally, in the fastest read
+   * order), then the local rows that the shared cache lacks.
    */
   toSpread(level: Level, refs: readonly SampleRef[]): SampleRef[];
-  /** Copies held rows to wherever they are missing and have room. */
+  /** Copies cached rows to every tier that lacks them and has room. */
   spread(level: Level, refs: readonly SampleRef[]): Promise<void>;
   /** All folders, the nearest first. */
   readonly folders: readonly DiskRows[];
   readonly disk: DiskRows | null;
   readonly shared: SharedRows | null;
-  /** Claims on rows that will lie on this machine's disk. */
+  /** Claims on rows that will be written to the local disk. */
   readonly claims: RowClaims | null;
   readonly memoryBytes: number;
 }

@@ -1,5 +1,6 @@
-// Samples as they are read and varied, as one more level below every boundary: a stage whose prefix is empty or was
-// trained begins at them. They are bytes, which for pictures take a quarter of the size of the floats that they become.
+// Caches decoded and augmented samples as an extra level before all boundaries. A stage starts from this level if its
+// frozen prefix is empty or was trained earlier. Samples are stored as bytes, which for images is a quarter of their
+// size as floats.
 
 import type { FeatureCounts } from './feature-counts.ts';
 import type { FeatureStore } from './feature-store.ts';
@@ -8,20 +9,17 @@ import type { Level, SampleRef } from './level.ts';
 /** The level's name in metrics and logs. */
 export const inputLevelName = 'pixels';
 
-/** A block of samples as the network takes them. `present[row]` is false for a bad sample. */
+/** A block of samples in the model's input layout. `present[row]` is false for a bad sample. */
 export interface InputBlock {
   /** The samples' rows, [blockSize, rowBytes]. */
   readonly input: Uint8Array;
   readonly present: readonly boolean[];
 }
 
-/**
- * Reads a block of samples. `following`: those that will be asked for next, soonest first, so that bytes from elsewhere
- * are there by then.
- */
+/** Reads a block of samples. `following` lists the upcoming samples in order, so remote files can be prefetched. */
 export type LoadBlock = (refs: readonly SampleRef[], following?: readonly SampleRef[]) => Promise<InputBlock>;
 
-/** How many following samples are worth naming. */
+/** Maximum useful length of `following`. */
 export const followingMax = 512;
 
 export interface InputLevelOptions {
@@ -29,11 +27,11 @@ export interface InputLevelOptions {
   readonly store: FeatureStore;
   readonly counts: FeatureCounts;
   readonly blockSize: number;
-  /** Reads samples that are not held. */
+  /** Reads samples that are not cached. */
   readonly loadBlock: LoadBlock;
 }
 
-/** Makes a LoadBlock that reads what is not held, and keeps what fits. */
+/** Wraps a LoadBlock with a read-through cache. */
 export function cachedInput({ level, store, counts, blockSize, loadBlock }: InputLevelOptions): LoadBlock {
   return async (refs, following = []) => {
     const held = await store.read(level, refs);

@@ -1,6 +1,6 @@
-// Keeps the vectors of samples as a level of the feature cache on disk, for a process that has no job and meets its
-// samples one block after the other. As in a trainer, rows of other processes are trusted once some of them were
-// computed here too and had the same bits.
+// Caches embeddings as a level of the on-disk feature cache, for a process that has no job and receives samples block
+// by block. As in a trainer, rows from other processes are trusted once some of them were recomputed here and were
+// bitwise identical.
 
 import path from 'node:path';
 import { featureFolder } from '@thaw/common/data/feature-files.ts';
@@ -11,11 +11,11 @@ import type { Level, SampleRef } from './level.ts';
 import { diskDefault } from './open-store.ts';
 
 export interface KeptVectors {
-  /** Whether the cache has the sample's vector and it may be used. Null is the key of a sample that is never kept. */
+  /** Whether the cache has a usable embedding for the sample. A null key marks a sample that is never cached. */
   has(key: string | null): boolean;
-  /** The sample's vector; undefined where its entry is damaged. */
+  /** Reads the sample's embedding; undefined if the entry is corrupt. */
   read(key: string | null): Promise<Float32Array | undefined>;
-  /** Keeps computed vectors by their samples' keys, and proves the rows of other processes by them. */
+  /** Caches computed embeddings by sample key, and uses them to verify rows from other processes. */
   keep(vectors: ReadonlyMap<string, Float32Array>): Promise<void>;
 }
 

@@ -1,6 +1,5 @@
-// What rows of a level cost this process and what they spared it, kept from the first directive to the last: a level is
-// measured in one of them and served in many. The figure is an estimate for metrics and the report; no result
-// depends on it.
+// Tracks the time that each cache level costs and saves. Totals span all directives, because a level is timed during
+// one and read during many. The savings are an estimate for metrics and the report; training does not depend on them.
 
 import type { Level } from './level.ts';
 
@@ -16,7 +15,7 @@ export interface LevelCosts {
   readonly fromHeld: Timing;
   /** Time for reading rows from disk; reading from memory counts as nothing. */
   readSeconds: number;
-  /** How often a held row was used, and how many rows were computed to be held. */
+  /** The number of cache hits, and the number of rows computed to fill the cache. */
   served: number;
   filled: number;
 }
@@ -50,9 +49,8 @@ export function rowSeconds({ seconds, rows }: Timing): number {
 }
 
 /**
- * Estimates the savings: samples served x (seconds of computing one - seconds of reading one), summed over levels. A
- * level of which this process never computed a row by itself, as another one's pass stored it on its way, counts its
- * samples and no seconds.
+ * Estimates the savings: samples served x (compute time - read time per sample), summed over levels. A level that was
+ * only filled as a by-product of another level's forward pass contributes samples but no seconds.
  */
 export function savingsOf(costs: CostsByLevel): Savings {
   let samples = 0;

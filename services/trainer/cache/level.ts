@@ -1,17 +1,18 @@
-// The cache holds rows. A level is one kind of row of every sample, such as the features at one boundary of one network
-// with certain weights, or the samples themselves; a ref names the sample and its view.
+// The basic types of the feature cache. A level is one cached representation of the dataset, such as the features at
+// one boundary of a model with specific weights, or the decoded samples. A row is one sample's bytes at a level. A ref
+// identifies a sample and its augmented view.
 
 import type { SetName, Stretch } from '@thaw/common/data/manifest.ts';
 import type { Framing } from '@thaw/common/modalities/test-views.ts';
 
 export interface SampleRef {
   readonly set: SetName;
-  /** The sample's row in the set's columns. */
+  /** The sample's index in the split's columns. */
   readonly index: number;
   readonly view: number;
-  /** The window that is meant of a sample that is seen in windows; absent where samples are seen as a whole. */
+  /** The temporal window, for samples that are processed in windows; absent otherwise. */
   readonly window?: SampleWindow;
-  /** The test view that is meant; absent for the middle of the sample. */
+  /** The test-time view; absent for the center crop. */
   readonly framing?: Framing;
 }
 
@@ -21,24 +22,24 @@ export interface SampleWindow {
   readonly stretch: Stretch;
 }
 
-/** Equal for two refs to the same sample, set, view, window and framing. */
+/** Returns a key that is equal for refs with the same sample, split, view, window and framing. */
 export function refKey({ set, index, view, window, framing }: SampleRef): string {
   const framed = framing ? `/${framing.moment ?? ''}:${framing.crop ?? ''}` : '';
   return `${set}/${index}/${view}${window ? `/${window.number}` : ''}${framed}`;
 }
 
-/** Names a test view of a sample. */
+/** Returns the ref of a sample's test-time view. */
 export function framedRef(ref: SampleRef, framing: Framing | undefined): SampleRef {
   return framing ? { ...ref, framing } : ref;
 }
 
 export interface Level {
-  /** Hex sha256 of everything but the sample that decides the rows' bits: weights, topology, preprocessing, engine. */
+  /** Hex sha256 of everything besides the sample that determines a row: weights, topology, preprocessing, engine. */
   readonly key: string;
-  /** The level's name for people: the boundary's layers, or inputLevelName. */
+  /** Display name: the boundary's layers, or inputLevelName. */
   readonly name: string;
   readonly rowBytes: number;
-  /** Set where features are rounded to 16 bits; nothing is computed from such a level. */
+  /** Set if features are stored as float16. Such a level is never used to compute other levels. */
   readonly isHalf?: true;
 }
 
@@ -49,7 +50,7 @@ export type Row = Uint8Array | 'bad';
 
 export type Entry = readonly [ref: SampleRef, row: Row];
 
-/** The rows of a level that are wanted, held already or not. */
+/** The rows needed from a level, whether or not they are already cached. */
 export interface Demand {
   readonly level: Level;
   readonly refs: readonly SampleRef[];

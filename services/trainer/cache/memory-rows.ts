@@ -1,5 +1,5 @@
-// Rows in memory, of several levels under one budget. A fill shares the budget out first, most needed level first, so
-// that what comes along for a later stage never takes the room of what this stage reads in every epoch.
+// The memory tier of the feature cache: several levels under one budget. A fill first allocates the budget by priority,
+// so rows cached for a later stage never displace rows that the current stage reads in every epoch.
 
 import { type Demand, type Entry, type Level, type Row, refKey, type SampleRef } from './level.ts';
 
@@ -8,13 +8,13 @@ export interface MemoryRows {
   /** Copies entries that fit the level's share and are not there yet. */
   put(level: Level, entries: readonly Entry[]): void;
   /**
-   * Shares the budget out in this order: each level keeps what it holds and gets room for what it lacks. Levels that
-   * are not named keep what is left over. Rows beyond a level's share are dropped, oldest first.
+   * Allocates the budget in the given order: each level keeps its rows and gets room for the missing ones. Unlisted
+   * levels share the remainder. Rows beyond a level's share are evicted, oldest first.
    */
   allot(demands: readonly Demand[]): void;
   /** How many rows the level's share still has room for. */
   roomFor(level: Level): number;
-  /** Drops every level that is not named. */
+  /** Evicts every level that is not listed. */
   retain(levels: readonly Level[]): void;
   readonly bytes: number;
 }

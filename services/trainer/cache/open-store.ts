@@ -1,5 +1,5 @@
-// Opens the cache of one trainer, and decides how much it may take, and where. What the job says counts; what it leaves
-// open follows from the machine, which can change how long a job takes and nothing else.
+// Opens a trainer's feature cache and chooses its locations and budgets. Job settings take precedence. Defaults depend
+// on the machine, which affects only the job's speed.
 
 import { existsSync, mkdirSync, statfsSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -18,14 +18,14 @@ import { type SharedRowsOptions, sharedRows } from './shared/shared-rows.ts';
 
 export interface StoreOptions {
   readonly context: Pick<JobContext, 'job' | 'manifest' | 'sharedFolder'>;
-  /** Bytes of memory for the cache where the job names none. */
+  /** Memory budget in bytes, unless the job sets one. */
   readonly memoryBytes: number;
   readonly cacheDirectory: string;
-  /** Bytes of disk for the cache where the job names none; absent: what the disk has room for. */
+  /** Disk budget in bytes, unless the job sets one. The default depends on the free space. */
   readonly diskBytes?: number | undefined;
-  /** Bytes of the job's disk budget that other things than features take. */
+  /** Bytes of the job's disk budget that are used by data other than features. */
   readonly otherBytes?: number;
-  /** A digest of program, machine and decoder; absent where what an earlier process has stored is always proved. */
+  /** A digest of program, machine and decoder. If absent, rows from earlier processes are always verified. */
   readonly writer?: string | undefined;
   readonly counts: FeatureCounts;
   readonly log: Pick<Logger, 'warn' | 'info'>;
@@ -47,16 +47,13 @@ export function openFeatureStore(options: StoreOptions): FeatureStore {
   const budgetBytes = Math.max(0, diskBudget(options) - otherBytes);
   const sharedDevice = shared && deviceOf(context.sharedFolder);
   const isOneDisk = sharedDevice !== null && sharedDevice === deviceOf(cacheDirectory);
-  // Two copies on one disk would serve nobody, so none is written; what the cache has is read all the same.
+  // If the shared cache is on the same disk, a second copy is useless, so the local cache is read-only.
   const disk =
     budgetBytes > 0 ? diskRows({ ...opening, root, writer, budgetBytes: isOneDisk ? 0 : budgetBytes }) : null;
   return featureStore(memoryRows(memoryBytes), disk, shared, disk && rowClaims({ ...opening, root }));
 }
 
-/**
- * Opens the place where machines share features. Null where the job shares nothing, and on a machine that does not
- * reach the folder.
- */
+/** Opens the shared feature cache. Returns null if the job has none, or this machine cannot access the folder. */
 function openShared(
   { context: { sharedFolder: folder }, bucket }: StoreOptions,
   opening: Omit<SharedRowsOptions, 'files'>,
@@ -66,7 +63,7 @@ function openShared(
   if (existsSync(folder)) {
     return sharedRows({ ...opening, files: sharedFolder(path.join(folder, featureFolder), opening.now) });
   }
-  opening.log.warn({ folder }, `features are not shared: ${folder} is not on this machine; the job goes on without`);
+  opening.log.warn({ folder }, `features are not shared: ${folder} does not exist on this machine; the job continues`);
   return null;
 }
 
@@ -74,7 +71,7 @@ function deviceOf(folder = ''): number | null {
   return statSync(folder, { throwIfNoEntry: false })?.dev ?? null;
 }
 
-/** Bytes of disk that a host keeps for this job and others. */
+/** The host's disk budget in bytes, shared by this job and others. */
 export function diskBudget({
   context,
   cacheDirectory,
@@ -86,7 +83,7 @@ export function diskBudget({
   );
 }
 
-/** Bytes of disk for the feature folder `root` where nobody names a number. */
+/** The default disk budget in bytes for the feature folder `root`. */
 export function diskDefault(root: string, log: Pick<Logger, 'warn'>): number {
   try {
     mkdirSync(root, { recursive: true });
@@ -94,7 +91,7 @@ export function diskDefault(root: string, log: Pick<Logger, 'warn'>): number {
     return Math.min(diskBytesDefault, Math.floor(bavail * bsize * freeShareDefault));
   } catch (thrown) {
     const reason = thrown instanceof Error ? thrown.message : String(thrown);
-    log.warn({ root }, `the feature cache keeps nothing on disk: ${reason}; the job goes on without`);
+    log.warn({ root }, `the on-disk feature cache is disabled: ${reason}; the job continues`);
     return 0;
   }
 }

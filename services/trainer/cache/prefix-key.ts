@@ -1,5 +1,5 @@
-// The key of a level: everything but the sample that decides its rows' bits. Weights go in by value, as the engine
-// holds them, so that neither a stage that trained a layer nor a restored state can ever meet rows of other weights.
+// Cache keys of levels. A key covers everything besides the sample that determines a row's values. It includes the
+// engine's current weight values, so training a layer or restoring a checkpoint can never produce a stale cache hit.
 
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '@thaw/common/data/digest.ts';
@@ -13,7 +13,7 @@ export interface PrefixFacts {
   readonly preprocessing: object;
   readonly engineClass: EngineClass;
   readonly blockSize: number;
-  /** Version of the rules by which samples are read. */
+  /** Version of the sample decoding rules. */
   readonly rules: string;
 }
 
@@ -33,7 +33,7 @@ export function prefixKey(
   return hexDigest({ numericsVersion, layers, boundary, preprocessing, engineClass, blockSize, rules });
 }
 
-/** The key of samples as they are read, before a network takes them. `reader`: the key of the reader. */
+/** The key of decoded samples, before they enter a model. `reader` is the sample reader's key. */
 export function inputKey(reader: string, { cpuFeatures }: Pick<EngineClass, 'cpuFeatures'>): string {
   return hexDigest({ numericsVersion, reader, cpuFeatures });
 }

@@ -1,5 +1,5 @@
-// Gives features of one program alone, kept in memory only: for a single pass over a set, such as an evaluation, that
-// no later stage follows.
+// An in-memory feature source for a single program, used for one pass over a split (such as an evaluation) with no
+// later stages.
 
 import type { ProgressBoard } from '../comms/progress-board.ts';
 import type { StageProgram } from '../engine/engine.ts';

@@ -1,5 +1,4 @@
-// Identifies a sample by its content, so that two runs, two jobs and two trainers find each other's rows, and a file
-// that has changed finds none.
+// Content-addressed sample keys. Runs, jobs and trainers share cached rows, and a modified file is a cache miss.
 
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '@thaw/common/data/digest.ts';
@@ -9,7 +8,7 @@ import { refKey, type SampleRef } from './level.ts';
 
 export const sampleKeyBytes = 16;
 
-/** Gives a sample's key: 32 hex digits, or null for a sample that the manifest only names. */
+/** Returns a sample's key (32 hex digits), or null if the manifest does not identify the sample's content. */
 export type SampleKeyOf = (ref: SampleRef) => string | null;
 
 export interface Sampled {
@@ -18,9 +17,7 @@ export interface Sampled {
   readonly seed: number;
 }
 
-/**
- * Makes the keys of a job's samples. Without augmentation a sample has the same key in every set and for every seed.
- */
+/** Creates the key function for a job. Without augmentation, a key is independent of the split and the seed. */
 export function sampleKeys({ manifest, data: { augment }, seed }: Sampled, identify = identityOf): SampleKeyOf {
   const known = new Map<string, string>();
   return (ref) => {
@@ -40,7 +37,7 @@ export function sampleKeys({ manifest, data: { augment }, seed }: Sampled, ident
   };
 }
 
-/** The key of a whole sample as it is. `content`: the digest of its bytes, as manifests list it. */
+/** The key of a whole, unaugmented sample. `content` is the digest of its bytes, as listed in manifests. */
 export function plainSampleKey(content: string): string {
   return keyOf([content, null]);
 }

@@ -1,14 +1,14 @@
-// Names the windows of samples that a network sees in windows. The cache holds a row for each, named by its place in the
-// file, so that samples that share a part of a video share its rows.
+// Lists the temporal windows of samples that a model processes window by window. The cache stores one row per window,
+// keyed by its position in the file, so overlapping samples of a video share rows.
 
 import { columnsOf, type DataManifest, type SetName, stretchOf } from '@thaw/common/data/manifest.ts';
 import type { Windowing } from '@thaw/common/modalities/modality.ts';
 import type { SampleRef } from './level.ts';
 
 export interface SampleWindows {
-  /** Windows of a sample where it does not end early; features of those that it lacks are zero. */
+  /** Number of windows in a full-length sample. Shorter samples are padded with zero features. */
   readonly count: number;
-  /** Names the windows of a sample, in their order. */
+  /** Returns the refs of a sample's windows, in order. */
   of(sample: SampleRef): readonly SampleRef[];
 }
 
@@ -18,7 +18,7 @@ export function windowsIn(manifest: Pick<DataManifest, 'sets'>, { seconds, count
     const { start, end = start + count * seconds } = stretchOf(columnsOf(manifest, set), index) ?? { start: 0 };
     return { first: Math.round(start / seconds), length: lengthOf((end - start) / seconds, count) };
   };
-  /** The first row of the sample's file, which names all of the file's windows. */
+  /** The first manifest row with the sample's file. All windows of that file use it as their index. */
   const firstRowOf = ({ set, index }: SampleRef): number => {
     const { paths } = columnsOf(manifest, set);
     const rows = known.get(set) ?? new Map([...paths].map((path, row) => [path, row] as const).reverse());

@@ -1,4 +1,4 @@
-// Measures how much of what a fill wanted is held in the store, and writes the message when that is not all of it.
+// Measures how many of the requested rows fit in the cache, and formats the message for a partial fit.
 
 import type { FeatureStore } from './feature-store.ts';
 import type { Level, SampleRef } from './level.ts';
@@ -9,7 +9,7 @@ export interface StoreFit {
   readonly wanted: number;
   readonly heldBytes: number;
   readonly wantedBytes: number;
-  /** Whether a folder holds rows too; `left`: what it has is not used, see DiskRows.leave. */
+  /** Whether rows are also cached on disk. `left` means that the level is disabled in every folder. */
   readonly disk: 'none' | 'used' | 'left';
 }
 
@@ -22,7 +22,7 @@ export function fitOf(store: FeatureStore, level: Level, refs: readonly SampleRe
   return { held, wanted, heldBytes: held * rowBytes, wantedBytes: wanted * rowBytes, disk };
 }
 
-/** What fits the store, in words for the log. */
+/** Formats the cached fraction for the log. */
 export function fitText({ what, held, wanted, heldBytes, wantedBytes, disk }: StoreFit): string {
   const megabytes = (bytes: number): string => (bytes / 1e6).toFixed(1);
   const where = disk === 'used' ? 'in memory and on disk' : 'in memory';

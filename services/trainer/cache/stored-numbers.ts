@@ -1,5 +1,5 @@
-// Features in the numbers of their level. Those of a level in 16 bits are rounded as soon as they are computed, so that
-// training gets the same values whether they were held or not.
+// Converts features to and from their level's storage dtype. Features of a float16 level are rounded as soon as they
+// are computed, so training sees the same values on cache hits and misses.
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -8,18 +8,19 @@ import type { Level } from './level.ts';
 
 export type StoredNumbers = Float32Array | Uint16Array;
 
-/** Computed features as their level holds them. Throws NonFinite for one that 16 bits cannot hold. */
+/** Converts features to the level's dtype. Throws NonFinite if a value overflows float16. */
 export function asStored(features: Float32Array, level: Level | null): StoredNumbers {
   if (!level?.isHalf) return features;
   const large = features.find((value) => Math.abs(value) > float16Max);
   if (large === undefined) return toFloat16(features);
   throw new ThawError(
     'NonFinite',
-    `found a feature of ${large} at ${level.name}; expected at most ${float16Max} in 16 bits: set model.features.precision to float32`,
+    `feature value ${large} at ${level.name} exceeds the float16 maximum of ${float16Max}; ` +
+      'set model.features.precision to float32',
   );
 }
 
-/** The bytes of a held row as float32. */
+/** The bytes of a cached row, converted to float32. */
 export function floatBytesOf(row: Uint8Array, level: Level | null): Uint8Array {
   return level?.isHalf ? viewBytes(fromFloat16(row)) : row;
 }

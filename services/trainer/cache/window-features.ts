@@ -1,11 +1,11 @@
-// Features of samples that a network sees in windows: each window is computed and held by itself, and what trains gets
-// all windows of a sample together.
+// Features of samples that a model processes in temporal windows. Each window is computed and cached separately, and
+// the trainable layers receive all windows of a sample together.
 
 import type { FeatureSource } from './feature-source.ts';
 import { refKey, type SampleRef } from './level.ts';
 import type { SampleWindows } from './sample-windows.ts';
 
-/** Gives features of samples from those of their windows. */
+/** Wraps a source of per-window features as a source of per-sample features. */
 export function featuresOfWindows(source: FeatureSource, { of: windowsOf, count }: SampleWindows): FeatureSource {
   const allOf = (samples: readonly SampleRef[]): SampleRef[] => {
     const found = new Map<string, SampleRef>();

@@ -1,5 +1,5 @@
-// The collective of a process that is the only member, for what trains outside of a job: the same exchange, scale and
-// integers as everywhere, served in the compute thread, without a broker.
+// A single-member collective, for training outside a job. It uses the same exchange, scaling and integer sums as a
+// distributed run, but runs in the compute thread and needs no broker.
 
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { assertNever, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -68,11 +68,11 @@ export function serveAlone(port: MessagePort): void {
       fail(thrown);
     }
   });
-  // The port does not keep the process alive: whoever waits for an answer holds the other end.
+  // The port must not keep the process alive; the client refs the other end while it waits for a reply.
   port.unref();
 }
 
-/** The broker of a member that is alone: it has nobody to send to, so that a frame is a defect. */
+/** A stub broker. A single member has no peers, so sending or subscribing is a bug. */
 const noBroker: NatsClient = {
   maxPayload: 0,
   pendingBytes: () => 0,
@@ -83,5 +83,5 @@ const noBroker: NatsClient = {
 };
 
 function nobody(): never {
-  throw new ThawError('Internal', 'a member that is alone sent or awaited a frame');
+  throw new ThawError('Internal', 'a single-member collective tried to send or receive a frame');
 }

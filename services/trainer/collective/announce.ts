@@ -1,27 +1,25 @@
-// What a member announces of a step before it sends any integers: the sums of its shards in fixed point, each rounded
-// before it is added, and the largest magnitudes of their gradients one by one, so that it does not matter which shards
-// it computes.
+// Builds the announcement that a member sends before its quantized gradients. It contains fixed-point sums over the
+// member's shards, each rounded before it is added, and the maximum gradient magnitudes over individual shards. The
+// totals are therefore independent of which member computes which shard.
 
 import { type Announcement, addFixedPoint, sumVectors, toFixedPoint } from '@thaw/common/wire/frames/announcement.ts';
 import type { OpenOptions, StepContribution } from './collective.ts';
 import { maximaOf } from './core/gradient-sum.ts';
 
-/** What all announcements of an opening have in common. */
+/** Fields that are constant across all announcements of an open collective. */
 export interface Announcer {
   readonly tensorSet: string;
   /** The machine whose trainers read each other's memory, see Announcement. */
   readonly machine: bigint;
 }
 
-/**
- * What a member announces of a broadcast. The words are not measured: the exchange knows only whether there are some.
- */
+/** Builds the announcement for a broadcast. Its magnitude is only a flag for whether this member has data to send. */
 export function broadcastAnnouncement({ tensorSet, machine }: Announcer, isSender: boolean): Announcement {
   const nothing = { acknowledgedPlan: 0, count: 0n, weight: 0n, loss: 0n };
   return { ...nothing, tensorSet, machine, maxima: Uint32Array.of(isSender ? 1 : 0), statistics: new BigInt64Array(0) };
 }
 
-/** What a member announces of a step. `gradients`: one for each shard that it computes, in the layout's order. */
+/** Builds the announcement for a step. `gradients` has one vector per local shard, in layout order. */
 export function announcementOf(
   { layout, tensorSet, machine }: Announcer & Pick<OpenOptions, 'layout'>,
   gradients: readonly Float32Array[],

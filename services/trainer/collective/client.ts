@@ -1,5 +1,5 @@
-// The collective as the compute thread uses it: it measures the gradients' magnitudes, passes them to the comms thread,
-// and waits on the port between them for the sums.
+// The compute thread's side of the collective. It measures the gradient magnitudes, passes them to the comms thread,
+// and waits on a message port for the sums.
 
 import type { MessagePort } from 'node:worker_threads';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
@@ -43,7 +43,7 @@ interface Pending extends Waiter<StepResult> {
 interface State {
   readonly port: MessagePort;
   opened: Opened | null;
-  /** Memory that was reserved, or that of the last opening: the next opening takes it where it fits. */
+  /** Memory that was reserved or used by the last open(). The next open() reuses it if it is large enough. */
   memory: SharedMemory | null;
   openings: number;
   failure: ThawError | null;
@@ -91,10 +91,10 @@ function reserve(state: State, size: VectorSize, gradients: number): void {
 }
 
 async function open(state: State, options: OpenOptions): Promise<void> {
-  abandon(state, 'the collective was opened anew');
+  abandon(state, 'the collective was reopened');
   const { layout, generation, stage, self, shards, tensorSet, sender = null } = options;
   const bits = sender === null ? (options.bits ?? 32) : 32;
-  // A broadcast's words lie where one gradient would.
+  // Broadcast data uses the memory of one gradient.
   const memory = allocate({ length: layout.length, shards: sender === null ? shards : 1 }, state.memory);
   workIn(memory.kernel, 0);
   const opening = ++state.openings;
@@ -110,7 +110,7 @@ async function open(state: State, options: OpenOptions): Promise<void> {
 function gradientAt({ opened, exchange: pending }: State, number: number): Float32Array {
   invariant(
     opened !== null && pending === null,
-    'gradients are written between an opening or an exchange and the next',
+    'gradients may only be written while the collective is open and no exchange is in progress',
   );
   return gradientVector(opened.memory, number);
 }
@@ -122,7 +122,7 @@ function exchange(state: State, local: StepContribution): Promise<StepResult> {
   const gradients = local.shards.flatMap(({ gradient }) => gradient ?? []);
   invariant(
     gradients.every((gradient) => gradient.length === layout.length),
-    `step ${local.step} brings gradients of ${gradients.map(({ length }) => length)}; expected ${layout.length}`,
+    `step ${local.step} has gradients of length ${gradients.map(({ length }) => length)}; expected ${layout.length}`,
   );
   words.fill(buffers.given, local.step);
   return begin(state, opened, {
@@ -149,7 +149,7 @@ type Begun = Omit<Extract<ToHost, { kind: 'begin' }>, 'kind' | 'opening'>;
 
 function begin(state: State, { opening, words }: Opened, begun: Begun): Promise<StepResult> {
   const { step } = begun;
-  invariant(state.exchange === null, `exchange of step ${step} while another is under way`);
+  invariant(state.exchange === null, `exchange of step ${step} started while another is in progress`);
   words.share(buffers.given, step);
   return new Promise((resolve, reject) => {
     if (state.failure) return reject(state.failure);
@@ -167,14 +167,14 @@ async function close(state: State): Promise<void> {
   collectGarbageLater();
 }
 
-/** Ends what is under way: an opening that was not answered yet, and an exchange. */
+/** Cancels any pending open() and exchange. */
 function abandon(state: State, because: string): void {
   const { exchange: pending } = state;
   state.exchange = null;
   for (const waiter of state.opening.splice(0)) {
-    waiter.reject(new ThawError('Cancelled', `the opening was given up: ${because}`));
+    waiter.reject(new ThawError('Cancelled', `opening the collective was canceled: ${because}`));
   }
-  pending?.reject(new ThawError('Cancelled', `the exchange of step ${pending.step} was given up: ${because}`));
+  pending?.reject(new ThawError('Cancelled', `the exchange of step ${pending.step} was canceled: ${because}`));
 }
 
 function received(state: State, message: FromHost): void {
@@ -208,7 +208,7 @@ function finish(state: State, { outcome, seconds, bytes }: Extract<FromHost, { k
 function fail(state: State, failure: ThawError): void {
   state.failure ??= failure;
   for (const waiter of state.opening.splice(0)) waiter.reject(state.failure);
-  // Closing succeeds, as it does after a failure: nothing is open then.
+  // close() succeeds after a failure, because nothing is open anymore.
   for (const waiter of state.closing.splice(0)) waiter.resolve();
   state.exchange?.reject(state.failure);
   state.exchange = null;

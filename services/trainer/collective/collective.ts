@@ -1,5 +1,5 @@
-// The all-reduce as the training loop sees it: float gradients of some shards in, the same int32 sums on every member
-// out. docs/collective.md says how members come to them.
+// The all-reduce interface of the training loop. Each member contributes float gradients for its shards, and all
+// members receive identical int32 sums. docs/collective.md describes the protocol.
 
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { SumBits } from './core/scale.ts';
@@ -15,7 +15,7 @@ export interface Generation {
 }
 
 export interface Member {
-  /** 64 random bits in hex, drawn at every start of a process. */
+  /** Identifies one process lifetime: 64 random bits in hex, generated at startup. */
   readonly incarnation: string;
   readonly name: string;
 }
@@ -27,21 +27,17 @@ export interface Collective {
    */
   open(options: OpenOptions): Promise<void>;
   /**
-   * Allocates memory for vectors of that size, and uses it once, with that of so many gradients, because the first use
-   * is slow. The next opening takes this memory where it fits.
+   * Allocates and pre-faults memory for vectors of `size` and for `gradients` gradients, because the first access is
+   * slow. The next open() reuses this memory if it is large enough.
    */
   reserve(size: VectorSize, gradients: number): void;
-  /**
-   * Memory for a gradient; numbers count from 0 up to the job's shards. What is contributed from there needs no copy.
-   */
+  /** Returns a zero-copy gradient buffer. `number` counts from 0 and is less than the job's shard count. */
   gradientAt(number: number): Float32Array;
-  /**
-   * Sums up this member's contribution with everybody's. Resolves when it holds every slice, the same on every member.
-   */
+  /** All-reduces this member's contribution. Resolves with the complete sums, which are identical on every member. */
   exchange(local: StepContribution): Promise<StepResult>;
   /**
-   * Brings the sender's words, bit for bit, to every member: `words` are read on the sender and written on all others.
-   * The collective has to be open with a `sender`; steps count from 1.
+   * Copies the sender's 32-bit words unchanged to every member: `words` is read on the sender and written on all
+   * others. The collective must be open with a `sender`; steps count from 1.
    */
   broadcast(step: number, words: Int32Array): Promise<void>;
   /** Leaves the generation's subjects; idempotent. */
@@ -57,7 +53,7 @@ export interface OpenOptions {
   /** Identity of the stage's tensor set, announced and compared: sha256 hex of the names and shapes. */
   readonly tensorSet: string;
   readonly shards: number;
-  /** Bits of the integers in which gradients are added up and sent; 32 by default. */
+  /** Bit width of the integers in which gradients are summed and sent; 32 by default. */
   readonly bits?: SumBits;
   /** Index of the member that sends, for broadcasts; no gradients are exchanged then. */
   readonly sender?: number;
@@ -79,7 +75,7 @@ export interface ShardContribution {
   readonly count: number;
   readonly weight: number;
   readonly loss: number;
-  /** Whatever else is summed, as integers, of one length on every shard in one step; absent: nothing. */
+  /** Additional integers to sum, if any. Within a step, the length must be the same for every shard. */
   readonly statistics?: BigInt64Array;
 }
 
@@ -89,15 +85,15 @@ export interface StepResult {
   readonly sums: Int32Array;
   /** An exponent for each tensor of the layout: gradient sum = sums x 2^-exponent. */
   readonly exponents: Int32Array;
-  /** What the gradient sum is divided by. 0: there is no update. */
+  /** The divisor of the gradient sum. If it is 0, the update is skipped. */
   readonly weight: number;
   readonly count: number;
   readonly loss: number;
-  /** Statistics summed over all shards; notANumber where that of one shard was none. */
+  /** Statistics summed over all shards; an element is notANumber if any shard's value was. */
   readonly statistics: BigInt64Array;
   /**
-   * Indices into layout.entries of tensors that held NaN or infinity on any member. Where there are some, nobody
-   * applies.
+   * Indices into layout.entries of tensors with NaN or infinity on any member. If there are any, all members skip the
+   * update.
    */
   readonly nonFinite: readonly number[];
   /** The highest plan that every member has acknowledged; the same on all of them. */

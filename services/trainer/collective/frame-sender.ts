@@ -1,5 +1,5 @@
-// Sends frames in order, no faster than the socket takes them. Headers and checksums are made just before the write,
-// so a payload is read while it is still in the processor's cache and sent from where it lies.
+// Sends frames in order, respecting the socket's backpressure. Headers and checksums are computed just before the
+// write, so a payload is read while it is still in the CPU cache and is sent without a copy.
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { encodeHeader, headerBytes, payloadBytesMax, phases } from '@thaw/common/wire/frames/frame.ts';
@@ -18,20 +18,20 @@ export interface FrameIdentity {
   readonly stage: number;
   readonly source: number;
   readonly subjects: GenerationSubjects;
-  /** Bits of the integers in parts and sums, as they are sent. */
+  /** Bit width of the integers in parts and sums on the wire. */
   readonly bits: SumBits;
 }
 
 export interface FrameSender {
   /**
-   * Sends a frame once the socket takes it. Chunks that are lent go out with the next flush, several in a row as one
-   * frame.
+   * Queues a frame until the socket has room. References to shared-memory chunks are sent on the next flush, with
+   * consecutive chunks merged into one frame.
    */
   send(sending: Sending): void;
   flush(): void;
-  /** Goes on with waiting frames after the socket was full. */
+  /** Resumes sending queued frames after the socket has drained. */
   drained(): void;
-  /** Bytes of the frames that were sent so far, those of lent chunks included. */
+  /** Total bytes sent, including chunks passed through shared memory. */
   readonly sentBytes: number;
 }
 
@@ -42,7 +42,7 @@ interface Lent extends Pick<Sending, 'to'> {
   count: number;
 }
 
-/** Bytes that may wait in the socket before it gets no more. They are a view of the step's buffers, not a copy. */
+/** High-water mark of the socket, in bytes. Pending writes are views of the step's buffers, not copies. */
 const socketBytesMax = 2 * 1024 * 1024;
 
 export function frameSender(client: NatsClient, identity: FrameIdentity, neighbours: Neighbours): FrameSender {
@@ -100,7 +100,7 @@ export function frameSender(client: NatsClient, identity: FrameIdentity, neighbo
   };
 }
 
-/** Parts and sums in 16 bits, which the scale leaves them, and other payloads as they are. */
+/** Narrows parts and sums to int16, which the scale guarantees to be lossless. Other payloads are unchanged. */
 function narrowPayload({ phase, payload }: OutgoingFrame, memory: SendingMemory): Uint8Array {
   if (phase !== phases.part && phase !== phases.sum) return payload;
   const wide = new Int32Array(payload.buffer, payload.byteOffset, payload.length / Int32Array.BYTES_PER_ELEMENT);

@@ -1,5 +1,6 @@
-// The collective's half in the comms thread: joins the pure exchange to NATS, the clock and the compute thread's port.
-// It decides nothing about a step. Any error ends it: the compute thread is told once, and nothing is sent after that.
+// The comms thread's side of the collective. It connects the pure exchange state machine to NATS, the clock and the
+// compute thread's port, and makes no decisions about a step. Any error is fatal: the compute thread is notified once,
+// and nothing is sent afterward.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { MessagePort } from 'node:worker_threads';
@@ -24,10 +25,7 @@ export interface CollectiveHostOptions {
   /** 16 hex digits that identify this process. */
   readonly incarnation: string;
   readonly name: string;
-  /**
-   * Called with the names of the members without which the step cannot go on, joined by ", ", when they change; empty
-   * when none.
-   */
+  /** Called when the members blocking the step change, with their names joined by ", "; empty if there are none. */
   readonly onWaiting: (who: string) => void;
   /**
    * Called with the number of frames dropped for a reason since the last call; at most once a second for each reason.
@@ -37,11 +35,11 @@ export interface CollectiveHostOptions {
    * Whether members on this machine read each other's chunks in memory; false: all go through the broker. Default true.
    */
   readonly isMemoryShared?: boolean;
-  /** How long a lost connection is tried again, in milliseconds; default 3000. */
+  /** How long to keep reconnecting after losing the connection, in milliseconds; default 3000. */
   readonly reconnectMilliseconds?: number;
 }
 
-/** How long leaving waits for a broker that is away. */
+/** How long closing waits for an unreachable broker. */
 const leaveMilliseconds = 1000;
 
 export interface CollectiveHost {
@@ -50,8 +48,7 @@ export interface CollectiveHost {
 }
 
 /**
- * Returns the client of a broker that takes messages as large as gradients need; else closes it and throws
- * SetupMissing.
+ * Returns the client if the broker's max_payload is large enough for gradient frames; otherwise closes it and throws.
  */
 async function takingGradients(client: NatsClient, url: string): Promise<NatsClient> {
   const { host, port } = parseServerAddress(url);
@@ -65,8 +62,8 @@ async function takingGradients(client: NatsClient, url: string): Promise<NatsCli
 }
 
 /**
- * Connects to NATS and serves the ports, one collective each. Throws BrokerLost and SetupMissing; the ports are told
- * too.
+ * Connects to NATS and serves one collective per port. Throws BrokerLost or the error of requireLargeMessages(), and
+ * also posts the error to the ports.
  */
 export async function startCollectiveHost(
   ports: readonly MessagePort[],
@@ -113,7 +110,7 @@ export async function startCollectiveHost(
   };
   const near = options.isMemoryShared === false ? null : machineMemory();
   const waiting = new Map<MessagePort, string>();
-  /** Lengths of the vectors in the memory of each port's last opening. */
+  /** The vector length of each port's most recent open(). */
   const lengths = new Map<MessagePort, number>();
   const toldBy = (port: MessagePort) => ({
     tell: (message: FromHost): void => port.postMessage(message),
@@ -148,14 +145,13 @@ export async function startCollectiveHost(
         open.get(port)?.leave();
         open.delete(port);
         collectGarbageLater();
-        // Without a connection there is nothing to leave: only subscriptions that are held are renewed.
+        // Without a connection there is no need to unsubscribe: reconnecting restores only active subscriptions.
         await Promise.race([client.flush().catch(() => {}), delay(leaveMilliseconds, undefined, { ref: false })]);
         return port.postMessage({ kind: 'closed' } satisfies FromHost);
     }
   };
   for (const port of ports) {
-    // Messages are taken one after the other: an opening may have to wait for a broker that is away, and another one
-    // comes meanwhile.
+    // Messages are handled sequentially, because a second `open` may arrive while the first waits for the broker.
     let received: Promise<unknown> = Promise.resolve();
     port.on('message', (message: ToHost) => {
       received = received.then(() => receive(port, message)).catch(fail);

@@ -1,7 +1,6 @@
-// Reads the memory files of the other trainers on this machine. A trainer that is told process and descriptor opens
-// such a file through /proc, which lets in only those that may look into the process anyhow. The file is read where it
-// lies: its pages are mapped to places of this trainer's memory that the kernels reach, and stay there until others
-// need the place.
+// Reads the shared-memory files (memfd) of other trainers on this machine. Given a PID and a file descriptor, a trainer
+// opens the file through /proc, which only permits processes that may already inspect the owner. Reads are zero-copy:
+// pages are mapped into windows of this trainer's kernel memory, and stay mapped until the window is reused.
 
 import { closeSync, fstatSync, openSync, readFileSync, readlinkSync } from 'node:fs';
 import { digestOf } from '@thaw/common/data/digest.ts';
@@ -14,24 +13,24 @@ export interface MachineMemory {
   /** Identifies the machine: the same number for all trainers that can read each other's memory files; never 0. */
   readonly machine: bigint;
   /**
-   * Makes a reader of others' files. `place`: where they may be mapped, a window for each chunk; at a multiple of
-   * pageBytes. `chunkBytes`: the most that is viewed at once; default payloadBytesMax.
+   * Creates a reader for peers' files. `place` is the page-aligned region to map them into, one window per chunk.
+   * `chunkBytes` is the maximum size of a view; default payloadBytesMax.
    */
   open(place: Uint8Array, chunkBytes?: number): OthersMemory;
 }
 
 export interface OthersMemory {
   /**
-   * So many bytes, from the position on, of the file that the loan names. They are not a copy: their owner goes on
-   * writing. They stand until something else is viewed. Throws when the process is gone, the file is not the one meant,
-   * or it ends before.
+   * Returns a view of `bytes` bytes at `position` in the file that `loan` identifies. The owner may still write to it,
+   * and the view is valid until the next call. Throws if the process has exited, or the file is a different one or too
+   * short.
    */
   view(loan: Loan, position: number, bytes: number): Int32Array;
-  /** Closes all files and takes them out of the memory. */
+  /** Unmaps and closes all files. */
   close(): void;
 }
 
-/** Bytes of a window for chunks of so many bytes, wherever in a page they begin. */
+/** Size of a window that fits a chunk of `chunkBytes` at any offset within a page. */
 export const windowBytes = (chunkBytes = payloadBytesMax): number => wholePages(chunkBytes) + pageBytes;
 
 /** Access to the memory files of this machine; null where the system has none. */
@@ -57,11 +56,12 @@ function othersMemory(place: Uint8Array, chunkBytes?: number): OthersMemory {
   const each = windowBytes(chunkBytes);
   const files = new Map<bigint, OpenFile>();
   const used: Used[] = [];
-  /** Windows are taken in a circle: the one that was laid first is the first to go. */
+  /** Windows are reused in FIFO order. */
   let next = 0;
 
   const lay = (file: OpenFile, position: number, bytes: number): Int32Array => {
-    if (position + bytes > file.bytes) throw new Error(`it ends at ${file.bytes}; expected ${position + bytes} bytes`);
+    if (position + bytes > file.bytes)
+      throw new Error(`the file has ${file.bytes} bytes; expected ${position + bytes}`);
     const before = used[next];
     before?.file.views.delete(before.position);
     used[next] = { file, position };
@@ -92,7 +92,7 @@ function othersMemory(place: Uint8Array, chunkBytes?: number): OthersMemory {
 
 function openFile(loan: Loan): OpenFile {
   const link = `/proc/${loan.pid}/fd/${loan.descriptor}`;
-  // The link is looked at before it is opened: another process may have this number here, and anything under it.
+  // Check the link before opening it: the PID may belong to an unrelated process with an arbitrary file.
   const found = readlinkSync(link);
   if (found !== linkOf(loan)) throw new Error(`${link} is ${found}`);
   const descriptor = openSync(link, 'r');
@@ -100,8 +100,8 @@ function openFile(loan: Loan): OpenFile {
 }
 
 /**
- * Identifies this machine. Processes that have booted together, see the same processes and files, and belong to the
- * same user can open each other's memory files.
+ * Identifies this machine. Processes with the same boot ID, PID namespace, mount namespace and user can open each
+ * other's memory files.
  */
 function thisMachine(): bigint | null {
   try {

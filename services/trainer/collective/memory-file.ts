@@ -1,6 +1,6 @@
-// Files that lie in memory alone, under no name in any folder, and pages of this process that are mapped to them: what
-// is written there is read by others without a copy. Node has neither, so the system is called directly. Such a file is
-// gone with the last process that has it open or mapped, however that ends.
+// Anonymous in-memory files (memfd_create) and their mappings (mmap), which let other processes read this process's
+// data without a copy. Node exposes neither call, so both go through FFI. Linux frees such a file when the last process
+// that has it open or mapped exits, even after a crash.
 
 import { randomBytes } from 'node:crypto';
 import { closeSync, ftruncateSync } from 'node:fs';
@@ -26,7 +26,7 @@ interface SystemCalls {
   ): number | bigint;
 }
 
-// These are the constants of <sys/mman.h> of Linux, on every processor that Node runs on.
+// Constants from Linux's <sys/mman.h>; they are the same on every architecture that Node supports.
 const closeOnExec = 1;
 const access = { read: 1, write: 2 } as const;
 const flags = { shared: 0x01, private: 0x02, fixed: 0x10, anonymous: 0x20 } as const;
@@ -61,7 +61,7 @@ function loadSystemCalls(): SystemCalls | null {
   }
 }
 
-/** Creates a file of zeros, which takes memory once it is written. Null where the system has no such file to give. */
+/** Creates a zero-filled file, which uses memory only once written. Returns null if the system cannot create one. */
 export function createMemoryFile(bytes: number): MemoryFile | null {
   const name = randomBytes(8).readBigUInt64LE();
   const descriptor = systemCalls()?.memfd_create(fileName(name), closeOnExec) ?? -1;
@@ -75,7 +75,7 @@ export function createMemoryFile(bytes: number): MemoryFile | null {
   }
 }
 
-/** Rounds bytes up to whole pages, in which files and the places that they are mapped to are cut. */
+/** Rounds bytes up to whole pages, the unit of memory files and their mappings. */
 export function wholePages(bytes: number): number {
   return Math.ceil(bytes / pageBytes) * pageBytes;
 }
@@ -84,20 +84,20 @@ function fileName(name: bigint): string {
   return `thaw-${name.toString(16).padStart(16, '0')}`;
 }
 
-/** What a link in /proc calls the file. */
+/** The target of the file's symlink in /proc. */
 export function linkOf({ name }: Pick<MemoryFile, 'name'>): string {
   return `/memfd:${fileName(name)} (deleted)`;
 }
 
 /**
- * Maps the bytes to those of the file from the position on; what was there is gone. Both begin at a multiple of
- * pageBytes. A process that touches what lies beyond the file's end is killed. Throws where the system refuses.
+ * Maps the file at `position` over `bytes`, discarding their content. Both must be aligned to pageBytes. Accessing
+ * memory beyond the end of the file kills the process. Throws if mmap fails.
  */
 export function layFileUnder(bytes: Uint8Array, descriptor: number, position: number, isWritten: boolean): void {
   map(bytes, isWritten ? access.read | access.write : access.read, flags.shared, { descriptor, position });
 }
 
-/** Ends the mapping of the bytes: they belong to this process alone again, and are 0. */
+/** Replaces the file mapping with private, zeroed memory. */
 export function takeFileAway(bytes: Uint8Array): void {
   map(bytes, access.read | access.write, flags.private | flags.anonymous, { descriptor: -1, position: 0 });
 }
@@ -105,6 +105,6 @@ export function takeFileAway(bytes: Uint8Array): void {
 function map(bytes: Uint8Array, allowed: number, kind: number, from: { descriptor: number; position: number }): void {
   const found = systemCalls()?.mmap(bytes, bytes.length, allowed, kind | flags.fixed, from.descriptor, from.position);
   if (found === undefined || Number(found) === -1) {
-    throw new Error(`the system does not map ${bytes.length} bytes of file ${from.descriptor} at ${from.position}`);
+    throw new Error(`mmap failed for ${bytes.length} bytes of file ${from.descriptor} at offset ${from.position}`);
   }
 }

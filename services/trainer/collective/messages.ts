@@ -1,6 +1,5 @@
-// Messages between the compute thread and the comms thread about an exchange. Vectors lie in the shared memory;
-// everything here is small. `opening` numbers the calls of open, so that messages about an earlier one are known and
-// dropped.
+// Messages between the compute thread and the comms thread about an exchange. They are small, because vectors stay in
+// shared memory. `opening` counts the calls to open(), so that stale messages can be dropped.
 
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import type { Announcement } from '@thaw/common/wire/frames/announcement.ts';
@@ -31,13 +30,13 @@ export type ToHost =
       readonly announcement: Announcement;
       /** Numbers of the vectors that hold the gradients; a broadcast's sender has one vector, of words. */
       readonly gradients: readonly number[];
-      /** The shards that these gradients are of. */
+      /** The shard of each gradient. */
       readonly shards: readonly number[];
     }
   | { readonly kind: 'close' };
 
 export type FromHost =
-  /** The collective is open. `machine` is what this member's announcements name as its machine. */
+  /** The collective is open. `machine` is the machine ID in this member's announcements. */
   | { readonly kind: 'opened'; readonly opening: number; readonly machine: bigint }
   | {
       readonly kind: 'done';

@@ -1,8 +1,8 @@
-// Peers on one machine read each other's chunks where they lie: the frame goes through the broker, and says where that
-// is. A chunk that cannot be read counts as lost, and the answer to a member that has missed one always carries it.
-// Parts and sums stand until everybody has announced the step after the next: by then every member that takes them has
-// added them. A member that is not in the next generation may come too late; the memory says whose step is in it,
-// before it is read and after.
+// Shared-memory transport between peers on one machine. The sender "lends" a chunk: the frame still goes through the
+// broker, but contains only the chunk's location (the loan). An unreadable chunk counts as lost, and retransmissions
+// always carry the data inline. Parts and sums stay valid until all members have announced the step after next, by
+// which time every reader has added them. A member excluded from the next generation may read too late, so the memory
+// is labeled with its step, and readers check the label before and after reading.
 
 import { type Frame, type FrameHeader, phases, type Refusal } from '@thaw/common/wire/frames/frame.ts';
 import { decodeLoan, encodeLoan, type Loan } from '@thaw/common/wire/frames/loan.ts';
@@ -19,19 +19,18 @@ export interface NeighboursOptions {
   readonly place: Pick<FrameHeader, 'generation' | 'stage'>;
   readonly self: number;
   readonly geometry: Geometry;
-  /** The machine that a member has announced; 0 where nothing is known of it. */
+  /** The machine ID that a member announced; 0 if unknown. */
   machineOf(member: number): bigint;
 }
 
 export interface Neighbours {
-  /** What this member announces as its machine. */
+  /** The machine ID that this member announces. */
   readonly machine: bigint;
   /**
-   * Marks the memory as this step's before its parts or sums are written, as often as one likes: the step that was
-   * there is over.
+   * Labels the memory with this step, invalidating the step it held. Call it before writing parts or sums; idempotent.
    */
   claim(step: number): void;
-  /** Where the chunk can be read, encoded for the frame; null when a member that it is for cannot read it there. */
+  /** Returns the chunk's encoded location, or null if any recipient cannot read this member's memory. */
   lend(sending: Sending): Uint8Array | null;
   /** Gives access to the chunks that a frame lends. */
   readonly borrow: Borrow;
@@ -75,7 +74,7 @@ export function neighboursOf(options: NeighboursOptions): Neighbours {
     borrow(frame) {
       return orRefusal(frame, () => {
         const loan = decodeLoan(frame.payload);
-        if (!isIn(loan, frame)) throw new Error(`step ${frame.step} is not in it any more`);
+        if (!isIn(loan, frame)) throw new Error(`step ${frame.step} has been overwritten`);
         return {
           chunk({ start, end }) {
             const position = loan.position + (start - frame.offset) * elementBytes;
@@ -93,7 +92,7 @@ function orRefusal<T>({ source }: Frame, read: () => T): T | Refusal {
   try {
     return read();
   } catch (thrown) {
-    return { refused: 'unreadable', message: `the memory of member ${source}: ${thrown}` };
+    return { refused: 'unreadable', message: `cannot read the memory of member ${source}: ${thrown}` };
   }
 }
 

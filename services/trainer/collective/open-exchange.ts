@@ -1,5 +1,5 @@
-// One opening of the collective in the comms thread: subscriptions, timer and shared buffers around one exchange. It
-// quantises and sends what the exchange asks for, reports finished steps, and counts frames that do not belong here.
+// An open collective in the comms thread: the subscriptions, timer and shared buffers around one exchange. It quantizes
+// and sends chunks as the exchange requests, reports finished steps, and counts rejected frames.
 
 import { decodeFrame, headerBytes, identity64, type RefusalReason } from '@thaw/common/wire/frames/frame.ts';
 import { generationSubjects } from '@thaw/common/wire/frames/subjects.ts';
@@ -28,14 +28,14 @@ export interface OpenExchangeOptions {
   readonly machineMemory: MachineMemory | null;
   /** The clock; default: that of this process. */
   readonly timer?: ExchangeTimer;
-  /** How vectors are cut. Default: geometryDefaults; smaller values are for smaller vectors. */
+  /** How vectors are partitioned. Default: geometryDefaults; smaller values suit smaller vectors. */
   readonly geometry?: GeometryOptions;
 }
 
 /** A clock in monotonic milliseconds. */
 export interface ExchangeTimer {
   now(): number;
-  /** Calls `happen` again and again. Returns a function that stops it. */
+  /** Calls `happen` at a fixed interval. Returns a function that stops the timer. */
   every(milliseconds: number, happen: () => void): () => void;
 }
 
@@ -43,7 +43,7 @@ export interface OpenExchange {
   begin(message: Extract<ToHost, { kind: 'begin' }>): void;
   drained(): void;
   leave(): void;
-  /** What this member announces as its machine. */
+  /** The machine ID that this member announces. */
   readonly machine: bigint;
 }
 
@@ -69,7 +69,11 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
   const cut = { ...(options.geometry ?? geometryDefaults), elementBytes: bits / 8 };
   const geometry = geometryOf(layout.length, generation.members.length, cut, sender);
   const neighbours: Neighbours = neighboursOf({
-    ...{ machineMemory: options.machineMemory, memory, place, self, geometry },
+    machineMemory: options.machineMemory,
+    memory,
+    place,
+    self,
+    geometry,
     machineOf: (member) => exchange.heardFrom(member)?.machine ?? 0n,
   });
   const exchange = createExchange({
@@ -84,7 +88,7 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
   let receivedBytes = 0;
   let gradients: readonly Float32Array[] = [];
   let shardsGiven: readonly number[] = [];
-  /** The sum that is being quantised, once the step has a scale. `chunks`: how many of the send order are done. */
+  /** The sum being quantized, once the step has a scale. `chunks` counts the finished chunks in send order. */
   let making: (GradientSum & { readonly step: number; chunks: number }) | null = null;
   let waiting = '';
 
@@ -100,7 +104,7 @@ export function openExchange(client: NatsClient, options: OpenExchangeOptions): 
       } else finished(effect);
     }
   };
-  /** Quantises the chunks that are due, each sent while the processor still has it at hand. */
+  /** Quantizes the chunks that are due, and sends each while it is still in the CPU cache. */
   const makeParts = (): void => {
     while (making && exchange.isNextDue()) {
       const { start, end } = order[making.chunks++] as ChunkPlace;

@@ -1,5 +1,5 @@
-// Counts dropped frames and passes the counts on about once a second, so that a flood of garbage costs no more than
-// its own reading.
+// Counts dropped frames and reports the totals about once a second, so a flood of invalid frames costs no more than
+// reading them.
 
 import type { RefusalReason } from '@thaw/common/wire/frames/frame.ts';
 

@@ -1,16 +1,16 @@
-// Memory for payloads that are made to be sent, used in a circle: new memory for each of them would cost as much as sending it.
+// A ring buffer for outgoing payloads. Allocating memory for each payload would cost as much as sending it.
 
 export interface SendingMemory {
   /**
-   * Room for so many integers of 16 bits. It is free to be written: whatever was there has left, as long as no more than
-   * `waitingBytes` wait when it is asked for.
+   * Returns space for `length` int16 values. It is safe to overwrite, provided that at most `waitingBytes` are still
+   * waiting to be sent.
    */
   next(length: number): Int16Array;
 }
 
-/** `waitingBytes`: most bytes that wait to be sent when more room is asked for; `largestBytes`: those of the largest payload. */
+/** `waitingBytes` is the maximum of unsent bytes when next() is called; `largestBytes` is the largest payload size. */
 export function sendingMemory(waitingBytes: number, largestBytes: number): SendingMemory {
-  // One payload may just be on its way into the socket, and as much may be left unused before the circle closes.
+  // Allow for one payload being written to the socket, and one payload of unused space before wrapping around.
   const circle = new ArrayBuffer(waitingBytes + 2 * largestBytes);
   let at = 0;
   return {

@@ -1,7 +1,8 @@
-// The memory that the compute thread and the comms thread share for one opening of the collective. Vectors lie where
-// the kernels reach them, as far as there is room; parts and sums lie in a file too, which the other trainers of this
-// machine read. What one thread gives the other is FREE, FILLING (its writer's) or SHARED (read only), tagged with the
-// generation and step it is for; only Atomics move it, and a move that does not fit is a defect that stops the run.
+// The memory that the compute thread and the comms thread share while the collective is open. Vectors are in the
+// kernels' WebAssembly memory as far as they fit. Parts and sums are also backed by a memory file, which other trainers
+// on this machine read. A buffer passed between the threads is FREE, FILLING (owned by its writer) or SHARED
+// (read-only), and is tagged with its generation and step. States change only through Atomics, and an invalid
+// transition is a bug that stops the run.
 
 import { closeSync } from 'node:fs';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -16,21 +17,20 @@ const states = { free: 0, filling: 1, shared: 2 } as const;
 const stateNames = ['FREE', 'FILLING', 'SHARED'];
 
 /**
- * What one thread gives the other for a step: gradients or words, then sums. States are kept for two steps, by parity.
+ * The buffers passed between the threads in a step: gradients or broadcast data, then sums. States are double-buffered
+ * by step parity.
  */
 export const buffers = { given: 0, sums: 2 } as const;
 const bufferCount = 4;
 const wordsPerBuffer = 3;
 
-/** Vectors by number: parts and sums, each twice, then the gradients. */
+/** Vector slots: two for parts, two for sums, then the gradients. */
 const places = { parts: 0, sums: 2, gradients: 4 } as const;
 const elementBytes = 4;
-/**
- * Where the steps' labels begin, behind the kernels' own pages. Windows for what others lend follow, then the vectors.
- */
+/** Offset of the step labels, after the kernels' scratch pages. Windows for peers' chunks follow, then the vectors. */
 const labelsAt = pagesBytes;
 const windowsAt = labelsAt + pageBytes;
-/** Chunks of others that can be in use without being mapped anew. Windows take address space only. */
+/** Maximum number of peer chunks mapped at once. Windows use only address space. */
 const windowsMax = 512;
 /** Bytes that WebAssembly can address, less a page: an address at the very end would be 0. */
 const reachableBytesMax = 2 ** 32 - pageBytes;
@@ -49,8 +49,8 @@ export interface SharedMemory extends VectorSize {
   /** The state of each buffer: [buffer][state, generation, step]. */
   readonly words: SharedArrayBuffer;
   /**
-   * The file in which others read labels, parts and sums: one after the other, in whole pages. Null where the system
-   * has none.
+   * The memory file from which peers read labels, parts and sums, in that order and page-aligned. Null if memory files
+   * are unavailable.
    */
   readonly file: MemoryFile | null;
 }
@@ -61,12 +61,12 @@ export interface AllocateOptions {
   readonly createFile?: typeof createMemoryFile;
 }
 
-/** Closes a file when nobody has its memory any more. */
+/** Closes a file when its memory is garbage-collected. */
 const files = new FinalizationRegistry<number>((descriptor) => closeSync(descriptor));
 
 /**
- * Allocates the memory of an opening. The vectors of `reuse` are taken where they are as long and as many; the words
- * are always fresh. Memory that is never used costs nothing.
+ * Allocates memory for an open collective. Reuses the vectors of `reuse` if their length matches and there are enough;
+ * the state words are always new. Untouched pages cost nothing.
  */
 export function allocate(
   { length, shards }: VectorSize,
@@ -80,7 +80,7 @@ export function allocate(
   const reached = Math.min(count, Math.floor((reachableBytes - vectorsAt(length)) / Math.max(1, bytes)));
   const file = bytes > reachableBytesMax ? null : createFile(pageBytes + places.gradients * bytes);
   const apart = Array.from({ length: count - reached }, (_, i) => {
-    // Files are mapped to whole pages, which only WebAssembly's memory is certain to have.
+    // Mappings must be page-aligned, which only WebAssembly memory guarantees.
     const isShared = file !== null && reached + i < places.gradients;
     return isShared ? kernelMemory(bytes).buffer : new SharedArrayBuffer(bytes);
   });
@@ -114,10 +114,7 @@ function vectorsAt(length: number): number {
   return windowsAt + windowsOf(length) * windowBytes();
 }
 
-/**
- * How many windows there are: for what one other member lends of a vector, or several of its slices, in two steps, and
- * for their labels.
- */
+/** The number of windows: enough for two steps of one peer's vector (or several slices), plus their labels. */
 function windowsOf(length: number): number {
   return Math.min(windowsMax, 64 + 4 * Math.ceil(vectorBytes(length) / payloadBytesMax));
 }
@@ -127,7 +124,7 @@ function positionOf(length: number, vector: number): number {
   return pageBytes + vector * vectorBytes(length);
 }
 
-/** Where a vector lies: its buffer, the byte at which it begins, and its elements. */
+/** Returns a vector's buffer, byte offset and length in elements. */
 function memoryOfVector(
   { length, shards, kernel, apart }: SharedMemory,
   vector: number,
@@ -154,14 +151,14 @@ export function filePosition({ length }: SharedMemory, place: 'parts' | 'sums', 
   return positionOf(length, places[place] + parity(step));
 }
 
-/** Labels in the file, which say whose the parts and sums of a step's parity are: generation, stage and step. */
+/** Labels in the file identify the generation, stage and step of the parts and sums for each step parity. */
 export const labels = { words: 3, position: (step: number): number => parity(step) * 16 } as const;
 
 export function labelIn({ kernel }: SharedMemory, step: number): Int32Array {
   return new Int32Array(kernel.buffer, labelsAt + labels.position(step), labels.words);
 }
 
-/** The memory of one gradient. `number` counts from 0 on, below `shards`. */
+/** The buffer of one gradient, for 0 <= `number` < `shards`. */
 export function gradientVector(memory: SharedMemory, number: number): Float32Array {
   invariant(number < memory.shards, `gradient ${number} of at most ${memory.shards}`);
   return new Float32Array(...memoryOfVector(memory, places.gradients + number));
@@ -171,7 +168,9 @@ export function isSameVector(one: Float32Array, other: Float32Array): boolean {
   return one.buffer === other.buffer && one.byteOffset === other.byteOffset;
 }
 
-/** Numbers of the vectors that hold the gradients; one that lies elsewhere is copied to a free one. */
+/**
+ * Returns the indices of the vectors that hold the gradients. A gradient stored elsewhere is copied to a free vector.
+ */
 export function vectorsWith(memory: SharedMemory, gradients: readonly Float32Array[]): number[] {
   const vectors = Array.from({ length: memory.shards }, (_, number) => gradientVector(memory, number));
   const found = gradients.map((gradient) => vectors.findIndex((vector) => isSameVector(vector, gradient)));
@@ -184,13 +183,13 @@ export function vectorsWith(memory: SharedMemory, gradients: readonly Float32Arr
   });
 }
 
-/** Where a broadcast's sender puts its words. */
+/** The buffer for a broadcast sender's data. */
 export function wordVector(memory: SharedMemory): Int32Array {
   const { buffer, byteOffset, length } = gradientVector(memory, 0);
   return new Int32Array(buffer, byteOffset, length);
 }
 
-/** The changes of a buffer's state; a step uses the buffer of its parity. */
+/** The state transitions of the buffers; a step uses the buffer of its parity. */
 export function bufferWords(memory: SharedMemory, generation: number) {
   const words = new Int32Array(memory.words);
   const at = (buffer: number, step: number): number => (buffer + parity(step)) * wordsPerBuffer;

@@ -1,5 +1,5 @@
-// The compute thread's handle on the comms thread: directives come in, reports and blobs go out. Waiting here never
-// blocks the thread, so decoding goes on meanwhile.
+// The compute thread's handle on the comms thread: directives come in, reports and blobs go out. All waits are
+// asynchronous, so decoding continues during them.
 
 import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads';
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
@@ -27,16 +27,18 @@ export interface CommsLink extends Omit<CommsRequests, 'listFeatures' | 'readFea
   readonly metrics: MetricsPlace;
   /** Resolves when the coordinator has accepted this trainer. */
   welcome(): Promise<Welcome__Output>;
-  /** The newest directive not taken yet; older ones that nobody took are skipped, as levels are. */
+  /**
+   * Returns the newest unconsumed directive. Older ones are skipped, because each describes the whole desired state.
+   */
   nextDirective(): Promise<Directive__Output>;
-  /** The newest plan that has come; null before the first one. */
+  /** The newest plan received; null before the first one. */
   plan(): Plan__Output | null;
   /**
    * Throws Superseded when a directive newer than `revision` has arrived, or the fatal error. The check costs one
    * atomic read.
    */
   check(revision: number): void;
-  /** Reports an error of work that nobody waits for. It becomes the fatal error, unless there was one before. */
+  /** Reports an error from background work. It becomes the fatal error, unless one is already set. */
   fail(error: ThawError): void;
   /**
    * Settles as `work` does, unless a newer directive or a fatal error comes first. Only one call may be open at a time.
@@ -46,7 +48,7 @@ export interface CommsLink extends Omit<CommsRequests, 'listFeatures' | 'readFea
   observe(observation: Observation): void;
   /** Access to the bucket where trainers share features. */
   readonly features: BucketFiles;
-  /** Starts so many collectives in the comms thread, and returns the ports to speak to them. */
+  /** Starts `count` collectives in the comms thread, and returns their message ports. */
   startCollectives(count: number, welcome: Welcome__Output): readonly MessagePort[];
   close(): Promise<void>;
 }
@@ -60,7 +62,7 @@ export interface MetricsPlace {
 /** Gives a comms thread its options, once, and resolves when it serves metrics. */
 export type StartComms = (options: Omit<CommsOptions, 'board' | 'fence'>) => Promise<CommsLink>;
 
-/** Starts the comms thread. It loads its code at once, also where its options are not known yet. */
+/** Starts the comms thread, which loads its code immediately, even before its options are known. */
 export function commsThread(): StartComms {
   const isTold = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   const worker = startThread(programFile('comms'), { workerData: isTold });
@@ -82,7 +84,7 @@ export function commsThread(): StartComms {
     worker.once('error', (cause) => ended(`failed: ${cause}`, cause));
     worker.once('exit', (code) => ended(`ended with exit code ${code}`));
   });
-  started.catch(() => undefined); // whoever gives the options hears of it
+  started.catch(() => undefined); // the function returned below surfaces the error
   return async (options) => {
     const board = newBoardBuffer();
     const fence = new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT);

@@ -1,5 +1,5 @@
-// Reads and writes files of features in the job's bucket, at addresses that the coordinator signs: trainers have no
-// keys.
+// Reads and writes feature files in the job's bucket through URLs presigned by the coordinator, since trainers have no
+// credentials.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { fetchOutside } from '@thaw/common/network/outside-fetch.ts';
@@ -9,14 +9,14 @@ import type { FeaturesClient } from '@thaw/proto/gen/thaw/v1/Features.ts';
 import type { BucketFiles } from '../cache/shared/shared-bucket.ts';
 import type { ByteRange } from '../cache/shared/shared-file.ts';
 
-/** How many requests may be under way at once. */
+/** Maximum number of concurrent requests. */
 const requestsMax = 16;
 const triesMax = 3;
 /** Pause before the second try; doubled before the third. */
 const pauseMilliseconds = 500;
-/** Time that a request may take; it has at most 64 MB or so. */
+/** Timeout of a request, which transfers at most about 64 MB. */
 const requestMilliseconds = 120_000;
-/** How long an address is used again; the coordinator signs it for an hour. */
+/** How long a presigned URL is reused; it is valid for an hour. */
 const addressMilliseconds = 50 * 60_000;
 
 interface Address {
@@ -43,7 +43,7 @@ export function featureBucket(client: FeaturesClient, patience: () => Patience):
         try {
           return await readRange(await toRead(level, name), range);
         } catch (thrown) {
-          // The address may have been signed with keys that are good for less than an hour.
+          // The URL may have been signed with credentials that expire in less than an hour.
           addresses.delete(`${level}/${name}`);
           throw thrown;
         }
@@ -77,7 +77,7 @@ async function answered(url: string, init: RequestInit): Promise<Response> {
   });
   if (response.ok) return response;
   const code = /<Code>(\w+)<\/Code>/.exec(await response.text())?.[1] ?? response.statusText;
-  throw new Error(`${new URL(url).host} answers ${response.status} ${code}`);
+  throw new Error(`${new URL(url).host} returned ${response.status} ${code}`);
 }
 
 async function tried<T>(attempt: () => Promise<T>): Promise<T> {
@@ -91,13 +91,13 @@ async function tried<T>(attempt: () => Promise<T>): Promise<T> {
   }
 }
 
-/** The cause of a failed `fetch`, which itself only says "fetch failed". */
+/** Unwraps the cause of a failed `fetch`, whose own message is only "fetch failed". */
 function reachedOr(thrown: unknown): unknown {
   const { cause } = thrown as Error;
   return cause instanceof Error ? cause : thrown;
 }
 
-/** Makes a function that runs works with at most so many of them under way. */
+/** Creates a concurrency limiter that runs at most `most` tasks at once. */
 function limited(most: number): <T>(work: () => Promise<T>) => Promise<T> {
   const waiting: (() => void)[] = [];
   let under = 0;

@@ -1,10 +1,10 @@
-// What a trainer tells its coordinator every second: the figures on its progress board.
+// The heartbeat that a trainer sends to its coordinator every second, with the values on its progress board.
 
 import type { ProgressBoard } from './progress-board.ts';
 
 export const heartbeatMilliseconds = 1000;
 
-/** `waitingFor`: the members without which the step cannot go on. */
+/** `waitingFor` names the members that the step is blocked on. */
 export function heartbeat(board: ProgressBoard, waitingFor: string) {
   const accuracy = board.get('accuracy');
   return {

@@ -1,5 +1,5 @@
-// Turns messages from the comms thread into promises for the compute thread. After a fatal error every wait, present
-// and coming, rejects with it; a newer directive rejects the one wait that asked to be interrupted.
+// Turns messages from the comms thread into promises for the compute thread. A fatal error rejects all pending and
+// future waits; a newer directive rejects only the interruptible wait.
 
 import { errorCodeOf } from '@thaw/common/errors/catalogue.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -8,7 +8,7 @@ import type { Plan__Output } from '@thaw/proto/gen/thaw/v1/Plan.ts';
 import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import type { FromComms } from './messages.ts';
 
-/** Thrown when a newer directive has overtaken the work at hand, which is then dropped and never reported. */
+/** Thrown when a newer directive supersedes the current work, which is then dropped and never reported. */
 export class Superseded extends Error {
   constructor() {
     super('a newer directive has arrived');
@@ -31,9 +31,9 @@ export interface Inbox {
    */
   interruptible<T>(work: Promise<T>): Promise<T>;
   request<T>(post: (id: number) => void): Promise<T>;
-  /** Says that the comms thread is gone. `error` is fatal, unless somebody waits for the thread's end. */
+  /** Reports that the comms thread has exited. `error` is fatal unless closed() was called. */
   ended(error: ThawError): void;
-  /** Resolves when the comms thread has said everything and closed, or has ended. */
+  /** Resolves when the comms thread has flushed its messages and closed, or has exited. */
   closed(): Promise<void>;
 }
 
@@ -66,14 +66,11 @@ export function createInbox(): Inbox {
   };
   const wait = <T>(waiters: Waiter<T>[]): Promise<T> =>
     failure ? Promise.reject(failure) : new Promise((resolve, reject) => waiters.push({ resolve, reject }));
-  /**
-   * Finds the waiter of a request. Undefined for one that was told the fatal error instead, while its answer was under
-   * way.
-   */
+  /** Removes and returns a request's waiter. Undefined if a fatal error rejected it before the response arrived. */
   const answer = (id: number): Waiter<unknown> | undefined => {
     const waiter = requests.get(id);
     const isKnown = waiter !== undefined || (failure !== null && id < nextId);
-    invariant(isKnown, `an answer from the comms thread to request ${id}, which nobody made`);
+    invariant(isKnown, `the comms thread responded to unknown request ${id}`);
     requests.delete(id);
     return waiter;
   };

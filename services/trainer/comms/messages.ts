@@ -19,7 +19,7 @@ export interface CommsOptions extends ClientAccess {
   readonly launched: boolean;
   readonly name: string;
   readonly incarnation: string;
-  /** Whether this trainer comes on top of those that the job wants. */
+  /** Whether this trainer joins in addition to the number of trainers that the job requests. */
   readonly isGuest: boolean;
   readonly logFile: string | undefined;
   readonly logLevel: LogLevel | undefined;
@@ -28,7 +28,7 @@ export interface CommsOptions extends ClientAccess {
   readonly listen: string;
   /** Address, host:port, at which metrics are served. */
   readonly metricsListen: string;
-  /** How servers outside are reached: buckets and web servers. */
+  /** Network settings for external servers: buckets and web servers. */
   readonly network: NetworkEnvironment;
   /** Memory of the progress board, see progress-board.ts. */
   readonly board: SharedArrayBuffer;
@@ -42,18 +42,18 @@ export interface Blob {
 }
 
 /**
- * What the compute thread asks of the comms thread and waits for. Arrays of bytes are moved to the other thread, not
- * copied: whoever gave them away has empty ones afterwards.
+ * Requests from the compute thread to the comms thread. Byte arrays are transferred, not copied, so the sender's arrays
+ * are empty afterward.
  */
 export interface CommsRequests {
   /**
-   * Asks the coordinator to let this trainer go; a directive to finish follows. Returns false where no coordinator is
-   * there to hear it, or this trainer takes no part yet.
+   * Asks the coordinator to release this trainer; a finish directive follows. Returns false if the coordinator is not
+   * connected or this trainer is not ready yet.
    */
   askToLeave(reason: string): Promise<boolean>;
   /** Fetches a blob from the coordinator. */
   fetch(digest: string): Promise<Uint8Array>;
-  /** Gives the file of a blob in this machine's cache; a missing one is fetched, from other trainers first. */
+  /** Returns the path of a blob in this machine's cache, downloading it if missing, preferably from other trainers. */
   fetchFile(digest: string): Promise<string>;
   /** Fetches samples of the coordinator's data, in the order of the rows. */
   fetchSamples(wanted: WantedSamples): Promise<readonly FetchedSample[]>;
@@ -69,7 +69,7 @@ export interface CommsRequests {
   readonly writeFeatures: BucketFiles['write'];
 }
 
-/** The buffers of byte arrays among these values and in lists among them: what is moved to another thread. */
+/** Builds a transfer list: the buffers of all byte arrays in `values`, including those in arrays. */
 export function buffersAmong(values: readonly unknown[]): ArrayBuffer[] {
   return values.flat().flatMap((value) => (value instanceof Uint8Array ? [value.buffer as ArrayBuffer] : []));
 }
@@ -108,9 +108,9 @@ export type Observation =
     }
   | {
       readonly kind: 'features';
-      /** How many rows and samples were held already, by where. */
+      /** Cache hits on features in memory, features on disk and decoded samples. */
       readonly hits: Readonly<Record<'memory' | 'disk' | 'pixels', number>>;
-      /** Samples whose frozen layers ran, by what they started from. */
+      /** Samples that ran through frozen layers, by starting level. */
       readonly computed: readonly (readonly [from: string, samples: number])[];
       readonly misses: number;
       /** How many samples were decoded, and how many entries on disk were damaged. */
@@ -120,7 +120,7 @@ export type Observation =
       readonly bytes: Readonly<Record<'memory' | 'written', number>>;
     }
   | { readonly kind: 'badSample'; readonly set: string }
-  /** A snapshot was taken: how long training stood still for it, and its size. */
+  /** A checkpoint was taken: how long training paused for it, and its size. */
   | { readonly kind: 'snapshot'; readonly pauseSeconds: number; readonly bytes: number }
   /** The engine has started on a GPU, which can be monitored from now on. */
   | { readonly kind: 'gpuOpened' }

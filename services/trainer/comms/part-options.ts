@@ -1,5 +1,5 @@
-// Makes the options of the parts that the comms thread starts once its trainer was let in: the blob exchange and the
-// collectives.
+// Builds the options for the components that the comms thread starts once the trainer is admitted: the blob exchange
+// and the collectives.
 
 import { hostOf } from '@thaw/common/environment/address.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
@@ -31,11 +31,11 @@ export function blobObserver(
     received: (bytes, from) => metrics.received(bytes, from === null ? 'coordinator' : 'trainer'),
     served: metrics.served,
     dropped(peer, reason, message) {
-      log.warn({ peer: peer.name, address: peer.address, reason, message }, 'no more of a blob is asked of a trainer');
+      log.warn({ peer: peer.name, address: peer.address, reason, message }, 'dropped a peer as a blob source');
       metrics.peerDropped(peer.name, reason);
     },
     unreachable: (reason) =>
-      log.warn({ reason }, 'states are sent to the coordinator, which cannot fetch them (THAW_TRAINER_LISTEN)'),
+      log.warn({ reason }, 'the coordinator cannot pull states from this trainer (THAW_TRAINER_LISTEN); pushing them'),
   };
 }
 

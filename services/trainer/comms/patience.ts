@@ -1,23 +1,17 @@
-// How long a trainer waits for a coordinator or a broker that is away.
+// Timeouts for an unreachable coordinator or broker.
 
-/**
- * How long a trainer that was let in waits without a coordinator before it gives up, unless a launcher watches over
- * both.
- */
+/** How long an admitted trainer waits for a lost coordinator, unless a launcher supervises both. */
 const memberPatienceSeconds = 600;
 const strangerPatienceSeconds = 10;
-/** How long a lost broker is tried again: longer than the coordinator waits for it, so that the coordinator decides. */
+/** Broker reconnect timeout. It exceeds the coordinator's timeout, so the coordinator decides the outcome. */
 const brokerPatienceMilliseconds = 60_000;
 /**
- * How long a broker is tried again that is restarted when it ends: its pod may have to wait for its volume. A trainer
- * that cannot reach a running broker reports that.
+ * Reconnect timeout for a broker that is restarted automatically; its pod may have to wait for its volume. The timeout
+ * is finite so that a trainer that cannot reach a running broker reports it.
  */
 const launchedBrokerPatienceMilliseconds = 600_000;
 
-/**
- * How long a coordinator is waited for. One that is restarted goes on with the trainers that wait for it, holding the
- * state.
- */
+/** How long to wait for the coordinator. A restarted coordinator resumes from the state of the waiting trainers. */
 export function coordinatorSeconds({
   launched,
   isWelcome,

@@ -1,5 +1,6 @@
-// The board on which the compute thread writes what it is doing, for heartbeats and gauges. There is one writer, one
-// reader and no lock: each field is a float64 of its own, and a heartbeat that mixes two steps harms nobody.
+// The progress board: shared memory in which the compute thread publishes its progress for heartbeats and gauges. It
+// has one writer, one reader and no lock. Each field is a separate float64, and a heartbeat that mixes values from two
+// steps is harmless.
 
 export const phases = ['loading', 'idle', 'features', 'compute', 'exchange', 'apply', 'evaluate'] as const;
 export type Phase = (typeof phases)[number];
@@ -28,16 +29,16 @@ const figures = [
 export type BoardField = (typeof figures)[number];
 
 /**
- * All fields of the board: the figures, the phase, when it was entered, and the milliseconds spent in each phase before
- * it.
+ * All fields of the board: the metrics, the current phase, its start time, and the milliseconds previously spent in
+ * each phase.
  */
 const fields = [...figures, 'phase', 'since', ...phases] as const;
 
 export interface ProgressBoard {
   enter(phase: Phase, total?: number): void;
-  /** Counts one micro-batch, block or chunk; the phase's `done` moves with it. */
+  /** Counts one micro-batch, block or chunk, and advances the phase's `done` by `samples`. */
   tick(samples?: number): void;
-  /** Adds seconds in which the engine had nothing to do until samples were read and decoded. */
+  /** Adds seconds that the engine spent idle, waiting for samples to be read and decoded. */
   waited(seconds: number): void;
   set(values: Partial<Record<BoardField, number>>): void;
   get(field: BoardField): number;

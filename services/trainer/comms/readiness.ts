@@ -1,29 +1,29 @@
-// Decides whether a trainer takes part, for /ready. Kubernetes counts on the trainers that do: a rolling change or an
-// eviction waits until a new trainer is a member of the generation.
+// Decides whether a trainer is ready, for /ready. Kubernetes relies on it: a rolling update or an eviction waits until
+// the new trainer is a member of the trainer group.
 
 import type { Directive__Output } from '@thaw/proto/gen/thaw/v1/Directive.ts';
 
 export interface Standing {
   readonly incarnation: string;
-  /** Whether the coordinator has let the trainer in. */
+  /** Whether the coordinator has admitted the trainer. */
   readonly isWelcome: boolean;
-  /** Whether the trainer has reported that it holds the job and has run the probe. */
+  /** Whether the trainer has reported that it loaded the job and ran the determinism check. */
   readonly isReady: boolean;
   /** The newest directive; null before the first one. */
   readonly directive: Directive__Output | null;
 }
 
-/** Why the trainer is no member of the generation that works, in words; null while it is one. */
+/** Returns why the trainer is not a member of the active generation, or null if it is. */
 export function unready({ incarnation, isWelcome, isReady, directive }: Standing): string | null {
-  if (!isWelcome) return 'waiting for the coordinator to let it in';
-  if (!isReady) return 'loading the job and proving the engine';
-  if (!directive) return 'waiting to be taken into a generation';
+  if (!isWelcome) return 'waiting to be admitted by the coordinator';
+  if (!isReady) return 'loading the job and running the determinism check';
+  if (!directive) return 'waiting to join the trainer group';
   if (directive.finish) {
     const { outcome, reason } = directive.finish;
-    return outcome === 'Released' ? `let go: ${reason}` : `the job is over: ${outcome}: ${reason}`;
+    return outcome === 'Released' ? `released: ${reason}` : `the job has ended: ${outcome}: ${reason}`;
   }
-  // Dealt work is the first pass, which is all that any trainer does then.
-  if (directive.prepare && !directive.prepare.isDealt) return 'preparing to join those who train';
+  // `isDealt` marks the first pass over the data. All trainers take part in it, so it does not count as preparing.
+  if (directive.prepare && !directive.prepare.isDealt) return 'preparing to join the trainer group';
   const isMember = directive.generation?.members.some((member) => member.incarnation === incarnation);
-  return isMember ? null : 'waiting to be taken into a generation';
+  return isMember ? null : 'waiting to join the trainer group';
 }

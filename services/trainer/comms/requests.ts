@@ -1,4 +1,4 @@
-// Carries out what the compute thread asks of the comms thread, counts it in the metrics, and answers.
+// Handles the compute thread's requests in the comms thread, records their metrics, and sends the responses.
 
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { digestInSlices, fetchBlob, keepBlob, type Patience } from '@thaw/common/wire/client/blob-client.ts';
@@ -13,7 +13,7 @@ import type { Session } from './session.ts';
 export interface RequestMeans {
   readonly session: Pick<Session, 'send' | 'takesPart'>;
   readonly blobs: BlobsClient;
-  /** Gives the blob exchange; null until this trainer was let in. */
+  /** Returns the blob exchange; null until this trainer is admitted. */
   readonly exchange: () => Promise<BlobExchange> | null;
   readonly readSamples: (wanted: WantedSamples, patience: Patience) => Promise<readonly FetchedSample[]>;
   readonly bucket: BucketFiles;
@@ -26,7 +26,7 @@ export function commsRequests(means: RequestMeans): CommsRequests {
 
   async function fetchFile(digest: string): Promise<string> {
     const opening = exchange();
-    invariant(opening !== null, 'a blob is fetched once this trainer was let in');
+    invariant(opening !== null, 'blobs can only be fetched after this trainer is admitted');
     const start = performance.now();
     const file = await (await opening).fetch(digest);
     metrics.fetched((performance.now() - start) / 1000);
@@ -35,7 +35,7 @@ export function commsRequests(means: RequestMeans): CommsRequests {
 
   async function store(bytes: Uint8Array) {
     const opening = exchange();
-    invariant(opening !== null, 'a state is stored once this trainer was let in');
+    invariant(opening !== null, 'states can only be stored after this trainer is admitted');
     return (await opening).store(bytes);
   }
 
@@ -70,7 +70,7 @@ export function commsRequests(means: RequestMeans): CommsRequests {
   };
 }
 
-/** Answers a request with its result, or with why there is none. */
+/** Responds to a request with its result or error. */
 export function answer(
   requests: CommsRequests,
   { id, name, given }: Extract<ToComms, { kind: 'request' }>,

@@ -1,6 +1,6 @@
-// Gets samples that are not on this machine: as bytes from the coordinator, or from the bucket or web server that they
-// lie on, at an address that the coordinator gives for each. Trainers have no keys. What cannot be read there comes
-// through the coordinator, which says why if it cannot read it either.
+// Downloads samples that are not on this machine, either from the coordinator or directly from their bucket or web
+// server. The coordinator supplies a URL for each sample, since trainers have no credentials. If a direct download
+// fails, the sample is requested from the coordinator, which reports the reason if it fails too.
 
 import { etagLook } from '@thaw/common/data/etag-look.ts';
 import { fetchOutside } from '@thaw/common/network/outside-fetch.ts';
@@ -29,12 +29,12 @@ const pauseMilliseconds = 60_000;
 export function sampleFetcher(client: SamplesClient, observer: FetcherObserver): Fetch {
   let pausedUntil = 0;
   const isReachable = (): boolean => performance.now() >= pausedUntil;
-  /** Reads a sample at its address; null where it has to come through the coordinator. */
+  /** Downloads a sample from its URL. Returns null if it must be requested from the coordinator instead. */
   const readAt = async ({ url, look, offset, bytes }: SampleAddress): Promise<Uint8Array<ArrayBuffer> | null> => {
     if (!isReachable()) return null;
     if (offset > 0 && bytes === 0) return new Uint8Array();
     try {
-      // Redirects are not followed: the coordinator checks every address first.
+      // Redirects are not followed, because only URLs checked by the coordinator may be requested.
       const response = await fetchOutside(new URL(url), {
         headers: bytes > 0 ? { range: `bytes=${offset}-${offset + bytes - 1}` } : {},
         redirect: 'manual',
@@ -46,7 +46,7 @@ export function sampleFetcher(client: SamplesClient, observer: FetcherObserver):
       await response.body?.cancel();
     } catch (thrown) {
       const { name, message, cause } = thrown as Error;
-      // The sample is long or slow: only this one comes through the coordinator.
+      // The sample is large or slow to download: fall back to the coordinator for this sample only.
       if (name === 'TimeoutError') return null;
       if (isReachable()) observer.unreachable(new URL(url).host, cause instanceof Error ? cause.message : message);
       pausedUntil = performance.now() + pauseMilliseconds;

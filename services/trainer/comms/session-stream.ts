@@ -1,5 +1,5 @@
-// Keeps one control stream to the coordinator open: reconnects with back-off, hands every message to the session, and
-// says when the coordinator has been away for too long.
+// Keeps one control stream to the coordinator open: reconnects with backoff, passes every message to the session, and
+// reports when the coordinator has been unreachable for too long.
 
 import { type ServiceError, status } from '@grpc/grpc-js';
 import type { SessionClient } from '@thaw/proto/gen/thaw/v1/Session.ts';
@@ -9,20 +9,20 @@ import type { Session } from './session.ts';
 const attemptSeconds = 10;
 const firstRetryMilliseconds = 100;
 const lastRetryMilliseconds = 1000;
-/** How long to wait, at the end, for the other side to take what was written. */
+/** How long closing waits for the coordinator to receive pending messages. */
 const closeMilliseconds = 1000;
 
 export interface StreamEvents {
-  /** How many seconds without a coordinator are waited before it is given up. */
+  /** How many seconds to wait for an unreachable coordinator before giving up. */
   patienceSeconds(): number;
   lost(reason: string): void;
   givenUp(seconds: number, reason: string): void;
-  /** Called when this trainer may not take part, so that trying again cannot help. */
+  /** Called when access is denied, which retrying cannot fix. */
   denied(reason: string): void;
 }
 
 export interface OpenStream {
-  /** Half-closes after everything written has left, and stops reconnecting. */
+  /** Half-closes the stream after flushing pending writes, and stops reconnecting. */
   close(): Promise<void>;
 }
 

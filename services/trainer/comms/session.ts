@@ -1,7 +1,6 @@
-// One trainer's side of the control stream. It keeps levels, not history: hello, ready, the wish to leave, the newest
-// snapshot and the bad samples are sent again after every reconnect, since nobody knows what the other side had stored;
-// and a directive that comes twice is answered with the report that is already held. It decides nothing and owns no
-// thread.
+// A trainer's side of the control stream. The protocol is level-triggered: hello, ready, the leave request, the latest
+// checkpoint and the bad samples are resent after every reconnect, because the coordinator may not have stored them. A
+// repeated directive gets the existing report. This module makes no decisions and owns no thread.
 
 import { type ErrorCode, errorCatalogue } from '@thaw/common/errors/catalogue.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -14,7 +13,7 @@ import type { Welcome__Output } from '@thaw/proto/gen/thaw/v1/Welcome.ts';
 import { protocolVersion } from '@thaw/proto/protocol-version.ts';
 import { unready } from './readiness.ts';
 
-/** One open stream to the coordinator; the adapter beside this file makes it over gRPC. */
+/** One open stream to the coordinator; session-stream.ts implements it over gRPC. */
 export interface SessionStream {
   send(message: TrainerMessage): void;
   end(): void;
@@ -26,7 +25,7 @@ export interface SessionHandlers {
   directive(directive: Directive__Output): void;
   /** Called with a plan newer than any before. */
   plan(plan: Plan__Output): void;
-  /** Called when the session cannot go on, because the trainer was refused or its place taken over. */
+  /** Called when the session cannot continue, because the trainer was refused or superseded. */
   fatal(error: ThawError): void;
 }
 
@@ -38,22 +37,22 @@ export interface SessionIdentity {
 }
 
 export interface Session {
-  /** Called when a stream is open: says hello and repeats what is held. */
+  /** Called when a stream opens: sends hello and resends the retained messages. */
   opened(stream: SessionStream): void;
   /** Called when the stream is gone; messages are held until the next one. */
   lost(): void;
   received(message: CoordinatorMessage__Output): void;
   send(message: TrainerMessage): void;
   connected(): boolean;
-  /** Whether the coordinator has let this trainer in. */
+  /** Whether the coordinator has admitted this trainer. */
   isWelcome(): boolean;
   /** Whether a stream is open and this trainer has reported that it is ready. */
   takesPart(): boolean;
-  /** Why this trainer is no member of the generation that works; null while it is. */
+  /** Returns why this trainer is not a member of the active generation, or null if it is. */
   unready(): string | null;
 }
 
-/** How many messages about bad samples are kept, the newest ones; a job with more of them fails. */
+/** How many of the latest bad-sample messages are retained; a job with more than that fails. */
 const badSamplesMessagesMax = 1000;
 
 export function createSession(identity: SessionIdentity, handlers: SessionHandlers): Session {
@@ -86,8 +85,8 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
     if (runToken === null) handlers.welcome(welcome);
     runToken ??= welcome.runToken;
     if (runToken === welcome.runToken) return;
-    const found = `found run token ${welcome.runToken} in the welcome; this trainer's frames carry ${runToken}`;
-    handlers.fatal(new ThawError('TermSuperseded', `${found}: the job was taken up again, start the trainer anew`));
+    const found = `the coordinator has run token ${welcome.runToken}, but this trainer has ${runToken}`;
+    handlers.fatal(new ThawError('TermSuperseded', `${found}: the job was resumed in a new run; restart the trainer`));
   };
 
   const receivedPlan = (plan: Plan__Output): void => {
@@ -143,7 +142,7 @@ export function createSession(identity: SessionIdentity, handlers: SessionHandle
   };
 }
 
-/** The error for a refusal. It has the coordinator's code; a code that this Thaw does not know stays in the words. */
+/** Converts a refusal to an error with the coordinator's code. An unknown code is included in the message instead. */
 function refusalError({ code, message }: Refusal__Output): ThawError {
   const refused = 'the coordinator refused this trainer';
   if (Object.hasOwn(errorCatalogue, code)) return new ThawError(code as ErrorCode, `${refused}: ${message}`);

@@ -1,5 +1,5 @@
-// The comms thread of a trainer: session, heartbeats, blobs, metrics and the collective's NATS side live here, so that
-// they go on while the compute thread computes. Everything is wired in this file and decided elsewhere.
+// A trainer's comms thread. It runs the session, heartbeats, blobs, metrics and the collective's NATS side, so they
+// continue while the compute thread is busy. This file only wires the components together.
 
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { invariant, ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -28,7 +28,7 @@ import { keepSessionOpen } from './session-stream.ts';
 
 invariant(parentPort !== null, 'worker.ts runs in a worker thread only');
 const compute: MessagePort = parentPort;
-// The options are the first message. They may come only when the coordinator listens, so all is loaded before.
+// The first message contains the options. It may not arrive until the coordinator is listening, so preload first.
 thawProto();
 Atomics.wait(workerData as Int32Array, 0, 0);
 const options = receiveMessageOnPort(compute)?.message as CommsOptions;
@@ -46,7 +46,7 @@ const readSamples = sampleFetcher(samples, {
   unreachable: (host, reason) =>
     log.warn(
       { host, reason },
-      'samples come through the coordinator for a minute, because their own server cannot be reached',
+      'cannot reach the data server; downloading samples through the coordinator for the next minute',
     ),
 });
 const features = connectFeatures(options.coordinator, options);
@@ -57,7 +57,7 @@ const fail = ({ code, message }: ThawError): void => {
   tell({ kind: 'fatal', code, message });
 };
 
-/** The blob exchange, which begins once it is known which job's trainers it serves. */
+/** The blob exchange; it starts once the job's UID is known. */
 let exchange: Promise<BlobExchange> | null = null;
 let waitingFor = '';
 let closeCollective = (): Promise<void> => Promise.resolve();
@@ -85,7 +85,7 @@ const session = createSession(
 const stream = keepSessionOpen(connectSession(options.coordinator, options), session, {
   patienceSeconds,
   lost(reason) {
-    log.warn({ reason }, 'the session to the coordinator broke; trying again');
+    log.warn({ reason }, 'lost the connection to the coordinator; reconnecting');
   },
   givenUp(seconds, reason) {
     const message = `the coordinator at ${options.coordinator} was not reachable for ${seconds} s: ${reason}`;
@@ -115,7 +115,7 @@ function startBlobExchange(job: string): Promise<BlobExchange> {
 
 function startCollectives(ports: readonly MessagePort[], welcome: Welcome__Output): void {
   if (!loadMemoryFiles()) {
-    log.warn('no memory files on this system: to trainers of this machine too, gradients go through the broker');
+    log.warn('shared memory (memfd) is unavailable; gradients go through the broker even within this machine');
   }
   startCollectiveHost(ports, {
     ...collectiveOptions(options, welcome),

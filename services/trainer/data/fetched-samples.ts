@@ -1,6 +1,6 @@
-// Samples from the coordinator, for a trainer that does not have the data. Many come with a call, several calls are
-// under way, and what is expected is fetched ahead of reading, but not far. What was read stays until its room is
-// needed, so that a small data set comes only once, and a file once for all samples in it.
+// Downloads samples from the coordinator, for a trainer without local data. Requests are batched and concurrent, with
+// bounded prefetching. Samples stay in an LRU memory cache, so a small dataset is downloaded only once, and a file is
+// downloaded once for all samples in it.
 
 import { columnsOf, fileNameOf, type SetName } from '@thaw/common/data/manifest.ts';
 import {
@@ -17,7 +17,7 @@ import type { FetchedSample } from '@thaw/common/wire/client/sample-client.ts';
 import { ReadingPace } from './reading-pace.ts';
 import type { SampleReader, SampleRoot } from './sample-reader.ts';
 
-/** Fetches samples in the order of `rows`. `isAgain`: those that came before were not right. */
+/** Fetches samples in the order of `rows`. `isAgain` marks a retry after corrupt data. */
 export type FetchRows = (set: SetName, rows: readonly number[], isAgain: boolean) => Promise<readonly FetchedSample[]>;
 
 export interface FetchedSamplesOptions extends SampleRoot {
@@ -27,11 +27,11 @@ export interface FetchedSamplesOptions extends SampleRoot {
 }
 
 export interface FetchLimits {
-  /** Bytes that are held or under way, beside those that are read at this moment. */
+  /** Maximum bytes cached or in flight, not counting samples that are being read. */
   readonly windowBytes: number;
-  /** Bytes that are fetched ahead however slowly samples are read; otherwise those of a moment of reading are. */
+  /** Minimum prefetch budget in bytes. With faster reads, the budget is the amount read in the last 1 to 2 seconds. */
   readonly aheadBytes: number;
-  /** How many calls may be under way when one is made for samples that are only expected. */
+  /** Prefetching pauses while this many calls are in flight. */
   readonly callsMax: number;
   /** Bytes that one call asks for, unless a single sample has more. */
   readonly callBytes: number;
@@ -46,10 +46,7 @@ export const usualLimits: FetchLimits = {
   callRows: 64,
 };
 
-/**
- * Makes a reader of samples from elsewhere. Where the manifest has digests of their contents, samples are compared with
- * them.
- */
+/** Creates a reader for remote samples. Samples are verified against the manifest's digests, if it has any. */
 export function fetchedSamples(options: FetchedSamplesOptions): SampleReader {
   return new FetchedSamples(options);
 }
@@ -57,23 +54,23 @@ export function fetchedSamples(options: FetchedSamplesOptions): SampleReader {
 interface Held {
   readonly bytes: number;
   readonly sample: Promise<Uint8Array>;
-  /** Whether it was fetched for a read that is still to come. */
+  /** Whether the sample was prefetched and has not been read yet. */
   isAhead: boolean;
 }
 
 class FetchedSamples implements SampleReader {
   readonly #options: FetchedSamplesOptions;
   readonly #limits: FetchLimits;
-  /** Samples that are here or under way; the longest unread first. */
+  /** Cached and in-flight samples, least recently read first. */
   readonly #held = new Map<string, Held>();
   #heldBytes = 0;
-  /** Bytes of those that lie or come here for reads that are still to come. */
+  /** Bytes of prefetched samples, cached or in flight, that have not been read yet. */
   #aheadBytes = 0;
   #calls = 0;
   readonly #pace: ReadingPace;
-  /** How often files are still to be read, of those that the newest call of expect() named. */
+  /** Remaining reads per file, according to the last call to expect(). */
   #expected = new Map<string, number>();
-  /** Expected samples that nobody was asked for yet. */
+  /** Expected samples that have not been requested yet. */
   #queue: SamplePlace[] = [];
 
   constructor(options: FetchedSamplesOptions) {
@@ -119,8 +116,8 @@ class FetchedSamples implements SampleReader {
   }
 
   /**
-   * Compares a sample with the manifest, and fetches it again where it differs: one that was damaged on its way is
-   * whole the second time, one that has changed at the coordinator is not.
+   * Verifies a sample against the manifest and retries once on a mismatch. The retry fixes corruption in transit, but
+   * not a file that has changed at the coordinator.
    */
   async #checked(place: SamplePlace, bytes: Uint8Array): Promise<Uint8Array> {
     const { manifest, root, fetch } = this.#options;
@@ -133,7 +130,7 @@ class FetchedSamples implements SampleReader {
     return second;
   }
 
-  /** Returns whether the sample was ahead. */
+  /** Clears the sample's prefetch flag and returns its previous value. */
   #endAhead(held: Held): boolean {
     const { isAhead, bytes } = held;
     if (isAhead) this.#aheadBytes -= bytes;
@@ -149,7 +146,7 @@ class FetchedSamples implements SampleReader {
     }
   }
 
-  /** The samples to ask for next: all of one set, as far as there is room. */
+  /** Selects the samples of the next request: all from one split, within the memory limits. */
   #nextCall(): SamplePlace[] {
     const { callBytes, callRows } = this.#limits;
     const places: SamplePlace[] = [];
@@ -168,7 +165,7 @@ class FetchedSamples implements SampleReader {
     return places;
   }
 
-  /** Whether a sample is read within a moment, after so many more bytes. One may always lie ready. */
+  /** Whether a sample fits in the prefetch budget after `bytes` more bytes. One sample is always allowed. */
   #isSoon(bytes: number, own: number): boolean {
     const before = this.#aheadBytes + bytes;
     return before === 0 || before + own <= Math.max(this.#limits.aheadBytes, this.#pace.newest);
@@ -197,7 +194,7 @@ class FetchedSamples implements SampleReader {
     return all[0] as Held;
   }
 
-  /** Frees memory for so many bytes. Returns false where everything that is held is still to be read. */
+  /** Evicts samples to make room for `bytes`. Returns false if all remaining samples are still needed. */
   #makeRoom(bytes: number): boolean {
     const { windowBytes } = this.#limits;
     for (const key of this.#held.keys()) {
@@ -215,7 +212,7 @@ class FetchedSamples implements SampleReader {
     this.#held.delete(key);
   }
 
-  /** The same for all stretches of a file, which comes once for them. */
+  /** All time ranges of a file have the same key, so the file is downloaded once. */
   #keyOf({ set, index }: SamplePlace): string {
     return fileNameOf(columnsOf(this.#options.manifest, set), index);
   }
@@ -227,7 +224,7 @@ class FetchedSamples implements SampleReader {
 }
 
 function requireBytes(sample: FetchedSample | undefined): Uint8Array {
-  invariant(sample !== undefined, 'as many samples come as were asked for');
+  invariant(sample !== undefined, 'the response has one sample per requested row');
   if (sample instanceof Uint8Array) return sample;
   throw new ThawError(errorCodeOf(sample.code), sample.message);
 }

@@ -1,5 +1,5 @@
-// Notices samples that change during a run where nobody has read them before it: whatever a sample held when it was
-// first read here, it has to hold each time.
+// Detects samples that change during a run when they were not hashed beforehand: every read must match this process's
+// first read of the sample.
 
 import { columnsOf, contentDigits } from '@thaw/common/data/manifest.ts';
 import {
@@ -13,12 +13,10 @@ import type { SampleReader, SampleRoot } from './sample-reader.ts';
 
 const contentBytes = contentDigits / 2;
 
-/** Wraps a reader of samples. Samples whose contents the manifest tells are compared elsewhere. */
+/** Wraps a sample reader. Samples with content digests in the manifest are verified elsewhere. */
 export function firstReads(samples: SampleReader, { manifest, root }: SampleRoot): SampleReader {
   const known = new Map<string, Buffer>();
-  /**
-   * Throws where a sample has changed. `told`: bytes that tell its contents from others, always made in the same way.
-   */
+  /** Throws if a sample has changed. `told` returns bytes that identify its content, derived the same way each time. */
   const requireSame = (place: SamplePlace, told: () => Uint8Array): void => {
     const { looks, ids } = columnsOf(manifest, place.set);
     if (!looks) return;

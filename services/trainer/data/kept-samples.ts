@@ -1,6 +1,6 @@
-// Fetched samples on disk, so that the coordinator sends each one once to a host: not again for the next epoch, another
-// view of it, or the next job. The samples of a call go into one file, written as a whole and never changed, which
-// every trainer of the host may read. A reader compares the contents; whatever goes wrong here costs time only.
+// An on-disk cache of downloaded samples, so the coordinator sends each sample to a host only once across epochs,
+// augmented views and jobs. The samples of one request form one immutable file, which every trainer on the host may
+// read. Readers verify the content, so failures here only cost time.
 
 import { randomBytes } from 'node:crypto';
 import { type FileHandle, mkdir, open, readdir, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
@@ -8,14 +8,14 @@ import path from 'node:path';
 import { contentOf } from '@thaw/common/data/sample-file.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
 
-/** The folder under the cache directory. Another layout gets another number. */
+/** The folder under the cache directory. Increment the version when the layout changes. */
 export const keptSamplesFolder = path.join('samples', 'v1');
 
 export interface KeptSamplesOptions {
   readonly cacheDirectory: string;
-  /** Most bytes that the folder takes, for all jobs together. */
+  /** Maximum size of the folder, over all jobs. */
   readonly budgetBytes: number;
-  /** Contents that the job reads, with the bytes of each. */
+  /** The size in bytes of each sample that the job reads, by content ID. */
   readonly wanted: ReadonlyMap<string, number>;
   readonly log: Pick<Logger, 'warn'>;
 }
@@ -23,7 +23,7 @@ export interface KeptSamplesOptions {
 export type NamedSample = readonly [content: string, bytes: Uint8Array];
 
 export interface KeptSamples {
-  /** Reads a sample; null where it is not held. The bytes are not compared with the content that names them. */
+  /** Reads a sample; null if it is not cached. The caller must verify the bytes against the content ID. */
   read(content: string): Promise<Uint8Array<ArrayBuffer> | null>;
   /** Writes samples, as far as there is room. */
   write(samples: readonly NamedSample[]): Promise<void>;
@@ -37,17 +37,17 @@ interface Place {
 }
 
 /**
- * The list at the beginning of a file. The file starts with the list's length, 32 bits, little endian; then comes the
- * list as JSON, then the samples. `digest`: the content of a sample that is kept under another name.
+ * A file's index. The file contains the index length (uint32, little-endian), the index as JSON, then the samples.
+ * `digest` is present if the sample's name is not its content digest.
  */
 type SampleList = readonly (readonly [name: string, bytes: number, digest?: string])[];
 
 const lengthBytes = 4;
-/** Bytes that a sample's entry in the list takes at most, with a share of the list's length. */
+/** Upper bound on the size of one index entry, including its share of the length prefix. */
 const entryBytesMax = 100;
 const ending = '.samples';
 
-/** Bytes that samples of these lengths take in the folder at most. */
+/** Upper bound on the disk space needed to cache samples of these sizes. */
 export function bytesToKeep(samples: Iterable<number>): number {
   let sum = 0;
   for (const bytes of samples) sum += bytes + entryBytesMax;
@@ -80,7 +80,7 @@ export async function keptSamples({
       try {
         if ((await bytesIn(folder)) + size > budgetBytes) return;
         await mkdir(folder, { recursive: true });
-        // The file's name tells its length, so that nobody has to ask each file for it.
+        // The name contains the file size, so measuring the folder needs no stat() calls.
         const file = path.join(folder, `${size}-${randomBytes(8).toString('hex')}${ending}`);
         await writeFile(`${file}.part`, parts);
         await rename(`${file}.part`, file);
@@ -88,7 +88,7 @@ export async function keptSamples({
       } catch (thrown) {
         writes = false;
         const reason = thrown instanceof Error ? thrown.message : String(thrown);
-        log.warn({ folder }, `fetched samples are not kept on disk any more: ${reason}; the job goes on without`);
+        log.warn({ folder }, `stopped caching downloaded samples on disk: ${reason}; the job continues`);
       }
     },
   };
@@ -115,7 +115,7 @@ function samplesOfPack(file: string, begin: Buffer): [content: string, Place][] 
   });
 }
 
-/** Places of the samples that the job reads. A file that is gone meanwhile, or damaged, holds nothing. */
+/** Locates the job's cached samples. Deleted or corrupt files are treated as empty. */
 async function placesIn(folder: string, wanted: ReadonlyMap<string, number>): Promise<Map<string, Place>> {
   const places = new Map<string, Place>();
   const now = new Date();
@@ -136,7 +136,7 @@ interface Room extends Pick<KeptSamplesOptions, 'budgetBytes' | 'wanted'> {
   readonly places: ReadonlyMap<string, Place>;
 }
 
-/** Removes files that this job does not read, the longest unused first, until the rest of what it reads has room. */
+/** Evicts files that this job does not use, least recently used first, until its remaining samples fit. */
 async function makeRoom(folder: string, { budgetBytes, wanted, places }: Room): Promise<void> {
   const used = new Set([...places.values()].map(({ file }) => file));
   const others: { file: string; bytes: number; usedAt: number }[] = [];
@@ -175,12 +175,13 @@ async function withFile<T>(file: string, work: (handle: FileHandle) => Promise<T
   }
 }
 
-/** Reads bytes at a position. Throws where the file ends before. */
+/** Reads exactly `length` bytes at a position. Throws if the file is too short. */
 async function readAt(handle: FileHandle, position: number, length: number): Promise<Buffer<ArrayBuffer>> {
   const buffer = Buffer.allocUnsafeSlow(length);
   for (let done = 0; done < length; ) {
     const { bytesRead } = await handle.read(buffer, done, length - done, position + done);
-    if (bytesRead === 0) throw new Error(`found the end after ${position + done} bytes; expected ${length} more`);
+    if (bytesRead === 0)
+      throw new Error(`unexpected end of file at byte ${position + done} while reading ${length} bytes`);
     done += bytesRead;
   }
   return buffer;

@@ -1,5 +1,4 @@
-// The thread of a trainer that reads samples as rows while the compute thread computes, which hears of nothing
-// meanwhile.
+// A trainer's data loader thread. It decodes samples while the compute thread is busy and cannot handle events.
 
 import { parentPort, workerData } from 'node:worker_threads';
 import { KeptLengths } from '@thaw/common/data/kept-lengths.ts';

@@ -1,5 +1,5 @@
-// Decides where a trainer gets the job's samples from. A set whose files are on this machine is read here; the
-// coordinator sends the samples of the others, and they are kept in the cache folder as far as there is room.
+// Decides where a trainer reads the job's samples. Splits whose files are on this machine are read locally. Other
+// splits are downloaded from the coordinator and cached on disk, space permitting.
 
 import { access } from 'node:fs/promises';
 import {
@@ -26,7 +26,7 @@ export interface SamplePlaces {
   /** The data's folder on the coordinator's machine, for messages about its files. */
   readonly servedRoot: string;
   readonly cacheDirectory: string;
-  /** Bytes of disk for the whole cache, as the feature store gets them. */
+  /** Disk budget of the whole cache, as passed to the feature store. */
   readonly diskBytes?: number | undefined;
   readonly link: Pick<CommsLink, 'fetchSamples'>;
   readonly log: Pick<Logger, 'info' | 'warn'>;
@@ -34,13 +34,13 @@ export interface SamplePlaces {
 
 export interface OpenedSamples {
   readonly samples: SampleReader;
-  /** Whether all of them lie on this machine. */
+  /** Whether all samples are on this machine. */
   readonly areHere: boolean;
-  /** Bytes of the cache's disk that samples may take. */
+  /** Bytes of the disk budget reserved for samples. */
   readonly keptBytes: number;
 }
 
-/** Share of the cache's disk for samples. The rest is for features, each of which spares more than a transfer. */
+/** Fraction of the disk budget for samples. The rest is for features, which save more time than a download does. */
 const diskShare = 0.25;
 
 export async function openSamples(places: SamplePlaces): Promise<OpenedSamples> {
@@ -63,10 +63,7 @@ export async function openSamples(places: SamplePlaces): Promise<OpenedSamples> 
   return { samples, areHere: false, keptBytes };
 }
 
-/**
- * Fetches samples that are not kept, and keeps them. It waits for the disk too, so that samples never pile up before
- * it.
- */
+/** Downloads and caches the samples that are not cached. It awaits the disk write, so pending writes cannot pile up. */
 function keeping(kept: KeptSamples, { context: { manifest }, link }: SamplePlaces): FetchRows {
   return async (set, rows, isAgain) => {
     const columns = columnsOf(manifest, set);
@@ -91,8 +88,8 @@ function keeping(kept: KeptSamples, { context: { manifest }, link }: SamplePlace
 }
 
 /**
- * The sets whose samples are not on this machine. The first file stands for all of its set. Files that were only named
- * have no other place.
+ * Returns the splits whose samples are not on this machine, judging by each split's first file. Splits listed without
+ * digests or file stamps can only be read locally.
  */
 async function setsLacking({ manifest, dataRoot }: Pick<JobContext, 'manifest' | 'dataRoot'>): Promise<Set<SetName>> {
   const lacking = new Set<SetName>();
@@ -112,7 +109,7 @@ function isKnown({ contents, looks }: SampleColumns): boolean {
   return contents !== undefined || looks !== undefined;
 }
 
-/** Bytes that are read for the samples, by what identifies them. */
+/** The size in bytes of each sample file, by content ID. */
 function identitiesOf(manifest: DataManifest, sets: ReadonlySet<SetName>): Map<string, number> {
   const found = new Map<string, number>();
   for (const set of sets) {

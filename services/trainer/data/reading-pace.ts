@@ -1,11 +1,11 @@
-// How fast samples are read: what lies further ahead than a moment of reading is not fetched yet, because another trainer
-// may read it after all.
+// Measures the recent read throughput, which limits prefetching. Samples further ahead are not downloaded yet, because
+// they may be reassigned to another trainer.
 
 const periodMilliseconds = 1000;
 
 export class ReadingPace {
   readonly #monotonic: () => number;
-  /** Bytes of the period before this one, and of this one so far. */
+  /** Bytes read in the previous period, and so far in the current one. */
   #before = 0;
   #now = 0;
   #began = Number.NEGATIVE_INFINITY;
@@ -19,7 +19,7 @@ export class ReadingPace {
     this.#now += bytes;
   }
 
-  /** Bytes that were read in the last second, or in up to two. */
+  /** Bytes read in the last one to two seconds. */
   get newest(): number {
     this.#turn();
     return this.#before + this.#now;

@@ -1,7 +1,7 @@
-// Reads blocks of samples as rows of bytes, those of the training set varied. A few are read at once, beside compute.
-// Bytes that hold no such sample make a bad one, reported once; a file that cannot be opened, or read for another
-// reason than its bytes, is tried again and is then this trainer's fault. A file that changed since the data was listed
-// is an error.
+// Decodes blocks of samples into rows of bytes, augmenting training samples. Several samples are read concurrently,
+// overlapping with compute. A sample with undecodable content is marked bad and reported once. Other failures, such as
+// a file that cannot be opened, are retried and then fail this trainer. A file that changed since the dataset was
+// indexed is an error.
 
 import { viewStream } from '@thaw/common/data/epoch-order.ts';
 import type { KeptLengths } from '@thaw/common/data/kept-lengths.ts';
@@ -28,7 +28,7 @@ export interface RowSourceOptions {
   /** Reads the samples' bytes; by default from the files below `root`. */
   readonly samples?: SampleReader;
   readonly reader: RowReader;
-  /** What is known of how long files last; absent where a process reads few samples. */
+  /** A cache of file durations; absent if the process reads only a few samples. */
   readonly lengths?: KeptLengths | undefined;
   readonly seed: number;
   readonly blockSize: number;
@@ -92,7 +92,7 @@ async function loadSample(
   const bytes = file ?? (await samples.read(ref));
   const blame = {
     code: 'Internal',
-    what: `${sampleFile(manifest, root, ref).file} cannot be decoded here, whatever it holds`,
+    what: `${sampleFile(manifest, root, ref).file} cannot be decoded here, for a reason unrelated to its content`,
     isFinal: (thrown: unknown) => thrown instanceof BadSample,
   } as const;
   const columns = columnsOf(manifest, set);
@@ -105,7 +105,7 @@ async function loadSample(
   );
 }
 
-/** A file's length as it was listed; 0 where files were only named. */
+/** A file's size according to the manifest; 0 if the manifest has no sizes. */
 function bytesListed(manifest: DataManifest, { set, index }: SampleRef): number {
   return columnsOf(manifest, set).byteLengths[index] ?? 0;
 }

@@ -1,5 +1,5 @@
-// Reads blocks of samples in a thread beside the one that computes, for samples that take long to decode. It gives what
-// createRowSource() gives for files of this machine.
+// Loads blocks in a separate thread, for samples that are slow to decode. The output equals that of createRowSource()
+// for local files.
 
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
@@ -19,7 +19,7 @@ interface Settled extends Omit<SettledSamples, 'warnings'> {
 }
 
 export interface LoaderOptions extends Settled, Pick<RowSourceOptions, 'root' | 'seed' | 'blockSize'> {
-  /** The manifest as a file. */
+  /** The serialized manifest. */
   readonly manifest: Uint8Array;
 }
 
@@ -44,7 +44,7 @@ type BesideOptions = Omit<LoaderOptions, 'manifest'> & {
   readonly onBad: RowSourceOptions['onBad'];
 };
 
-/** The thread starts with the first block: a job whose features are all kept never needs it. */
+/** The thread starts with the first block, so a job whose features are all cached never starts it. */
 export function rowsBeside(options: BesideOptions): RowSource {
   let started: RowSource | undefined;
   return {
@@ -74,7 +74,7 @@ function startLoader({ manifest, onBad, ...options }: BesideOptions): RowSource 
     if ('code' in message) asked?.reject(new ThawError(errorCodeOf(message.code), message.message));
     else asked?.resolve(message);
   });
-  thread.on('error', fail).on('exit', () => fail(new Error('the thread that reads samples has ended')));
+  thread.on('error', fail).on('exit', () => fail(new Error('the data loader thread has exited')));
   return {
     loadBlock(refs, following = []) {
       return new Promise((resolve, reject) => {

@@ -1,4 +1,4 @@
-// Reads the bytes of samples, from files of this machine or from the coordinator. A caller cannot tell the difference.
+// A common interface for reading sample bytes from local files or from the coordinator.
 
 import type { DataManifest } from '@thaw/common/data/manifest.ts';
 import {
@@ -13,16 +13,13 @@ import {
 import type { FilePiece } from '@thaw/common/modalities/modality.ts';
 
 export interface SampleReader {
-  /** Says what will be read, soonest first, so that it can be fetched ahead. */
+  /** Announces upcoming reads in order, so they can be prefetched. */
   expect(places: readonly SamplePlace[]): void;
-  /**
-   * Reads the bytes that the manifest lists, whatever they hold. Throws SourceNotFound, or DataInvalid when they have
-   * changed.
-   */
+  /** Reads a sample's raw bytes. Throws SourceNotFound, or DataInvalid if they have changed. */
   read(place: SamplePlace): Promise<Uint8Array>;
   /**
-   * The file on this machine that holds what the manifest lists, or the piece of a file, for readers that need only a
-   * part of it. Null where only its bytes can be had. Throws as `read`.
+   * Returns the sample's local file, or its byte range within a file, for decoders that need only part of it. Null if
+   * the sample is available only as bytes. Throws like `read`.
    */
   fileOf(place: SamplePlace): Promise<string | FilePiece | null>;
 }
@@ -34,16 +31,18 @@ export interface SampleRoot {
 }
 
 export function localSamples({ manifest, root }: SampleRoot): SampleReader {
-  /** How each file looked when it was read to the end, by its place. Many samples may be stretches of one file. */
-  const checked = new Map<string, { readonly look: string; readonly done: Promise<void> }>();
+  /**
+   * Each file's stamp when its content was verified, by path and offset. Many samples may be time ranges of one file.
+   */
+  const checked = new Map<string, { readonly stamp: string; readonly done: Promise<void> }>();
   return {
     expect: () => undefined,
     async fileOf(place) {
       const sample = sampleFile(manifest, root, place);
-      const look = await lookOfSample(sample);
+      const stamp = await lookOfSample(sample);
       const key = sample.offset === undefined ? sample.file : `${sample.file}:${sample.offset}`;
       const before = checked.get(key);
-      const check = before?.look === look ? before : { look, done: requireFileContent(sample) };
+      const check = before?.stamp === stamp ? before : { stamp, done: requireFileContent(sample) };
       if (sample.content !== undefined) checked.set(key, check);
       await check.done;
       return openedPlace(sample);

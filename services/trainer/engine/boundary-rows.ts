@@ -1,5 +1,5 @@
-// A boundary's tensors and its rows: one row holds all of a sample's boundary tensors, flat, side by side, in the
-// boundary's order.
+// Converts between a cache boundary's tensors and rows. A row is all of a sample's boundary tensors, flattened and
+// concatenated in boundary order.
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { Graph, Partition } from '@thaw/common/model/graph.ts';
@@ -15,7 +15,7 @@ export function joinBoundary({ boundary }: Partition, outputs: ReadonlyMap<strin
   return flat.length === 1 ? tf.clone(flat[0] as tf.Tensor) : tf.concat(flat, 1);
 }
 
-/** Divides rows into the boundary's tensors, by layer path. */
+/** Splits rows into the boundary's tensors, by layer path. */
 export function splitBoundary({ layers }: Graph, { boundary }: Partition, rows: tf.Tensor2D): Map<string, tf.Tensor> {
   const shapes = new Map(layers.map(({ path, outputShape }) => [path, outputShape]));
   const batch = rows.shape[0];

@@ -1,5 +1,5 @@
-// Opens a compute backend and wraps it as an Engine. Nothing falls back: what the job asks for is there, or the reason
-// is said.
+// Opens a compute backend and wraps it as an Engine. There is no fallback: if the requested backend or device is
+// unavailable, opening fails with the reason.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -27,7 +27,7 @@ const loaders: Readonly<Record<EngineKind, (options: EngineOptions) => Promise<E
   cpu: loadCpu,
 };
 
-/** Opens the engine, once in a process. Throws SetupMissing (no library) or EngineUnavailable (no GPU, say). */
+/** Opens the engine, once per process. Throws SetupMissing (no library) or EngineUnavailable (such as no GPU). */
 export async function createEngine(options: EngineOptions): Promise<Engine> {
   const engineClass = await loaders[options.kind](options);
   tf.enableProdMode();
@@ -55,7 +55,7 @@ async function loadCpu({ threads, gpus }: EngineOptions): Promise<EngineClass> {
   if (gpus > 0)
     throw new ThawError('EngineUnavailable', 'engine "cpu" computes in JavaScript and uses no GPU; set gpus: 0');
   await import('@tensorflow/tfjs-backend-cpu');
-  // tfjs-core by itself has operations and no gradients; its layers library brings them, which every engine needs.
+  // tfjs-core registers no gradients by itself. Every engine needs them, and importing tfjs-layers registers them.
   await import('@tensorflow/tfjs-layers');
   const version = `tfjs-backend-cpu ${tf.version_core}, ${runtimeVersions()}`;
   return { engine: 'cpu', version, device: 'CPU', cpuFeatures: '', threads, gpu: '' };
@@ -64,7 +64,7 @@ async function loadCpu({ threads, gpus }: EngineOptions): Promise<EngineClass> {
 interface ModelOptions {
   readonly toInput: ToInput;
   readonly compile: Compile;
-  /** Uploads weights that are written again and again. */
+  /** Uploads weights that are updated repeatedly. */
   readonly upload: Upload;
   /** Uploads the weights that a model is loaded with. */
   readonly load: Upload;
@@ -75,17 +75,17 @@ function uploadCopy({ shape, data }: Tensor): tf.Tensor {
   return tf.tensor(data.slice(), [...shape], 'float32');
 }
 
-/** Uploads at once, so that the array may change afterwards. */
+/** Uploads immediately, so the caller may modify the array afterward. */
 function uploadToTensorflow({ shape, data }: Tensor): tf.Tensor {
   const tensor = tf.tensor(data, [...shape], 'float32');
   tensorflowBackend().memoryOf(tensor.dataId);
   return tensor;
 }
 
-/** Lets TensorFlow compute with a tensor where it lies, if it lies in memory in its stored numbers. */
+/** Lets TensorFlow use a tensor without copying it, if its bytes are already in memory in their storage dtype. */
 function loadIntoTensorflow(tensor: Tensor): tf.Tensor {
   const { type, bytes, isTransposed = false } = storedFormOf(tensor) ?? {};
-  // A large one is copied once, and not first within JavaScript.
+  // Large tensors are copied straight to TensorFlow, skipping the copy in JavaScript.
   if (!type || !bytes)
     return elementsOf(tensor.shape) > smallFloatsMax ? uploadToTensorflow(tensor) : uploadCopy(tensor);
   return tf.engine().makeTensorFromTensorInfo(tensorflowBackend().borrow(tensor, { type, bytes, isTransposed }));
@@ -108,7 +108,7 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
     programs.changed(values.keys());
   };
   write(weights, options.load);
-  /** Weights that lie in memory and never change, so that nothing has to be read back. */
+  /** Memory-mapped weights. They never change, so they need not be read back from the engine. */
   const mapped = new Map([...weights].filter(([, tensor]) => storedFormOf(tensor)?.bytes));
   const formOf = (name: string): string | undefined => {
     const form = storedFormOf(mapped.get(name) ?? {});
@@ -143,7 +143,7 @@ function loadModel(graph: Graph, weights: Weights, options: ModelOptions): Engin
     generator: (options) => createGenerator({ ...options, ...how, graph, value, formOf }),
     readWeights: (names) => new Map(names.map((name) => [name, mapped.get(name) ?? readBack(value(name))])),
     writeWeights(values) {
-      for (const name of values.keys()) invariant(!mapped.has(name), `no stage trains ${name}`);
+      for (const name of values.keys()) invariant(!mapped.has(name), `${name} is memory-mapped and read-only`);
       write(values, how.upload);
     },
     dispose() {

@@ -1,5 +1,5 @@
-// Tells attentions with a window what each token at hand sees while a text is continued. They cannot count it
-// themselves, because the room for earlier tokens is only partly filled.
+// Builds sliding-window attention masks during generation. Attention layers cannot derive the masks themselves, because
+// the fixed-size KV cache is only partly filled.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { windowOf } from '@thaw/common/layers/attention.ts';
@@ -7,15 +7,15 @@ import type { Layer } from '@thaw/common/model/graph.ts';
 import type { Feed } from './tensor-function.ts';
 
 interface Room {
-  /** How many earlier tokens there is room for. Their keys come first. */
+  /** Capacity of the KV cache in tokens. Cached keys come first. */
   readonly places: number;
-  /** How many tokens are read at once. */
+  /** Number of new tokens per call. */
   readonly length: number;
 }
 
 /**
- * Feeds [1, length, places + length], negative where a key is hidden, by the paths of the layers that have a window.
- * Layers with the same window share it.
+ * Feeds a mask of shape [1, length, capacity + length], negative where a key is hidden, for each sliding-window layer
+ * by path. Layers with the same window size share a mask.
  */
 export function fedWindows<Step extends { readonly before: number }>(
   attentions: readonly Layer[],

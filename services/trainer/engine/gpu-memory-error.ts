@@ -1,4 +1,4 @@
-// Recognises that the GPU is out of memory, and says which settings reduce the memory of the failed computation.
+// Recognizes GPU out-of-memory errors, and suggests the settings that reduce memory for the failed computation.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 

@@ -1,5 +1,5 @@
-// Loads TensorFlow.js' WebAssembly backend: the engine of machines for which there is no TensorFlow library. The
-// backend is made for inference; what training needs beyond it is composed here of what it has. One thread, always.
+// Loads the WebAssembly backend of TensorFlow.js, the engine for machines without a TensorFlow library. The backend
+// targets inference, so the missing training kernels are composed from existing ones. It always uses one thread.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -15,31 +15,28 @@ import { composeSegmentSum } from './wasm/segment-sum.ts';
 let isLoaded = false;
 
 /**
- * Opens the WebAssembly backend. Throws EngineUnavailable for a GPU, for other than one thread, or where Node has no
+ * Opens the WebAssembly backend. Throws EngineUnavailable if a GPU or several threads are requested, or Node has no
  * SIMD.
  */
 export async function loadWasm({ threads, gpus }: EngineOptions): Promise<EngineClass> {
   if (gpus > 0) {
-    throw new ThawError('EngineUnavailable', 'engine "wasm" computes on the processor and uses no GPU; set gpus: 0');
+    throw new ThawError('EngineUnavailable', 'engine "wasm" runs on the CPU and uses no GPU; set gpus: 0');
   }
   if (threads !== 1) {
     throw new ThawError('EngineUnavailable', `engine "wasm" computes on one thread; found trainers.threads ${threads}`);
   }
   await import('@tensorflow/tfjs-backend-wasm');
-  // tfjs-core by itself has operations and no gradients; its layers library brings them.
+  // tfjs-core registers no gradients by itself; importing tfjs-layers does.
   await import('@tensorflow/tfjs-layers');
   await requireSimd();
   if (!isLoaded) composeKernels();
   isLoaded = true;
   const version = `tfjs-backend-wasm ${tf.version_core}, ${runtimeVersions()}`;
-  // XNNPACK has other code for a WebAssembly engine on ARM than for one on x64.
+  // XNNPACK selects different WebAssembly kernels on ARM and on x64.
   return { engine: 'wasm', version, device: 'CPU', cpuFeatures: `wasm simd ${process.arch}`, threads, gpu: '' };
 }
 
-/**
- * Replaces kernels. This has to happen before the backend starts, because it sets its kernels up then, replaced ones
- * too.
- */
+/** Replaces kernels. This must run before the backend starts, because all kernels are set up at that point. */
 function composeKernels(): void {
   replaceMatrixProduct();
   replaceLeadingSum();
@@ -49,10 +46,10 @@ function composeKernels(): void {
   composeSegmentSum();
 }
 
-/** Checks for SIMD, without which the backend would quietly load other code, with other bits. */
+/** Requires SIMD. Without it, the backend would silently load a build with slightly different results. */
 async function requireSimd(): Promise<void> {
   const isThreaded = await tf.env().getAsync('WASM_HAS_MULTITHREAD_SUPPORT');
-  invariant(isThreaded === false, 'the wasm backend has threads under Node, which could change the bits');
+  invariant(isThreaded === false, 'the wasm backend is multithreaded under Node, which could break determinism');
   if ((await tf.env().getAsync('WASM_HAS_SIMD_SUPPORT')) === true) return;
   throw new ThawError('EngineUnavailable', `engine "wasm" needs WebAssembly SIMD, which this Node.js does not have`);
 }

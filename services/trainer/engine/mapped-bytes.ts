@@ -1,22 +1,22 @@
-// Maps a file to memory, so that an engine computes with weights where they lie. All processes of a machine share such
-// pages, and the system may drop them and read them again.
+// Memory-maps a file, so an engine can use weights without copying them. All processes on a machine share the pages,
+// and the operating system can evict and reload them.
 
 import { fstatSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { getSystemErrorName } from 'node:util';
 
-/** PROT_READ and MAP_SHARED, as <sys/mman.h> of Linux has them. */
+/** PROT_READ and MAP_SHARED from Linux's <sys/mman.h>. */
 const [forReading, shared] = [1, 1];
 
 /**
- * The bytes of an open file for as long as the process lives, to be read only. Throws where koffi is not built for the
- * system, or the system does not map the file.
+ * Maps an open file read-only for the lifetime of the process. Throws if koffi does not support the system or mmap
+ * fails.
  */
 export function mappedBytes(descriptor: number): Uint8Array {
   const koffi = createRequire(import.meta.url)('koffi') as typeof import('koffi');
   const mmap = koffi.load(null).func('mmap', 'intptr_t', ['void *', 'size_t', 'int', 'int', 'int', 'int64_t']);
   const { size } = fstatSync(descriptor);
   const address = BigInt(mmap(null, size, forReading, shared, descriptor, 0));
-  if (address === -1n) throw new Error(`mmap answers ${getSystemErrorName(-koffi.errno())}`);
+  if (address === -1n) throw new Error(`mmap failed with ${getSystemErrorName(-koffi.errno())}`);
   return new Uint8Array(koffi.view(address, size));
 }

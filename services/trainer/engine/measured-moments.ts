@@ -1,5 +1,5 @@
-// Measures batch statistics while a network runs: gives each layer of a layout the moments of what it sees, and hands
-// them out beside the network's own outputs.
+// Measures batch normalization statistics during a forward pass. Each layer in the layout gets the mean and variance of
+// its input, which are also returned with the model's outputs.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -14,12 +14,9 @@ interface Weighted {
 }
 
 export interface MeasuredMoments {
-  /** Gives a layer the moments that it normalises by; null when the layout is empty. */
+  /** Returns the moments that a layer normalizes with; null if the layout is empty. */
   readonly of: MomentsOf | null;
-  /**
-   * Call this after the network has run. Returns mean and variance of each layer, in the layout's order, for
-   * joinMoments.
-   */
+  /** Call this after the forward pass. Returns each layer's mean and variance in layout order, for joinMoments. */
   take(): tf.Tensor[];
 }
 
@@ -52,7 +49,7 @@ function presenceOf(weights: Float32Array): Float32Array {
 
 function presentIn(weights: Float32Array): number {
   const present = presenceOf(weights).reduce((sum, one) => sum + one, 0);
-  invariant(present > 0, 'batch statistics of no sample');
+  invariant(present > 0, 'batch statistics need at least one sample');
   return present;
 }
 

@@ -1,6 +1,6 @@
-// One forward pass that measures batch statistics and trains nothing: the layers to measure normalise by the block at
-// hand, so that each one sees what its predecessors will give it once their statistics are replaced. Everything else
-// is in inference mode.
+// A forward pass that measures batch normalization statistics without training. The measured layers normalize with the
+// current block's statistics, so each sees the input it will get once its predecessors' statistics are replaced. All
+// other layers are in inference mode.
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { ToInput } from '@thaw/common/modalities/modality.ts';

@@ -1,19 +1,19 @@
-// Divides a language model into what comes before its blocks, each block, and what comes after them. Blocks that differ
-// in nothing but the values of their weights are alike, so that one small program computes them all: preparing the
-// graph of a whole network takes as long as reading several hundred tokens.
+// Splits a language model into its embedding layers, each transformer block, and its output layers. Blocks that differ
+// only in weight values share one small program, because compiling the whole model's graph takes as long as processing
+// several hundred tokens.
 
 import type { Graph, Layer } from '@thaw/common/model/graph.ts';
 import { cutPointsOf } from '@thaw/common/model/stages/blocks.ts';
 
 export interface NetworkPart {
-  /** Path of the layer before the part, whose output it begins with. */
+  /** Path of the layer whose output is the part's input. */
   readonly input: string;
   readonly layers: readonly Layer[];
-  /** Equal for parts that are alike. */
+  /** Equal for parts with the same structure. */
   readonly likeness: string;
 }
 
-/** The parts in their order. `formOf`: how the engine holds a weight that it borrows from a file. */
+/** Returns the parts in order. `formOf` returns the dtype and layout of a memory-mapped weight. */
 export function networkParts(graph: Graph, formOf: (weight: string) => string | undefined): NetworkPart[] {
   const cuts = new Set(cutPointsOf(graph));
   const segments: Layer[][] = [[]];
@@ -22,7 +22,7 @@ export function networkParts(graph: Graph, formOf: (weight: string) => string | 
     if (cuts.has(layer.path) && layer.path !== graph.output) segments.push([]);
   }
   const attending = [...segments.keys()].filter((i) => segments[i]?.some(({ kind }) => kind === 'Attention'));
-  // A block is its attention and the matrices after it.
+  // A block is an attention sublayer plus the feed-forward sublayer after it.
   const behind = Math.min((attending.at(-1) as number) + 2, segments.length - 1);
   const starts = [...new Set([0, ...attending, behind])];
   return starts.map((start, i) => {

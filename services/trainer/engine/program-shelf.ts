@@ -1,6 +1,6 @@
-// Keeps programs that are not in use. Making one takes as long as computing several blocks with it, and a trainer opens
-// most of them more than once: to prove the engine, in their stage, and there again after a restore. A program folds
-// the weights that it does not train, so it can be used again only while they are unchanged.
+// Caches compiled programs between uses. Compiling one takes as long as running several blocks, and a trainer opens
+// most programs repeatedly: for the determinism check, for their stage, and after a restore. A program folds its frozen
+// weights into constants, so it is reusable only while they are unchanged.
 
 interface Program {
   dispose(): void;
@@ -8,11 +8,11 @@ interface Program {
 
 export interface ProgramShelf {
   /**
-   * Opens a program, from the shelf where it is there. `program.dispose` puts it back. Programs with equal keys differ
-   * in nothing but the values of `folded` weights.
+   * Opens a program, from the cache if possible; `program.dispose` returns it to the cache. Programs with equal keys
+   * may differ only in the values of their `folded` weights.
    */
   open<P extends Program>(request: ProgramRequest<P>): P;
-  /** Says that these weights have changed, so that programs with their former values are not used again. */
+  /** Invalidates the programs that contain old values of these weights. */
   changed(names: Iterable<string>): void;
   /** Frees the programs that are not in use, and the others as soon as they are put back. */
   dispose(): void;
@@ -20,7 +20,7 @@ export interface ProgramShelf {
 
 export interface ProgramRequest<P extends Program> {
   readonly key: string;
-  /** Names of the weights whose values the program keeps. */
+  /** Names of the weights that the program contains as constants. */
   readonly folded: ReadonlySet<string>;
   readonly make: () => P;
 }
@@ -41,7 +41,7 @@ export function programShelf(): ProgramShelf {
   return {
     open<P extends Program>({ key, folded, make }: ProgramRequest<P>): P {
       const found = shelf.get(key);
-      // A second program that is open at the same time belongs to its caller alone.
+      // If the cached program is in use, the caller gets a separate, uncached one.
       if (found?.isOpen) return make();
       const shelved = found ?? { program: make(), folded, isOpen: true, isStale: false };
       shelved.isOpen = true;

@@ -1,20 +1,20 @@
-// A computation on tensors that is written down once and run often: what differs from call to call is fed from the
-// call's argument, and everything else is the same each time. An engine that knows all of it before it begins can be
-// several times as fast as one that is told operation by operation.
+// A tensor computation that is traced once and run many times, like tf.function. Inputs that vary are fed from the
+// call's argument; everything else is constant. Running the whole graph can be several times faster than eager
+// execution.
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { Tensor } from '@thaw/common/model/graph.ts';
 
-/** Makes a tensor from the argument of each call, always of one shape. */
+/** Declares an input of fixed shape, which is created from each call's argument. */
 export type Feed<Argument> = (make: (argument: Argument) => tf.Tensor) => tf.Tensor;
 
-/** Feeds a tensor that the model holds, whatever the argument is. */
+/** Feeds a tensor that the model owns, independent of the argument. */
 export type FeedHeld = (held: () => tf.Tensor) => tf.Tensor;
 
 /**
- * Computes a matrix from inputs with as many rows, each row by itself, by way of a product of the first input that is
- * `columns` wide. Where that changes no bit, an engine computes some rows after the others, and never holds the whole
- * product.
+ * Applies a row-wise computation to inputs with equal row counts. `columns` is the output width of a matmul on the
+ * first input. If results stay bitwise identical, an engine processes the rows in chunks and never materializes the
+ * whole matmul output.
  */
 export type RowByRow = (
   inputs: readonly tf.Tensor[],
@@ -25,24 +25,24 @@ export type RowByRow = (
 export const allRowsAtOnce: RowByRow = (inputs, _columns, compute) => compute(inputs);
 
 /**
- * Writes a computation down and returns its outputs, float32. It may read the argument through `feed` only: a value
- * that it took in another way would stay the same in later calls.
+ * Defines a computation and returns its float32 outputs. It must read the argument only through `feed`; any other value
+ * becomes a constant.
  */
 export type Build<Argument> = (feed: Feed<Argument>, rowByRow: RowByRow) => readonly tf.Tensor[];
 
 export interface TensorFunction<Argument> {
-  /** Runs the computation and returns the outputs' values. `into`: where the first of them are written. */
+  /** Runs the computation and returns the output values. `into` supplies buffers for the first outputs. */
   run(argument: Argument, into?: readonly Float32Array[]): Float32Array[];
   dispose(): void;
 }
 
-/** Makes a tensor of its own from values that may change afterwards. */
+/** Creates a tensor with its own copy of the values, so the source may change afterward. */
 export type Upload = (tensor: Tensor) => tf.Tensor;
 
-/** Turns a written-down computation into one that the engine runs. */
+/** Compiles a computation for the engine. */
 export type Compile = <Argument>(build: Build<Argument>) => TensorFunction<Argument>;
 
-/** Runs a computation operation by operation, as tfjs does it. */
+/** Runs a computation eagerly, operation by operation. */
 export const operationByOperation: Compile = (build) => ({
   run(argument, into = []) {
     const outputs = tf.tidy(() => [...build((make) => make(argument), allRowsAtOnce)]);

@@ -1,15 +1,15 @@
-// Chooses the next token of a text by the model's logits.
+// Samples the next token from the model's logits, with temperature and nucleus (top-p) sampling.
 
 import type { RandomStream } from '@thaw/common/random/stream.ts';
 
 export interface Choice {
-  /** Divides the logits; 0 takes the most probable token. */
+  /** Divides the logits; 0 means greedy decoding. */
   readonly temperature: number;
-  /** Tokens are drawn from the most probable ones that together reach this probability; 1 leaves none out. */
+  /** Samples only from the most probable tokens whose cumulative probability reaches this value; 1 keeps all. */
   readonly topP: number;
 }
 
-/** The choice where people ask for none. */
+/** The default sampling parameters. */
 export const usualChoice: Choice = { temperature: 0.8, topP: 0.95 };
 
 interface Candidate {
@@ -17,7 +17,7 @@ interface Candidate {
   readonly probability: number;
 }
 
-/** Chooses a token; of equally probable ones the first. */
+/** Samples a token. Ties are ordered by token ID. */
 export function chooseToken(logits: Float32Array, { temperature, topP }: Choice, stream: RandomStream): number {
   let best = 0;
   for (let token = 1; token < logits.length; token++) {
@@ -45,7 +45,7 @@ export function chooseToken(logits: Float32Array, { temperature, topP }: Choice,
 
 /** The most probable tokens that together reach `topP`, the most probable first (Holtzman et al., 2020). */
 function nucleus(powers: Float64Array, total: number, topP: number): Candidate[] {
-  // Tokens less probable than this do not reach 1 - topP together, so that few are left to be sorted.
+  // Tokens below this probability sum to less than 1 - topP, so they can be dropped before sorting.
   const least = (1 - topP) / powers.length;
   const candidates: Candidate[] = [];
   for (let token = 0; token < powers.length; token++) {

@@ -1,5 +1,5 @@
-// Continues the beginnings of held-out texts with the current weights, or answers held-out questions, for people to
-// read beside the figures of a model that writes.
+// Generates example completions with the current weights, to show next to a language model's metrics. The prompts are
+// prefixes of held-out texts, or held-out questions.
 
 import { answerEnds, quotedTokens, type TextSettings } from '@thaw/common/modalities/texts/text-settings.ts';
 import { keyedStream } from '@thaw/common/random/stream.ts';
@@ -9,21 +9,21 @@ import type { EngineModel } from '../engine/engine.ts';
 import { usualChoice } from './choose-token.ts';
 import { writeTokens } from './write-tokens.ts';
 
-/** How many tokens are written after the beginning of a text, which has no end. */
+/** Number of tokens to generate for a plain-text prompt, which has no natural end. */
 const completionTokens = 48;
 
 export interface Prompts {
   readonly prompts: readonly { readonly tokens: readonly number[] }[];
-  /** The job's seed: the same tokens are drawn before and after training where the model finds them equally likely. */
+  /** The job's seed, so that the same random numbers are used for sampling before and after training. */
   readonly seed: number;
-  /** How texts become rows. Where the prompts are questions, answers are written to their end. */
+  /** Tokenization settings. For chat prompts, generation continues to the end of the answer. */
   readonly settings: TextSettings;
-  /** This member's index; members take the prompts in turn. */
+  /** This member's index; prompts are assigned round-robin. */
   readonly self: number;
   readonly members: number;
-  /** Told of each token: a long answer takes longer than a trainer may do without a sign of progress. */
+  /** Ticked for each token, because a long answer would otherwise exceed the trainer's progress timeout. */
   readonly board: Pick<ProgressBoard, 'tick'>;
-  /** Called after each token; throws where the work is no longer wanted. */
+  /** Cancellation point, called after each token; throws if the work was superseded. */
   readonly checkpoint: () => Promise<void>;
 }
 

@@ -1,34 +1,34 @@
-// A language model that keeps what reads its last text, for the next one: making that takes as long as writing some
-// words. In conversations it also keeps what it has read, so that a turn costs its own tokens and not all earlier ones.
+// Reuses a language model's generator between requests, because compiling it takes as long as generating several words.
+// In chat, the KV cache is reused too (prefix caching), so a turn processes only its own tokens.
 
 import { textPlaces } from '@thaw/common/model/text-places.ts';
 import type { EngineModel, Generator } from '../engine/engine.ts';
 
-/** Texts have room for a power of two of tokens, so that one of nearly the same length finds what it needs. */
+/** Cache capacities are powers of two, so that requests of similar length can share a generator. */
 const placesMin = 128;
 /**
- * Each token pays for all the room, and most answers end long before they have to. So a conversation gets this much,
- * and twice as much whenever it is full; then it is read once more.
+ * Initial capacity for chat. The cost per token grows with the capacity, and most answers end well before their limit.
+ * When the cache is full, its capacity doubles and the conversation is processed again.
  */
 const talkPlacesMin = 512;
-/** A conversation takes over the reader of a longer one that has up to so many times the room that it needs. */
+/** A conversation reuses an existing generator with up to this many times the capacity that it needs. */
 const spareFactorMax = 4;
 
 export interface KeepingModel extends EngineModel {
-  /** How many tokens at the beginning of the last text did not have to be read. */
+  /** Number of leading tokens of the last prompt that were served from the KV cache. */
   spared(): number;
 }
 
 interface Kept {
   readonly places: number;
   readonly reader: Generator;
-  /** The tokens that it has read. */
+  /** The tokens in its KV cache. */
   known: readonly number[];
 }
 
 /**
- * Returns the model, of which one generator may be open at a time. With `isTalking` the last digits of its logits
- * depend on what it has read before, because tokens that are read one by one are computed otherwise than many at once.
+ * Wraps the model; only one generator may be open at a time. With `isTalking`, the last digits of the logits depend on
+ * earlier requests, because single-token decoding and chunked prefill round differently.
  */
 export function withKeptReader(model: EngineModel, { isTalking }: { readonly isTalking: boolean }): KeepingModel {
   let kept: Kept | null = null;

@@ -1,4 +1,4 @@
-// Tells which tokens a language model finds likeliest at each place of an answer that another program has written.
+// Computes a language model's top-k log probabilities at each position of an answer that another program generated.
 
 import { textPlaces } from '@thaw/common/model/text-places.ts';
 import type { EngineModel } from '../engine/engine.ts';
@@ -8,13 +8,13 @@ export type Likeliest = readonly (readonly [token: number, logProbability: numbe
 
 export interface WrittenAnswer {
   readonly question: readonly number[];
-  /** The answer's tokens, which fit into the network behind the question. */
+  /** The answer's tokens. The question and the answer together must fit in the context length. */
   readonly answer: readonly number[];
-  /** How many tokens are listed at each place. */
+  /** Number of tokens to list per position. */
   readonly listed: number;
 }
 
-/** One list for each token of the answer, by all that stands before it. */
+/** Returns one list per answer token, conditioned on all preceding tokens. */
 export function likeliestTokens(model: EngineModel, { question, answer, listed }: WrittenAnswer): Likeliest[] {
   const reader = model.generator({ places: Math.min(textPlaces(model.graph), question.length + answer.length) });
   try {
@@ -24,7 +24,7 @@ export function likeliestTokens(model: EngineModel, { question, answer, listed }
   }
 }
 
-/** The first of equally likely tokens goes first, as in chooseToken(). */
+/** Ties are ordered by token ID, as in chooseToken(). */
 function likeliestOf(logits: Float32Array, listed: number): Likeliest {
   const sorted = logits.toSorted();
   const [least = 0, most = 0] = [sorted.at(-Math.min(listed, sorted.length)), sorted.at(-1)];

@@ -1,15 +1,15 @@
-// Tells how much of a text that is being written can be shown: not half a character, and nothing that may turn out to
-// begin a stop.
+// Determines how much generated text is safe to stream. It holds back incomplete characters and any suffix that could
+// become a stop sequence.
 
 export interface SureText {
   readonly text: string;
-  /** Whether a stop has come, before which the text ends. */
+  /** Whether a stop sequence was found; `text` ends before it. */
   readonly isAtStop: boolean;
 }
 
-/** `stops`: none of them is empty. */
+/** The stop sequences in `stops` must not be empty. */
 export function sureText(written: string, stops: readonly string[]): SureText {
-  // A character may be several tokens, and is decoded as the sign for unreadable bytes until the last one has come.
+  // A character may span several tokens, and decodes as U+FFFD until its last token arrives.
   const whole = written.replace(/\ufffd+$/, '');
   const found = stops.map((stop) => whole.indexOf(stop)).filter((place) => place >= 0);
   if (found.length > 0) return { text: whole.slice(0, Math.min(...found)), isAtStop: true };

@@ -1,4 +1,4 @@
-// Continues a text with a language model, token by token.
+// The token-by-token generation loop of a language model.
 
 import { textPlaces } from '@thaw/common/model/text-places.ts';
 import type { RandomStream } from '@thaw/common/random/stream.ts';
@@ -6,14 +6,15 @@ import type { EngineModel, Generator as Reader } from '../engine/engine.ts';
 import { type Choice, chooseToken } from './choose-token.ts';
 
 export interface Writing extends Choice {
-  /** How many tokens are written. */
+  /** Number of tokens to generate. */
   readonly tokens: number;
   readonly stream: RandomStream;
 }
 
 /**
- * Writes tokens with the current weights. `given`: the tokens of the text, at least one, and fewer than the network
- * sees. A caller ends the text by taking no more tokens. Throws ModelInvalid for a network that is no language model.
+ * Generates tokens with the current weights. `given` is the prompt: at least one token, and shorter than the context
+ * length. The caller stops generation by ending the iteration. Throws ModelInvalid if the model is not a language
+ * model.
  */
 export function* writeTokens(model: EngineModel, given: readonly number[], writing: Writing): Generator<number> {
   const places = Math.min(textPlaces(model.graph), given.length + writing.tokens);
@@ -31,10 +32,7 @@ export function* writeTokens(model: EngineModel, given: readonly number[], writi
   }
 }
 
-/**
- * Reads tokens one after the other. Where the network has no place left, it goes on with the last half of what it has
- * read.
- */
+/** Feeds tokens to the generator. When the context is full, it restarts with the last half of the tokens. */
 function readingOn(reader: Reader, places: number): (tokens: readonly number[]) => Float32Array {
   let known: readonly number[] = [];
   return (tokens) => {

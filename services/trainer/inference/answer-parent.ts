@@ -1,4 +1,4 @@
-// Answers the messages that the inference process gets from its parent, with the one model that it holds.
+// Handles the requests that the inference process receives from its parent. The process holds one model.
 
 import { invariant, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import { describeEngine } from './describe-engine.ts';
@@ -13,16 +13,16 @@ import { openVectors, type VectorRunner } from './vector-runner.ts';
 
 export interface Parent {
   send(message: FromInference): void;
-  /** Ends the process, because its model is no longer the one that it has opened: a server then says that it is lost. */
+  /** Exits the process because its weight files changed after loading. A server then reports the model as lost. */
   lost(reason: string): never;
 }
 
-/** Returns the function that takes the parent's messages. */
+/** Returns the handler for the parent's messages. */
 export function answerParent({ send, lost }: Parent, held = heldWeights()): (message: ToInference) => void {
   const { withWeights, withMapped } = held;
   let runner: ModelRunner | null = null;
   let vectors: VectorRunner | null = null;
-  /** Whether nobody wants the text that is being written any more. */
+  /** Whether the current generation request was canceled. */
   let isStopped = false;
 
   function endIfChanged(): void {
@@ -34,7 +34,7 @@ export function answerParent({ send, lost }: Parent, held = heldWeights()): (mes
   }
 
   function opened(): ModelRunner {
-    invariant(runner !== null, 'a model is opened first');
+    invariant(runner !== null, 'a model must be opened first');
     return runner;
   }
 
@@ -52,7 +52,7 @@ export function answerParent({ send, lost }: Parent, held = heldWeights()): (mes
         vectors = await openVectors(withMapped(request.model));
         return { kind: 'opened', engineClass: vectors.engineClass };
       case 'embed':
-        invariant(vectors !== null, 'a model is opened first');
+        invariant(vectors !== null, 'a model must be opened first');
         return { kind: 'embedded', embedded: await vectors.embed(request.samples) };
       case 'prepare':
         return { kind: 'prepared', samplesAtOnce: await opened().prepare() };

@@ -1,5 +1,5 @@
-// Describes an engine for `thaw doctor`: which library it is, which device it would use, and that it computes. It loads
-// the library, so it runs in a process of its own.
+// Describes an engine for `thaw doctor`: its library, the device it would use, and the result of a test matmul. It
+// loads the library, so it runs in a separate process.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { tensorflowLibrary } from '@thaw/common/environment/tensorflow-library.ts';
@@ -14,7 +14,7 @@ export async function describeEngine(kind: EngineKind): Promise<DescribedEngine>
   const described = { ...(await openOnAnyDevice(kind)), ...(kind === 'tensorflow' && cudaFindings()) };
   const product = tf.tidy(() => tf.matMul(tf.tensor2d([[1, 2]]), tf.tensor2d([[3], [4]])).dataSync());
   if (product[0] === 11) return described;
-  const wrong = `multiplied [1, 2] by [3, 4] to ${product[0]}; expected 11`;
+  const wrong = `computed ${product[0]} for the dot product of [1, 2] and [3, 4]; expected 11`;
   if (described.engineClass.device === 'GPU') return { ...described, wrongGpuResult: wrong };
   throw new ThawError('EngineUnavailable', `engine "${kind}" ${wrong}`);
 }
@@ -31,7 +31,7 @@ async function openOnAnyDevice(kind: EngineKind): Promise<DescribedEngine> {
     const { engineClass } = await createEngine({ ...options, gpus: 1 });
     return { engineClass, withoutGpu: null };
   } catch (thrown) {
-    invariant(thrown instanceof Error, 'what an engine throws is an error');
+    invariant(thrown instanceof Error, 'engines throw only Error objects');
     if (!(thrown instanceof ThawError && thrown.code === 'EngineUnavailable')) throw thrown;
     const { engineClass } = await createEngine({ ...options, gpus: 0 });
     return { engineClass, withoutGpu: thrown.data.reason ? String(thrown.data.reason) : null };

@@ -1,4 +1,4 @@
-// Evaluates a finished model on labelled samples, with the parts and sums of a job.
+// Evaluates a trained model on labeled samples, with the same partitioning and summation as a job.
 
 import { type PieceColumn, PieceList } from '@thaw/common/data/columns.ts';
 import { evaluationParts } from '@thaw/common/data/evaluation-parts.ts';
@@ -18,7 +18,7 @@ import type { LabelledSamples, Notice } from './messages.ts';
 import { readPlaced } from './read-placed.ts';
 import type { SizedNetwork, SizedNetworks } from './sized-networks.ts';
 
-/** Features of samples that were decoded and not evaluated yet; what does not fit is computed again. */
+/** Memory budget for features that await evaluation; features that do not fit are recomputed. */
 const featureBytesMax = 256 * 1024 * 1024;
 
 interface EvaluateOptions extends Pick<LabelledData, 'job'> {
@@ -26,7 +26,7 @@ interface EvaluateOptions extends Pick<LabelledData, 'job'> {
   readonly tell: (notice: Notice) => void;
 }
 
-/** Evaluates the samples of each size by themselves: the sums are the same in any order. */
+/** Evaluates samples grouped by input size. The sums do not depend on the order. */
 export async function evaluateSamples(
   networks: SizedNetworks,
   samples: LabelledSamples,
@@ -40,7 +40,7 @@ export async function evaluateSamples(
   for (const index of all) {
     const [file, piece] = [samples.files[index] as string, samples.pieces?.[index]];
     const row = await readPlaced(networks, piece ? { file, ...piece } : file);
-    // What cannot be read is told where it is evaluated.
+    // Unreadable samples are reported later, during evaluation.
     const network = typeof row === 'string' ? networks.usual : networks.sized(row.bytes.length);
     const alike = sizes.get(network) ?? [];
     sizes.set(network, alike);
@@ -58,7 +58,7 @@ export async function evaluateSamples(
 
 interface Chosen {
   readonly manifest: DataManifest;
-  /** The samples' places in the test set. */
+  /** The samples' indices in the test set. */
   readonly indices: readonly number[];
 }
 

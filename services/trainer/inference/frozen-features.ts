@@ -1,5 +1,5 @@
-// Gives what the frozen layers of a job's first stage make of some samples. They come through the feature cache of a
-// trainer, under the same keys: what a run has computed is read here, and what is computed here a later run reads.
+// Computes the frozen-prefix features of a job's first stage for selected samples. It uses the trainers' feature cache
+// with the same keys, so features are shared with earlier and later runs.
 
 import { setImmediate as turn } from 'node:timers/promises';
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
@@ -18,9 +18,9 @@ import { stageFeatures } from '../train/stage/stage-features.ts';
 import { contextOfJob } from './measure-times.ts';
 import type { FeatureSubject, FrozenFeatures, Notice } from './messages.ts';
 
-/** Bytes for features in memory where the job does not say. */
+/** Memory budget for features, unless the job sets one. */
 const featureBytesDefault = 2 ** 28;
-/** Fewest blocks that are timed, because the first one also compiles the network. */
+/** Minimum number of timed blocks, because the first one includes compilation. */
 const timedBlocksMin = 2;
 
 /** Computes or reads the features, once in a process. Throws what a trainer throws. */
@@ -70,14 +70,14 @@ export async function frozenFeatures(subject: FeatureSubject, tell: (notice: Not
     const { input } = await network.loadBlock(refs.slice(0, blockSize));
     while (blockSeconds.length < timedBlocksMin) program.features(input);
   }
-  // Other work on the machine has disturbed the shortest time least.
+  // The minimum is least affected by other load on the machine.
   const sampleSeconds = blockSeconds.reduce((a, b) => Math.min(a, b)) / blockSize;
   return { rows, computed: samplesComputed(counts), sampleSeconds };
 }
 
 /**
- * The program, which adds the time of each block that goes through its frozen layers to `seconds`. Where processors
- * compute, a block counts at most with the time that they gave to this process, so that a busy machine slows no network.
+ * Wraps a program to append each block's duration in the frozen prefix to `seconds`. On a CPU the duration is capped at
+ * this process's CPU time, so a busy machine does not make a model look slower.
  */
 function timed(program: StageProgram, seconds: number[], isOnCard: boolean): StageProgram {
   return {
@@ -93,7 +93,7 @@ function timed(program: StageProgram, seconds: number[], isOnCard: boolean): Sta
   };
 }
 
-/** One sample's row at a boundary, with each channel of each layer averaged over its places and times. */
+/** Applies global average pooling to one sample's row: each channel of each layer is averaged over space and time. */
 function averaged(row: Float32Array, { layers }: Graph, { boundary }: Partition): Float32Array {
   let start = 0;
   const means = boundary.flatMap((path) => {

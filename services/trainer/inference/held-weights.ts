@@ -1,5 +1,4 @@
-// Holds the weights that come ahead of a request until it takes them, and knows the files in which those of the open
-// model lie.
+// Buffers the weights that arrive before their request, and tracks the memory-mapped files of the open model.
 
 import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
 import type { OpenFile } from '@thaw/common/tensors/large-tensor.ts';
@@ -11,11 +10,11 @@ type Weighted<Given> = Given & { readonly weights: Weights };
 
 export interface HeldWeights {
   add(name: string, tensor: Tensor): void;
-  /** Adds the weights that have come since they were last taken. */
+  /** Attaches the weights received since the last call. */
   withWeights<Given>(given: Given): Weighted<Given>;
-  /** The same for a model that nothing trains. Only TensorFlow computes with weights where they lie. */
+  /** Like withWeights(), but memory-maps the weights of an inference-only model. Only TensorFlow supports that. */
   withMapped<Model extends Pick<InferenceModel, 'graph' | 'engine' | 'isExact'>>(given: Model): Weighted<Model>;
-  /** Throws ModelInvalid where a file that is mapped was written to. */
+  /** Throws ModelInvalid if a mapped file was modified. */
   requireUnchanged(): void;
 }
 

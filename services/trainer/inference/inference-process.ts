@@ -1,5 +1,5 @@
-// Starts an inference process and sends it requests. What the TensorFlow library writes to stderr is kept back, and
-// shown only when the process ends by itself.
+// Starts an inference process and sends it requests. TensorFlow's stderr output is captured, and shown only if the
+// process exits unexpectedly.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { withoutSourceSecrets } from '@thaw/common/environment/without-source-secrets.ts';
@@ -44,31 +44,34 @@ const linesShown = 3;
 /** Requests may overlap: while one is computed, the samples of the next are read. */
 export interface Inference {
   readonly engineClass: EngineClass;
-  /** Rejects when the process has ended by itself, with the reason. */
+  /** Rejects with the reason if the process exits unexpectedly. */
   readonly ended: Promise<never>;
-  /** `isSoon`: sooner where the samples are few, with other last digits. `tell`: hears how far a long sample is. */
+  /**
+   * `isSoon` lowers the latency for few samples, but changes the last digits. `tell` receives the progress of long
+   * samples.
+   */
   predict(
     samples: readonly PlacedSample[],
     isSoon?: boolean,
     tell?: (notice: Notice) => void,
   ): Promise<readonly Prediction[]>;
-  /** Gets ready for `isSoon`. Returns how many samples the network is better asked about at once. */
+  /** Warms up the low-latency mode. Returns the preferred batch size. */
   prepare(): Promise<number>;
-  /** The likeliest tokens at each place of an answer that is written already. */
+  /** Returns the top log probabilities at each position of a given answer. */
   likeliest(written: WrittenAnswer): Promise<readonly Likeliest[]>;
   evaluate(samples: LabelledSamples, tell: (notice: Notice) => void): Promise<Evaluated__Output>;
-  /** Continues a text with a language model. `tell`: gets words as they come. `signal`: ends the text early. */
+  /** Generates text with a language model. `tell` receives the streamed text, and `signal` stops generation early. */
   generate(request: TextRequest, tell: (notice: Notice) => void, signal?: AbortSignal): Promise<WrittenText>;
 }
 
 export interface EngineDescription extends DescribedEngine {
-  /** Whether the engine computes with oneDNN, which TensorFlow's library says while it loads. */
+  /** Whether the engine uses oneDNN, according to TensorFlow's startup log. */
   readonly oneDnn: boolean;
 }
 
 /**
- * Opens a model for `work`, and ends the process after it whatever happens. Throws what the process throws. `ending`: ends it at once,
- * also while the model opens.
+ * Opens a model for `work`, and always terminates the process afterward. Rethrows the process's errors. `ending`
+ * terminates it immediately, even while the model is loading.
  */
 export function withInference<T>(
   { weights, ...model }: InferenceModel,
@@ -97,10 +100,10 @@ export function withInference<T>(
   return withProcess({ env, weights, ending }, use);
 }
 
-/** Gives the vectors of samples in their order. Calls may overlap. */
+/** Returns the samples' embeddings in order. Calls may overlap. */
 export type Embed = (samples: readonly PlacedSample[]) => Promise<readonly Embedded[]>;
 
-/** Opens a network for the vectors of samples, as withInference() opens one for their answers. */
+/** Opens a model for embeddings, as withInference() does for predictions. */
 export function withVectors<T>(
   { weights, ...model }: VectorModel,
   env: NodeJS.ProcessEnv,
@@ -121,7 +124,7 @@ export function describeEngine(engine: EngineKind, env: NodeJS.ProcessEnv): Prom
   });
 }
 
-/** Runs a range test in a process of its own, which is ended whatever happens. Throws what a trainer throws. */
+/** Runs a learning-rate range test in a separate, temporary process. Throws the same errors as a trainer. */
 export function testRange(
   { weights, ...subject }: RangeSubject,
   env: NodeJS.ProcessEnv,
@@ -133,7 +136,7 @@ export function testRange(
   });
 }
 
-/** Computes frozen features in a process of its own. Throws what a trainer throws. `ending`: ends it at once. */
+/** Computes frozen features in a separate process, which `ending` aborts. Throws the same errors as a trainer. */
 export function computeFeatures(
   { weights, ...subject }: FeatureSubject,
   env: NodeJS.ProcessEnv,
@@ -160,7 +163,7 @@ interface Asker {
     tell?: (notice: Notice) => void,
   ): Promise<Extract<Reply, { readonly kind: Kind }>>;
   readonly ended: Promise<never>;
-  /** Ends the text that is being written. */
+  /** Stops the current text generation. */
   stop(): void;
   stderr(): string;
 }
@@ -216,7 +219,7 @@ function asker(child: ChildProcess): Asker {
     new Promise((resolve, reject) => {
       number += 1;
       asked.set(number, { resolve, reject, tell });
-      // What cannot be sent has no receiver any more: its end says why.
+      // Sending fails only if the process has exited, which `ended` reports.
       child.send({ kind: 'request', number, request } satisfies ToInference, () => undefined);
     });
   child.stderr?.setEncoding('utf8').on('data', (text: string) => {
@@ -224,7 +227,7 @@ function asker(child: ChildProcess): Asker {
   });
   const ended = new Promise<never>((_resolve, reject) => {
     child.once('error', (cause) =>
-      reject(new ThawError('EngineUnavailable', `no process: ${cause.message}`, { cause })),
+      reject(new ThawError('EngineUnavailable', `cannot start the inference process: ${cause.message}`, { cause })),
     );
     child.once('close', (code, signal) => reject(endOf({ code, signal, stderr, memoryWasShort })));
   });
@@ -235,13 +238,13 @@ function asker(child: ChildProcess): Asker {
     stop: () => void child.send({ kind: 'stop' } satisfies ToInference, () => undefined),
     async ask(request, expected, tell) {
       const reply = await Promise.race([replyTo(request, tell), ended]);
-      invariant(reply.kind === expected, `asked ${request.kind}, answered ${reply.kind}`);
+      invariant(reply.kind === expected, `unexpected reply ${reply.kind} to request ${request.kind}`);
       return reply as Extract<Reply, { readonly kind: typeof expected }>;
     },
   };
 }
 
-/** Somebody who waits for a reply. */
+/** A request that is waiting for its reply. */
 interface Asked {
   resolve(reply: Reply): void;
   reject(error: ThawError): void;
@@ -258,13 +261,10 @@ interface End {
 function endOf({ code, signal, stderr, memoryWasShort }: End): ThawError {
   const lines = stderr.trim().split('\n').slice(-linesShown).join(' / ');
   if (signal === 'SIGKILL') {
-    const why = memoryWasShort() ?? 'most likely because memory was short';
-    return new ThawError(
-      'OutOfMemory',
-      `the process that runs the model was ended by SIGKILL: ${why}; give it more memory`,
-    );
+    const why = memoryWasShort() ?? 'it probably ran out of memory';
+    return new ThawError('OutOfMemory', `the inference process was killed by SIGKILL: ${why}; give it more memory`);
   }
-  const how = signal === null ? `ended with exit code ${code}` : `was ended by ${signal}`;
-  const why = signal === 'SIGILL' ? ' (this processor lacks instructions that the TensorFlow library needs)' : '';
-  return new ThawError('EngineUnavailable', `the process that runs the model ${how}${why}${lines ? `: ${lines}` : ''}`);
+  const how = signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
+  const why = signal === 'SIGILL' ? ' (this CPU lacks instructions that the TensorFlow library needs)' : '';
+  return new ThawError('EngineUnavailable', `the inference process ${how}${why}${lines ? `: ${lines}` : ''}`);
 }

@@ -1,6 +1,6 @@
-// Answers to samples of any length, such as a video of an hour. The frozen layers see each window once; the head sees
-// parts of as many windows as in training, which overlap by half, and each time gets the answer of the part in whose
-// middle it lies.
+// Sliding-window inference for samples of any length, such as an hour of video. The frozen prefix processes each window
+// once. The head processes parts with as many windows as in training, overlapping by half, and each time step takes its
+// output from the part whose center is nearest.
 
 import { BadSample } from '@thaw/common/modalities/bad-sample.ts';
 import type { Content, Windowing } from '@thaw/common/modalities/modality.ts';
@@ -9,11 +9,11 @@ import type { SizedNetwork } from './sized-networks.ts';
 
 export interface LongSample {
   readonly content: Content;
-  /** Called with the number of windows that were seen, and how many there are. */
+  /** Called with the number of windows processed so far, and the total. */
   readonly tell: (seen: number, windows: number) => void;
 }
 
-/** The network's outputs for each time of the sample, one after the other. Throws BadSample. */
+/** Returns the model's concatenated outputs for all time steps of the sample. Throws BadSample. */
 export async function answerLong(
   network: SizedNetwork,
   windowing: Windowing,
@@ -24,14 +24,14 @@ export async function answerLong(
   return answerWindows(program, { features, blockSize: network.blockSize, count: windowing.count });
 }
 
-/** Features of each window: [windows][boundary floats]. Those of a damaged one are zero. */
+/** Features of each window: [windows][boundary floats]. An undecodable window has zero features. */
 async function featuresOf(
   { reader, blockSize, program }: SizedNetwork,
   { seconds }: Windowing,
   { content, tell }: LongSample,
 ): Promise<Float32Array[]> {
   const fileSeconds = await reader.secondsOf?.(content);
-  if (typeof fileSeconds !== 'number') throw new BadSample('its header does not say how long it lasts: copy it again');
+  if (typeof fileSeconds !== 'number') throw new BadSample('its header has no duration; copy the file again');
   const count = Math.max(1, Math.round(fileSeconds / seconds));
   const features: Float32Array[] = [];
   let fault: BadSample | null = null;
@@ -72,11 +72,11 @@ async function featuresOf(
 interface Seen {
   readonly features: readonly Float32Array[];
   readonly blockSize: number;
-  /** Windows of a part. */
+  /** Number of windows per part. */
   readonly count: number;
 }
 
-/** The outputs for each time, from the features of all windows. */
+/** Computes the outputs for each time step from the features of all windows. */
 export function answerWindows(program: StageProgram, { features, blockSize, count }: Seen): Float32Array {
   const floats = features[0]?.length ?? 0;
   const step = Math.ceil(count / 2);
@@ -94,7 +94,7 @@ export function answerWindows(program: StageProgram, { features, blockSize, coun
     if (joined.length === 0) joined = new Float32Array(features.length * ofWindow);
     for (let part = 0; part < held; part++) {
       const at = (first + part) * step;
-      // The first part answers from its beginning on; later ones from where they are nearer than the part before.
+      // The first part is used from its start; later parts take over where their center is nearer than the last.
       const from = first + part === 0 ? 0 : Math.floor((count - step) / 2);
       const until = Math.min(count, features.length - at);
       const own = answers.subarray((part * count + from) * ofWindow, (part * count + until) * ofWindow);

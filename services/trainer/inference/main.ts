@@ -1,6 +1,6 @@
-// The inference process: holds one model and answers requests, until its parent hangs up; it also trains for a range
-// test, and computes frozen features and vectors. It is a process of its own, because the TensorFlow library writes to
-// stderr as it likes and takes down the process that loads it when it dies.
+// The inference process. It holds one model and serves requests until its parent disconnects. It also runs
+// learning-rate range tests and computes frozen features and embeddings. It is a separate process because the
+// TensorFlow library writes to stderr freely, and a crash in the library kills the host process.
 
 import { writeSync } from 'node:fs';
 import { answerParent } from './answer-parent.ts';
@@ -13,7 +13,7 @@ const answer = answerParent({
   },
 });
 
-// Ctrl-C reaches every process of a terminal; this one ends when whoever asks it does.
+// Ctrl-C reaches every process in the terminal; this one exits when its parent does.
 process.on('SIGINT', () => undefined);
 process.on('disconnect', () => process.exit(0));
 process.on('message', answer);

@@ -1,5 +1,5 @@
-// Leaves the large matrices of a model that answers in their file, which is mapped to memory. Opening the model then
-// reads nothing, and all processes that serve it share one copy.
+// Memory-maps the large matrices of an inference model. Opening the model then reads nothing up front, and all
+// processes that serve it share one copy.
 
 import type { Graph, Tensor, Weights } from '@thaw/common/model/graph.ts';
 import { fedWeights } from '@thaw/common/model/weights/fed-weights.ts';
@@ -18,7 +18,7 @@ import { warnParent } from './process-warnings.ts';
 
 export interface MappedWeights {
   readonly weights: Weights;
-  /** The files that are mapped. Whoever writes into one of them changes the model. */
+  /** The mapped files. Writing to one of them changes the model. */
   readonly files: readonly OpenFile[];
 }
 
@@ -29,8 +29,8 @@ interface MappedModel {
 }
 
 /**
- * What cannot be mapped is left as it is, and the engine copies it. So are transposed matrices where they would change
- * the bits of an exact model. A file that the system refuses is warned of.
+ * Weights that cannot be mapped are returned unchanged, and the engine copies them. This includes transposed matrices
+ * that would change the results of an `isExact` model. Warns if mmap fails for a file.
  */
 export function mappedWeights(
   { graph, weights: given, isExact = false }: MappedModel,
@@ -62,12 +62,12 @@ export function mappedWeights(
   return { weights, files: Array.from(mapped.values(), ({ file }) => file) };
 }
 
-/** Whether the engine can compute with the numbers as the file has them. */
+/** Whether the engine can use the tensor with its stored alignment, layout and dtype. */
 function isUsable({ range: [begin], layouts }: FilePlace, type: FloatType): boolean {
   return begin % engineAlignment === 0 && (layouts.length === 0 || (layouts.join() === 'transposed' && type === 'F32'));
 }
 
-/** Null on a file system that maps no files. */
+/** Maps a file. Warns and returns null if the file system does not support mmap. */
 function unlessRefused(
   { descriptor, what }: OpenFile,
   map: typeof mappedBytes,
@@ -77,7 +77,7 @@ function unlessRefused(
     return map(descriptor);
   } catch (thrown) {
     const [reason] = (thrown instanceof Error ? thrown.message : String(thrown)).split('\n');
-    warn(`${what} cannot be mapped to memory: ${reason}; each process that runs the model holds a copy of its weights`);
+    warn(`${what} cannot be memory-mapped: ${reason}; each inference process loads its own copy of the weights`);
     return null;
   }
 }

@@ -1,6 +1,6 @@
-// Messages between a command and its inference process. Each request has a number, which its notices and its answer
-// have too: while one is computed, the samples of the next can be read. Messages are structured clones: typed arrays
-// and maps cross as they are.
+// Messages between a command and its inference process. Notices and replies carry their request's number, so requests
+// can overlap: the next request's samples are read while one is computed. Messages are structured clones, so they can
+// contain typed arrays and maps.
 
 import type { EngineKind, Loss, ResolvedJob } from '@thaw/common/job/resolved-job.ts';
 import type { CutText } from '@thaw/common/modalities/modality.ts';
@@ -21,7 +21,7 @@ import type { TimedJob } from './measure-times.ts';
 
 export interface DescribedEngine {
   readonly engineClass: EngineClass;
-  /** Why the engine sees no GPU, in its own words; null where it sees one, or has nothing to say. */
+  /** The engine's explanation for seeing no GPU; null if it sees one or gives no reason. */
   readonly withoutGpu: string | null;
   /** Result of TensorFlow's check of the NVIDIA libraries; absent except for its CUDA build. */
   readonly findsCudaLibraries?: boolean;
@@ -33,53 +33,48 @@ export interface InferenceModel {
   readonly graph: Graph;
   readonly weights: Weights;
   readonly task: TaskName;
-  /** Settings by which the model reads its samples. */
+  /** The model's preprocessing settings. */
   readonly preprocessing: object;
   readonly loss: Loss;
-  /**
-   * The number that divides the logits of predictions; 1 leaves the probabilities as they are. Evaluations do not use
-   * it.
-   */
+  /** Calibration temperature, which divides the logits of predictions; 1 has no effect. Evaluation does not use it. */
   readonly temperature: number;
-  /** The views of a sample whose answers are averaged; absent for one. */
+  /** Test-time augmentation: the views whose outputs are averaged; absent for a single view. */
   readonly testViews?: TestViews | undefined;
   readonly engine: EngineKind;
-  /** On how many threads the engine computes; by default on one. Another number gives other last digits. */
+  /** Number of engine threads; default 1. It affects the last digits of the outputs. */
   readonly threads?: number;
-  /** Whether a sample must get the bits that it got in training's evaluation, also where that takes more memory. */
+  /** Whether outputs must be bitwise identical to those of evaluation during training, even at a cost in memory. */
   readonly isExact?: boolean;
-  /** Whether the process answers a few samples and ends, so that the first answer counts most. */
+  /** Whether the process exits after a few samples, so the time to the first prediction matters most. */
   readonly isBrief?: boolean;
 }
 
-/** The sample's file with an absolute path, the part of a file that the sample is, or what its file would hold. */
+/** A sample given as an absolute path, a byte range of a file, or its raw bytes. */
 export type PlacedSample = string | (Piece & { readonly file: string }) | Uint8Array;
 
-/** What became of one sample. */
+/** The prediction for one sample, or why it could not be read. */
 export type Prediction =
-  /**
-   * The network's outputs for the sample, [outputs]. `cut`: the sample is a text that is longer than the network sees.
-   */
+  /** The model's outputs for the sample, [outputs]. `cut` is set if a text was truncated to the sequence length. */
   | { readonly kind: 'predicted'; readonly outputs: Float32Array; readonly cut?: CutText }
   | { readonly kind: 'unreadable'; readonly reason: string };
 
-/** A network that is asked for the vectors of samples. */
+/** A model that computes embeddings. */
 export interface VectorModel
   extends Pick<InferenceModel, 'graph' | 'weights' | 'task' | 'preprocessing' | 'loss' | 'engine'> {
   readonly place: VectorPlace;
   /**
-   * The cache folder, in which vectors are looked up and kept. Null computes each sample alone, which is sooner for a
-   * few of them and gives other last digits.
+   * The cache folder for embeddings. With null, each sample is computed individually, which is faster for a few samples
+   * but changes the last digits.
    */
   readonly cacheDirectory: string | null;
 }
 
-/** What became of one sample whose vector was asked for. `isKept`: the feature cache had it. */
+/** One sample's embedding, or why it could not be read. `isKept` marks a feature cache hit. */
 export type Embedded =
   | { readonly kind: 'embedded'; readonly vector: Float32Array; readonly isKept: boolean; readonly cut?: CutText }
   | { readonly kind: 'unreadable'; readonly reason: string };
 
-/** The part of a file that a sample is. */
+/** A sample's byte range within a file. */
 export interface Piece {
   /** First byte of the sample in its file. */
   readonly offset: number;
@@ -95,32 +90,32 @@ export interface LabelledSamples {
   readonly labels: readonly number[];
   /** Start and end of each sample in its file, in the form that manifests have. */
   readonly stretches?: readonly number[];
-  /** The part of its file that each sample is; absent where samples are whole files. */
+  /** Each sample's byte range in its file; absent if samples are whole files. */
   readonly pieces?: readonly Piece[];
-  /** What each sample shows, packed; absent where labels have no places. */
+  /** Each sample's packed annotations; absent if labels are plain classes or numbers. */
   readonly regions?: readonly Uint8Array[];
 }
 
 export interface TextRequest extends Choice {
-  /** The text that the model continues; for a chat model a question, or the conversation so far. */
+  /** The prompt. For a chat model, this is a question or the conversation so far. */
   readonly text: string | readonly Turn[];
-  /** The written text ends before the first of these. */
+  /** Stop sequences; the generated text ends before the first match. */
   readonly stops?: readonly string[];
-  /** Whether a conversation that is too long for the model loses its earliest turns. */
+  /** Whether the earliest turns may be dropped if a conversation exceeds the context length. */
   readonly mayForget?: boolean;
-  /** How many tokens are written at most. */
+  /** Maximum number of tokens to generate. */
   readonly tokens: number;
   readonly seed: number;
 }
 
 export interface WrittenText {
-  /** The text that was written, without the given one. */
+  /** The generated text, without the prompt. */
   readonly text: string;
   readonly tokens: number;
-  /** How many tokens the model was given, and how many of these it had read for an earlier text. */
+  /** Number of prompt tokens, and how many of them were served from the KV cache. */
   readonly givenTokens: number;
   readonly sparedTokens: number;
-  /** Whether the model ended the text by itself, or came to a stop. */
+  /** Whether generation ended at an end token or a stop sequence. */
   readonly isEnded: boolean;
   readonly seconds: number;
 }
@@ -128,7 +123,7 @@ export interface WrittenText {
 export type Request =
   | { readonly kind: 'describe'; readonly engine: EngineKind }
   | { readonly kind: 'open'; readonly model: Omit<InferenceModel, 'weights'> }
-  /** `isSoon`: somebody waits for the answer, and its last digits matter less. */
+  /** `isSoon` prefers low latency over bitwise identical outputs. */
   | { readonly kind: 'predict'; readonly samples: readonly PlacedSample[]; readonly isSoon?: boolean }
   | { readonly kind: 'prepare' }
   | { readonly kind: 'openVectors'; readonly model: Omit<VectorModel, 'weights'> }
@@ -140,14 +135,14 @@ export type Request =
   | { readonly kind: 'computeFeatures'; readonly subject: Omit<FeatureSubject, 'weights'> }
   | { readonly kind: 'measure'; readonly job: Omit<TimedJob, 'weights'> };
 
-/** The values of a tensor, or where they lie in a file that the inference process was started with. */
+/** A tensor's values, or their location in a file that the inference process inherited. */
 export type SentTensor = Tensor | { readonly type: FloatType; readonly place: FilePlace };
 
 export type ToInference =
   | { readonly kind: 'request'; readonly number: number; readonly request: Request }
-  /** A weight of the network that the next request names: one message could not hold all of a large one. */
+  /** One weight of the next request's model. A large model would not fit in a single message. */
   | { readonly kind: 'weight'; readonly name: string; readonly tensor: SentTensor }
-  /** Ends the text that is being written; this is not answered. */
+  /** Stops the current text generation; there is no reply. */
   | { readonly kind: 'stop' };
 
 export type Reply =
@@ -171,13 +166,13 @@ export type Notice =
       readonly total: number;
     }
   | { readonly kind: 'badSample'; readonly id: string; readonly reason: string }
-  /** The next piece of a text that is written. */
+  /** The next chunk of generated text. */
   | { readonly kind: 'written'; readonly text: string }
-  /** Says that the given text is longer than the model sees: only its last `kept` tokens were read. */
+  /** The prompt exceeded the context length, so only its last `kept` tokens were used. */
   | { readonly kind: 'textCut'; readonly tokens: number; readonly kept: number }
-  /** Says that a conversation is longer than the model's places: its first turns behind the system's were not read. */
+  /** A conversation exceeded the context length, so its earliest turns after the system prompt were dropped. */
   | { readonly kind: 'turnsForgotten'; readonly turns: number; readonly places: number }
-  /** Says that some texts are longer than the network sees: their first `read` tokens are evaluated. */
+  /** Some texts exceeded the sequence length, so only their first `read` tokens are evaluated. */
   | { readonly kind: 'textsCut'; readonly texts: number; readonly of: number; readonly read: number };
 
 export type FromInference = { readonly number: number } & (
@@ -195,7 +190,7 @@ export interface RangeResult {
   readonly engineClass: EngineClass;
 }
 
-/** A prepared job, as far as the test of its first stage needs it. */
+/** The parts of a prepared job that a learning-rate range test of its first stage needs. */
 export interface RangeSubject {
   readonly job: ResolvedJob;
   readonly graph: Graph;
@@ -213,10 +208,10 @@ export interface FeatureSubject extends TimedJob {
 }
 
 export interface FrozenFeatures {
-  /** The features of each sample that was asked for, averaged over their places; null for one that cannot be read. */
+  /** Each requested sample's average-pooled features; null for an unreadable sample. */
   readonly rows: readonly (Float32Array | null)[];
   /** How many samples were not in the cache. */
   readonly computed: number;
-  /** What the frozen layers take for a sample in a full block, without reading it. */
+  /** Time per sample in the frozen prefix with full blocks, excluding data loading. */
   readonly sampleSeconds: number;
 }

@@ -1,4 +1,4 @@
-// Warnings of an inference process. What it writes to stderr is kept back, so it sends them, and its parent says them.
+// Forwards warnings from an inference process, whose stderr is captured, to its parent, which prints them.
 
 export interface ProcessWarning {
   readonly kind: 'warning';
@@ -12,7 +12,7 @@ export function warnParent(text: string): void {
 
 const said = new Set<string>();
 
-/** Says a warning in the parent, once: a server has several processes, which all find the same. */
+/** Prints a warning in the parent only once, because all of a server's processes report the same warnings. */
 export function sayWarning({ text }: ProcessWarning): void {
   if (!said.has(text)) process.stderr.write(`warning: ${text}\n`);
   said.add(text);

@@ -1,6 +1,5 @@
-// The learning-rate range test of a job's first stage, in one process: the stages, features, gradients and updates of a
-// trainer, with the rate of each step taken from the range instead of from the stage's curve. Nothing is stored: the
-// weights that it ruins are gone with the process.
+// Runs the learning-rate range test for a job's first stage in a single process. It uses the normal training code, but
+// takes each step's learning rate from the range instead of the stage's schedule. The resulting weights are discarded.
 
 import { readManifest } from '@thaw/common/data/manifest-file.ts';
 import { shardTrainSet } from '@thaw/common/data/shards.ts';
@@ -22,16 +21,13 @@ import { noStateTransfer } from '../train/step/state-transfer.ts';
 import { createStepGradients } from '../train/step/step-gradients.ts';
 import type { Notice, RangeResult, RangeSubject } from './messages.ts';
 
-/** Bytes for features in memory where the job does not say; features that do not fit are computed again. */
+/** Memory budget for features, unless the job sets one. Features that do not fit are recomputed. */
 const featureBytesDefault = 2 ** 30;
 const revision = 1;
 
 class Diverged extends Error {}
 
-/**
- * Runs the test, once in a process. Throws what a trainer throws, except when training diverges, which is the test's
- * end.
- */
+/** Runs the test, once per process. Throws the same errors as a trainer, except that divergence ends it normally. */
 export async function runRangeTest(subject: RangeSubject, tell: (notice: Notice) => void): Promise<RangeResult> {
   const context = contextOf(subject);
   const record = rangeRecord();
@@ -76,7 +72,7 @@ async function trainThrough(work: Omit<EpochWork, 'directive'>, record: RangeRec
     }
   } catch (thrown) {
     if (thrown instanceof Diverged) return 'diverged';
-    // Without a single finite step the rate is not what is wrong, and the message says what is.
+    // If not even the first step was finite, the learning rate is not the cause, so the error is rethrown.
     if (thrown instanceof ThawError && thrown.code === 'NonFinite' && record.points.length > 0) return 'notFinite';
     throw thrown;
   }
@@ -148,10 +144,7 @@ interface LinkOptions {
   readonly tell: (notice: Notice) => void;
 }
 
-/**
- * Stands in for the link to a coordinator: between micro-batches it reports how far the test is, and ends it when
- * training has diverged.
- */
+/** A stub for the coordinator link. Between micro-batches it reports progress, and stops the test on divergence. */
 function linkOf({ board, record, steps, tell }: LinkOptions): EpochWork['link'] {
   return {
     board,

@@ -1,4 +1,4 @@
-// Reads the samples that a command asks about, and says in words why one cannot be read.
+// Reads the input samples of an inference request, and returns a reason for each unreadable one.
 
 import { open, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -9,7 +9,7 @@ import type { Framing } from '@thaw/common/modalities/test-views.ts';
 import type { PlacedSample } from './messages.ts';
 import type { SizedNetworks } from './sized-networks.ts';
 
-/** The sample's row, or why there is none. */
+/** Returns the decoded sample, or the reason why it cannot be read. */
 export function readPlaced(
   networks: SizedNetworks,
   sample: PlacedSample,
@@ -18,7 +18,7 @@ export function readPlaced(
   return ofContent(networks, sample, (bytes) => networks.read({ bytes, framing }));
 }
 
-/** What `work` makes of the sample's content, or why there is none. */
+/** Applies `work` to the sample's content, or returns the reason why it cannot be read. */
 export async function ofContent<T>(
   { usual }: Pick<SizedNetworks, 'usual'>,
   sample: PlacedSample,
@@ -31,14 +31,14 @@ export async function ofContent<T>(
   }
 }
 
-/** The sample's bytes, or its place. Throws the error that keeps it from being read. */
+/** Returns the sample's bytes, or its location if the reader opens files itself. Throws on I/O errors. */
 async function contentOf(sample: PlacedSample, { opensFiles }: RowReader): Promise<Content> {
   if (sample instanceof Uint8Array) return sample;
   if (typeof sample !== 'string') return opensFiles ? sample : readSampleFile({ ...sample, content: undefined });
   return opensFiles ? openable(sample) : readFile(sample);
 }
 
-/** The absolute path of a file that can be opened. Throws the error that keeps it from being read. */
+/** Checks that a file can be opened, and returns its absolute path. Throws on I/O errors. */
 async function openable(file: string): Promise<string> {
   await (await open(file)).close();
   if ((await stat(file)).isDirectory())
@@ -48,14 +48,11 @@ async function openable(file: string): Promise<string> {
 
 const fileReasons: Readonly<Record<string, string>> = {
   ENOENT: 'does not exist',
-  EACCES: 'may not be read (no permission)',
+  EACCES: 'cannot be read (permission denied)',
   EISDIR: 'is a folder',
 };
 
-/**
- * The reason why a sample cannot be read: its bytes are none, or its file cannot be opened. Throws any other error,
- * which is a defect.
- */
+/** Converts a decoding or file system error to a reason. Any other error is a bug and is rethrown. */
 function reasonOf(thrown: unknown): string {
   if (thrown instanceof BadSample) return `cannot be decoded: ${thrown.message}`;
   const { code, syscall, message } = thrown as NodeJS.ErrnoException;

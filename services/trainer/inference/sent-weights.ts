@@ -6,10 +6,10 @@ import { storedFormOf } from '@thaw/common/tensors/large-tensor.ts';
 import { tensorAt } from '@thaw/common/tensors/safetensors-file.ts';
 import type { SentTensor } from './messages.ts';
 
-/** The number that the first file has in the inference process, after stdin, stdout, stderr and its channel. */
+/** The first inherited file's descriptor in the inference process, after stdin, stdout, stderr and the IPC channel. */
 const firstDescriptor = 4;
 
-/** The open files that weights lie in. */
+/** Descriptors of the open files that contain the weights. */
 export function descriptorsOf(weights: Weights): number[] {
   return [...new Set([...weights.values()].flatMap((tensor) => storedFormOf(tensor)?.place?.file.descriptor ?? []))];
 }

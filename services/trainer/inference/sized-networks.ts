@@ -1,5 +1,5 @@
-// Opens a finished model for samples of several sizes: those of training, and larger ones that its network has places
-// for. All sizes share the weights.
+// Opens a trained model for several input sizes: the training size, and longer sequences up to the model's maximum. All
+// sizes share the weights.
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -13,24 +13,24 @@ import type { InferenceModel } from './messages.ts';
 export interface SizedNetwork {
   readonly reader: RowReader;
   readonly blockSize: number;
-  /** The engine's network for rows of this size. */
+  /** The engine model for this input size. */
   readonly model: EngineModel;
-  /** The network's program for blocks of so many rows; by default for a whole block. */
+  /** Returns the program for a batch of `rows` samples; by default a full block. */
   program(rows?: number): StageProgram;
 }
 
 export interface SizedNetworks {
-  /** The network for samples as large as in training. */
+  /** The model at the training input size. */
   readonly usual: SizedNetwork;
   /** Whether samples may have other sizes. */
   readonly areMany: boolean;
   /** Reads a sample as a row. Throws BadSample. */
   read(sample: Sample): Promise<WholeRow>;
-  /** The network for rows of so many bytes. */
+  /** Returns the model for samples of `rowBytes` bytes. */
   sized(rowBytes: number): SizedNetwork;
 }
 
-/** Most tokens in a block of larger texts: the memory that attention takes grows with the square of a text's length. */
+/** Maximum tokens in a block of longer texts, because attention memory is quadratic in the sequence length. */
 const largeTokensMax = 4096;
 
 type Described = Pick<InferenceModel, 'graph' | 'task' | 'loss' | 'preprocessing'>;
@@ -88,8 +88,8 @@ function sizedNetwork(
 }
 
 /**
- * Names of the last layer's weights. Where a program splits the network does not change its output; above the last
- * weights the boundary is smallest.
+ * Names of the last layer's weights. The position of the boundary does not affect the output, and the boundary is
+ * smallest just before the last layer with weights.
  */
 function outputWeights({ layers }: Graph): string[] {
   const last = layers.findLast(({ weights }) => weights.some(({ role }) => role === 'kernel'));

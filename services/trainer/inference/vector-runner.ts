@@ -1,6 +1,6 @@
-// Computes the vectors of samples, with the decoding and the block sizes of a job. Blocks are always whole, so that a
-// vector has the same bits whichever samples are beside it. Where a vector is the boundary of a job's first stage, it has
-// the job's key in the feature cache: each reads what the other has computed.
+// Computes embeddings with the decoding and block sizes of a job. Blocks are always padded to full size, so an
+// embedding is bitwise identical regardless of the other samples in its block. If the embedding is also the cache
+// boundary of a job's first stage, both use the same feature cache key and share their results.
 
 import { stat } from 'node:fs/promises';
 import { contentOf, readSampleFile, viewedBytesMax } from '@thaw/common/data/sample-file.ts';
@@ -21,7 +21,7 @@ import { openSizes, type SizedNetworks } from './sized-networks.ts';
 
 export interface VectorRunner {
   readonly engineClass: EngineClass;
-  /** The vectors of samples, in their order. What is no sample is told apart, never thrown. */
+  /** Returns embeddings in order. Invalid samples are marked as unreadable instead of throwing. */
   embed(samples: readonly PlacedSample[]): Promise<Embedded[]>;
 }
 
@@ -30,20 +30,20 @@ interface Runner {
   readonly place: VectorPlace;
   readonly width: number;
   readonly areTexts: boolean;
-  /** Null where each sample is computed alone. */
+  /** The embedding cache; null if samples are computed individually. */
   readonly kept: KeptVectors | null;
   /** The program for rows of each length in bytes. */
   readonly programs: Map<number, PrefixProgram>;
 }
 
-/** A sample that was read: its vector where the cache has it, and otherwise its row. */
+/** The result of a lookup: the cached embedding, or else the decoded sample. */
 interface Found {
   readonly key: string | null;
   readonly vector?: Float32Array | undefined;
   readonly row?: WholeRow | undefined;
 }
 
-/** Opens a network that ends at the vector's layer, once in a process. Throws SetupMissing or EngineUnavailable. */
+/** Opens a model that ends at the embedding layer, once per process. Throws SetupMissing or EngineUnavailable. */
 export async function openVectors(model: VectorModel): Promise<VectorRunner> {
   const { graph, weights, place, cacheDirectory } = model;
   const modality = modalityOf(model.task);
@@ -63,7 +63,7 @@ export async function openVectors(model: VectorModel): Promise<VectorRunner> {
   return {
     engineClass,
     embed(samples) {
-      // The first samples prove what the cache has, so that later ones are not computed for the same purpose.
+      // Later calls wait for the first, which verifies the cache, so that they do not repeat the verification.
       if (first) return first.then(() => embed(runner, samples));
       first = embed(runner, samples);
       return first;
@@ -71,14 +71,14 @@ export async function openVectors(model: VectorModel): Promise<VectorRunner> {
   };
 }
 
-/** The level of the pooled vectors, before they are normalised. */
+/** The cache level of the pooled embeddings, before normalization. */
 export function levelOf(model: VectorModel, engineClass: EngineClass, blockSize: number): Level {
   const { graph, weights, place, cacheDirectory } = model;
   const { rules, standsInLists } = modalityOf(model.task);
   const partition = wholePrefix(graph);
   const width = vectorWidth(graph, place);
   const isPooled = partition.boundaryFloats > width;
-  // Texts are known by their tokens, so that nothing of the tokenizer belongs to the level.
+  // Texts are keyed by their tokens, so the tokenizer is not part of the level key.
   const settings = standsInLists ? { known: 'by tokens' } : model.preprocessing;
   const preprocessing = isPooled ? { ...settings, pooling: place.pooling } : settings;
   const findings = weightFindings(cacheDirectory === null ? {} : { cacheDirectory });
@@ -104,7 +104,7 @@ async function embed(runner: Runner, samples: readonly PlacedSample[]): Promise<
   return found.map((one): Embedded => {
     if (typeof one === 'string') return { kind: 'unreadable', reason: one };
     const vector = one.vector ?? computedOf(one);
-    if (!vector.every(Number.isFinite)) return { kind: 'unreadable', reason: 'has a vector with NaN or infinity' };
+    if (!vector.every(Number.isFinite)) return { kind: 'unreadable', reason: 'has NaN or infinity in its embedding' };
     const { cut } = one.row ?? {};
     const isKept = one.vector !== undefined;
     return { kind: 'embedded', vector: place.isNormalised ? normalised(vector) : vector, isKept, ...(cut && { cut }) };
@@ -125,14 +125,14 @@ function changedText(bytes: Uint8Array, { texts }: VectorPlace): Uint8Array {
   return Buffer.from(texts === 'lowered' ? text.toLowerCase() : text);
 }
 
-/** The key of a sample; null for a video that is too large to be read for it. */
+/** The sample's cache key; null for a video that is too large to hash. */
 export async function keyOf(content: Content): Promise<string | null> {
   if (content instanceof Uint8Array) return plainSampleKey(contentOf(content));
   const piece = typeof content === 'string' ? { file: content, bytes: (await stat(content)).size } : content;
   return piece.bytes > viewedBytesMax ? null : keyOf(await readSampleFile({ ...piece, content: undefined }));
 }
 
-/** The pooled vector of each row. Rows of one length are computed together. */
+/** Computes each sample's pooled embedding, batching samples of equal length. */
 function compute(runner: Runner, rows: readonly WholeRow[]): Map<WholeRow, Float32Array> {
   const { networks, programs, kept } = runner;
   const vectors = new Map<WholeRow, Float32Array>();
@@ -157,7 +157,7 @@ function compute(runner: Runner, rows: readonly WholeRow[]): Map<WholeRow, Float
   return vectors;
 }
 
-/** Pools a row's output. Of a text only the places with tokens count. */
+/** Pools one sample's output. For a text, padding positions are excluded. */
 function vectorOf({ place, width, areTexts }: Runner, { bytes }: WholeRow, output: Float32Array): Float32Array {
   const padding = areTexts ? new Int32Array(bytes.buffer, bytes.byteOffset, bytes.length / 4).indexOf(-1) : -1;
   return pooled(padding > 0 ? output.subarray(0, padding * width) : output, width, place.pooling);

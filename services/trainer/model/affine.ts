@@ -1,6 +1,6 @@
-// Computes layers of the form y = x * kernel + bias, with a frozen normalisation after them folded into kernel and
-// bias. Folding happens in tensors, so gradients reach kernel, bias, gamma and beta through it, at the cost of the
-// kernel's size.
+// Computes layers of the form y = x * kernel + bias, folding a following frozen batch normalization into the kernel and
+// bias. Folding uses tensor operations, so gradients still reach kernel, bias, gamma and beta, at a cost proportional
+// to the kernel size.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -46,7 +46,7 @@ export function affineOf(layer: Layer, normalization: Layer | null, value: Value
   };
 }
 
-/** Applies such a layer. `isTaped`: whether gradients are asked for. */
+/** Applies an affine layer. `isTaped` is whether gradients are being recorded. */
 export function applyAffine(layer: Layer, x: tf.Tensor, { kernel, bias }: Affine, isTaped: boolean): tf.Tensor {
   const product = affineKind(layer).multiply(tf, { layer, x, kernel, isTaped });
   return bias ? tf.add(product, bias) : product;

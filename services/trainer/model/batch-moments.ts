@@ -1,13 +1,10 @@
-// Measures mean and variance of a layer's input over a batch. A row of padding is computed like the others and left out
-// of them. Gradients pass through, as these are plain operations.
+// Computes the mean and variance of a layer's input over a batch, masking out padding rows. The computation is
+// differentiable.
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { Moments } from '@thaw/common/layers/layer-kind.ts';
 
-/**
- * The moments of `x`. `presence`: [1, batch] of 1 and 0, of which `present` (a scalar, at least 1) are 1. Rows of 0 do
- * not count.
- */
+/** The moments of `x`. `presence` is a [1, batch] mask of ones and zeros, and `present` is its sum (at least 1). */
 export function batchMoments(x: tf.Tensor, presence: tf.Tensor2D, present: tf.Tensor): Moments {
   const [batch = 0] = x.shape;
   const channels = x.shape.at(-1) as number;

@@ -1,5 +1,5 @@
-;; Draws a dropout mask: the numbers of stream.ts (Philox4x32-10, Salmon et al., SC 2011) for four counters at once, each of which
-;; gives four values that lie side by side.
+;; Generates a dropout mask with the random stream of stream.ts (Philox4x32-10, Salmon et al., SC 2011). Each iteration
+;; processes four counters, and each counter yields four consecutive values.
 
 (module
   (memory (export "memory") 1 1)
@@ -19,7 +19,7 @@
       (local.set $k1 (i32x4.splat (local.get $keyHigh)))
       (local.set $round (i32.const 10))
       (loop $rounds
-        ;; Products of 64 bits, for the first two counters and for the others.
+        ;; 64-bit products, for the first two counters and for the last two.
         (local.set $a01 (i64x2.extmul_low_i32x4_u (local.get $c0) (i32x4.splat (i32.const 0xd2511f53))))
         (local.set $a23 (i64x2.extmul_high_i32x4_u (local.get $c0) (i32x4.splat (i32.const 0xd2511f53))))
         (local.set $b01 (i64x2.extmul_low_i32x4_u (local.get $c2) (i32x4.splat (i32.const 0xcd9e8d57))))
@@ -33,7 +33,7 @@
         (local.set $k0 (i32x4.add (local.get $k0) (i32x4.splat (i32.const 0x9e3779b9))))
         (local.set $k1 (i32x4.add (local.get $k1) (i32x4.splat (i32.const 0xbb67ae85))))
         (br_if $rounds (local.tee $round (i32.sub (local.get $round) (i32.const 1)))))
-      ;; Each counter's four numbers come to lie side by side.
+      ;; Transpose, so that each counter's four values are adjacent.
       (local.set $a01 (i8x16.shuffle 0 1 2 3 16 17 18 19 4 5 6 7 20 21 22 23 (local.get $c0) (local.get $c1)))
       (local.set $a23 (i8x16.shuffle 8 9 10 11 24 25 26 27 12 13 14 15 28 29 30 31 (local.get $c0) (local.get $c1)))
       (local.set $b01 (i8x16.shuffle 0 1 2 3 16 17 18 19 4 5 6 7 20 21 22 23 (local.get $c2) (local.get $c3)))

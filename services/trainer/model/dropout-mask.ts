@@ -1,5 +1,5 @@
-// Dropout masks that depend on the job and the sample only: a mask is drawn from (seed, layer path, epoch, sample id),
-// so a sample is dropped alike wherever and with whomever it is computed. Inverted dropout: kept values are 1 / keep.
+// Deterministic dropout masks. A mask is derived from (seed, layer path, epoch, sample ID), so it does not depend on
+// the trainer or the rest of the batch. This is inverted dropout: surviving values are scaled by 1 / (1 - rate).
 
 import { streamKey } from '@thaw/common/random/stream.ts';
 import { instantiateKernels, type KernelMemory } from '@thaw/common/system/instantiate.ts';
@@ -16,13 +16,16 @@ export interface MaskOptions {
 }
 
 interface Kernels extends KernelMemory {
-  /** Writes values up to the byte `end`, from the stream's number 4 * `counter` on; see dropout-kernels.wat. */
+  /** Writes `end` bytes of the mask, starting at stream index 4 * `counter`; see dropout-kernels.wat. */
   draw(end: number, counter: number, keyLow: number, keyHigh: number, dropped: number, kept: number): void;
 }
 
 let loaded: { readonly kernels: Kernels; readonly values: Float32Array } | null = null;
 
-/** The one block of this thread. In plain JavaScript masks take ten times as long, a tenth of a transformer's step. */
+/**
+ * This thread's kernel and output buffer. Plain JavaScript would be ten times slower, and take a tenth of a
+ * transformer's step time.
+ */
 function drawnBlock(): NonNullable<typeof loaded> {
   if (loaded) return loaded;
   const kernels = instantiateKernels<Kernels>(dropoutKernelsBase64);
@@ -36,7 +39,7 @@ export function dropoutMask(options: MaskOptions): Float32Array {
   const [batch = 0, ...rest] = shape;
   const floats = rest.reduce((product, size) => product * size, 1);
   const mask = new Float32Array(batch * floats).fill(1);
-  // A number is dropped if it is below the rate, as a fraction of 24 bits.
+  // An element is dropped if its random 24-bit fraction is below the rate.
   const dropped = Math.ceil(rate * 2 ** 24);
   for (const [row, id] of sampleIds.entries()) {
     const [low, high] = streamKey(seed, 'dropout', layer, epoch, id);

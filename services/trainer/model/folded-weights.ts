@@ -1,5 +1,6 @@
-// Folds frozen normalisations into kernels and biases that never change in a stage. Many are computed at once,
-// because an engine may take as long for one operation as for hundreds, but not all, because of the memory they would take.
+// Folds frozen batch normalizations into kernels and biases that are constant during a stage. Layers are folded in
+// groups: one operation can cost an engine as much time as hundreds, but folding all at once would need too much
+// memory.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { kindOf } from '@thaw/common/layers/layers.ts';
@@ -40,16 +41,13 @@ export function foldWeights(operations: readonly Operation[], options: FoldOptio
   );
 }
 
-/**
- * The smallest kernel that gives the same. It follows from the layer and its values alone, so that all trainers compute
- * alike.
- */
+/** Returns the smallest equivalent kernel. It depends only on the layer and its values, so all trainers agree. */
 function smallest({ layer }: Operation, kernel: Tensor): tf.Tensor {
   const { data, shape } = kindOf(layer).affine?.smaller?.(kernel) ?? kernel;
   return tf.keep(tf.tensor(data, [...shape]));
 }
 
-/** Kernels that are folded at once, in floats. While they are, an engine may hold several copies of them. */
+/** Maximum total floats of the kernels in a group. An engine may hold several copies of them while folding. */
 const floatsAtOnce = 2 ** 22;
 
 function inGroups(operations: readonly Operation[]): Operation[][] {
@@ -68,12 +66,12 @@ function computeAll(operations: readonly Operation[], { value, compile }: FoldOp
   if (operations.length === 0) return new Map();
   let shapes: number[][] = [];
   const all = compile<null>((feed) => {
-    // A graph that runs once is ready sooner without large constants. With vectors that are fed, TensorFlow would divide by
-    // deviations in another way, to other bits.
+    // A one-off graph compiles faster without large constants. Vectors stay constants: if they were fed, TensorFlow
+    // would divide by the standard deviation differently and change the result's last bits.
     const fed: Values = (name) => (value(name).rank > 1 ? feed(() => value(name)) : value(name));
     const tensors = operations.flatMap(({ layer, normalization }) => {
       const { kernel, bias } = affineOf(layer, normalization, fed);
-      return [kernel, bias as tf.Tensor]; // a normalisation always brings one
+      return [kernel, bias as tf.Tensor]; // a folded normalization always has a bias
     });
     shapes = tensors.map(({ shape }) => shape);
     return tensors;

@@ -12,11 +12,11 @@ export interface ConnectionEvents {
   readonly name: string;
   /** Certificates for an address that asks for TLS; null: none. */
   readonly certificates: Certificates | null;
-  /** Time for finding the host's address and everything else up to the broker's first answer. */
+  /** Timeout for DNS resolution, connection and handshake, up to the broker's first reply. */
   readonly connectMilliseconds: number;
   onMessage(subscription: number, payload: Uint8Array): void;
   onDrain(): void;
-  /** Called at most once, and only after connectOnce has resolved. `data.fatal`: trying again cannot help. */
+  /** Called at most once, and only after connectOnce has resolved. `data.fatal` means that retrying cannot help. */
   onLost(error: ThawError): void;
 }
 
@@ -34,19 +34,18 @@ interface Waiter {
   reject(error: ThawError): void;
 }
 
-/** Time between two pings. A peer that answers nothing for two of them is gone. */
+/** Interval between pings. The connection counts as lost after two unanswered pings. */
 const pingMilliseconds = 2000;
 /**
- * Bytes that a message may have: nats-server's own default. A payload above what INFO says is refused before it is
- * sent.
+ * Maximum message size, equal to nats-server's default. A payload above the limit in INFO is rejected before sending.
  */
 const readBytesMax = 1024 * 1024;
-/** Bytes up to which a message is copied into one piece before it is written. */
+/** Messages up to this size are concatenated into a single write. */
 const joinedBytesMax = 16 * 1024;
 const lineEnd = Buffer.from('\r\n');
 const noReply = (): void => {};
 
-/** Resolves when the broker has taken CONNECT and answered a first PING. */
+/** Resolves when the broker has accepted CONNECT and replied to the first PING. */
 export function connectOnce(address: ServerAddress, events: ConnectionEvents): Promise<Connection> {
   const { connectMilliseconds } = events;
   return new Promise((resolve, reject) => {
@@ -82,12 +81,12 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
         if (bytes > maxPayload) {
           throw new ThawError(
             'BrokerLost',
-            `a message of ${bytes} bytes; this broker takes ${maxPayload} (max_payload)`,
+            `a message of ${bytes} bytes exceeds the broker's max_payload of ${maxPayload}`,
           );
         }
         const line = Buffer.from(`PUB ${subject} ${bytes}\r\n`, 'latin1');
         const message = [line, ...parts, lineEnd];
-        // One write of a few kilobytes costs less than four of them that wait for each other.
+        // For a few kilobytes, one copy and one write are cheaper than four corked writes.
         if (bytes <= joinedBytesMax) return void socket.write(Buffer.concat(message));
         socket.cork();
         for (const part of message) socket.write(part);
@@ -121,9 +120,9 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
       else if (line.startsWith('-ERR')) refused(line);
     };
     const refused = (line: string): void => {
-      // "Authentication Timeout" is the answer to a client that was only slow.
+      // "Authentication Timeout" only means that the client was slow, so it can be retried.
       const fatal = /authori[sz]ation|permissions|authentication/i.test(line) && !/timeout/i.test(line);
-      lastError = new ThawError('BrokerLost', `the broker says ${line}`, { data: { fatal } });
+      lastError = new ThawError('BrokerLost', `the broker returned ${line}`, { data: { fatal } });
       if (fatal) end(lastError);
     };
     const reader = messageReader(readBytesMax, { line: onLine, message: events.onMessage });
@@ -139,12 +138,12 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
       },
     });
     const deadline = setTimeout(
-      () => end(new ThawError('BrokerLost', `no answer within ${connectMilliseconds} ms`)),
+      () => end(new ThawError('BrokerLost', `no response within ${connectMilliseconds} ms`)),
       connectMilliseconds,
     );
     const pings = setInterval(() => {
       if (!isUp) return;
-      if (pongs.length >= 2) end(new ThawError('BrokerLost', `no answer to a ping for ${2 * pingMilliseconds} ms`));
+      if (pongs.length >= 2) end(new ThawError('BrokerLost', `no reply to a ping for ${2 * pingMilliseconds} ms`));
       else flush().catch(noReply);
     }, pingMilliseconds);
     pings.unref();
@@ -154,10 +153,7 @@ export function connectOnce(address: ServerAddress, events: ConnectionEvents): P
   });
 }
 
-/**
- * Opens the socket, with TLS from the first byte on where the address says so: nothing that a server says in the clear
- * can change that.
- */
+/** Opens the socket. A tls:// URL uses TLS from the first byte, so no plaintext reply can downgrade it. */
 function dial(
   { host, port, isSecured }: ServerAddress,
   certificates: Certificates | null,
@@ -168,7 +164,7 @@ function dial(
   return tls.connect(options).setNoDelay(true);
 }
 
-/** The error for a failed connection. A server that is no broker will not become one by trying again. */
+/** Wraps a connection error. A certificate without the broker role is fatal, since retrying cannot fix it. */
 function asBrokerLost(cause: Error): ThawError {
   const isImpostor = cause instanceof ThawError && cause.code === 'AccessDenied';
   return new ThawError('BrokerLost', cause.message, { cause, ...(isImpostor && { data: { fatal: true } }) });

@@ -1,11 +1,11 @@
-// Reads the NATS protocol from a socket with as few copies as possible: lines go through a small scratch buffer, and
-// the kernel writes most of each large payload straight to where the subscriber sees it, aligned to 8 bytes.
-// The caller asks where the next bytes shall go, fills in some, and says how many.
+// Parses the NATS protocol with as few copies as possible. Lines go through a small scratch buffer, and the OS writes
+// most of each large payload directly to the subscriber's 8-byte-aligned buffer. The caller reads from the socket into
+// nextBuffer(), then calls received().
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 
 export interface ReaderEvents {
-  /** Called with one control line without its end: INFO, PING, PONG, +OK, -ERR. */
+  /** Called with one control line, without its line ending: INFO, PING, PONG, +OK, -ERR. */
   line(line: string): void;
   /** Called with a message. The payload is valid only during the call. */
   message(subscription: number, payload: Uint8Array): void;
@@ -14,15 +14,15 @@ export interface ReaderEvents {
 export interface MessageReader {
   /** The buffer that the next bytes have to be written to. */
   nextBuffer(): Uint8Array;
-  /** Says that this many bytes were written to the buffer given last. */
+  /** Reports how many bytes were written to the buffer from the last nextBuffer(). */
   received(bytes: number): void;
 }
 
 const scratchBytes = 16 * 1024;
 const lineBytesMax = 64 * 1024;
 /**
- * Bytes from which on the rest of a payload is read straight to its place. Less is read through the scratch buffer,
- * together with what follows.
+ * If at least this many payload bytes remain, they are read directly into the payload buffer. Shorter remainders go
+ * through the scratch buffer, together with the data after them.
  */
 const directBytesMin = 8 * 1024;
 const lineFeed = 10;
@@ -33,7 +33,7 @@ export function messageReader(payloadBytesMax: number, events: ReaderEvents): Me
   const payload = Buffer.from(new ArrayBuffer(payloadBytesMax + lineEndBytes));
   let line = '';
   let subscription = 0;
-  /** Bytes of the payload under way, its line end included; 0 while a line is read. */
+  /** Size of the current payload including its line ending; 0 while a line is being read. */
   let wanted = 0;
   let filled = 0;
   let isDirect = false;
@@ -44,7 +44,10 @@ export function messageReader(payloadBytesMax: number, events: ReaderEvents): Me
     const size = Number(header.slice(header.lastIndexOf(' ') + 1));
     subscription = Number(header.slice(at, header.indexOf(' ', at)));
     if (!Number.isInteger(size) || size > payloadBytesMax) {
-      throw new ThawError('BrokerLost', `the broker sent "${header.slice(0, 80)}"; payloads end at ${payloadBytesMax}`);
+      throw new ThawError(
+        'BrokerLost',
+        `the broker sent "${header.slice(0, 80)}"; the payload limit is ${payloadBytesMax}`,
+      );
     }
     wanted = size + lineEndBytes;
     filled = 0;

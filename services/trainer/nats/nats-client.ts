@@ -1,6 +1,6 @@
-// A NATS client for bulk frames: plain subscriptions, payloads read in place and written from where they lie, and the
-// socket's own back-pressure. A lost connection is tried again for a few seconds and subscriptions are renewed; what
-// was published meanwhile is dropped, never queued. A loss that cannot be mended is reported once, as BrokerLost.
+// A NATS client for bulk frames, with plain subscriptions, zero-copy payloads and socket backpressure. After losing the
+// connection, it reconnects for a few seconds and restores subscriptions; messages published in between are dropped,
+// never queued. An unrecoverable loss is reported once, as BrokerLost.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Certificates } from '@thaw/common/certificates/read-certificates.ts';
@@ -9,15 +9,15 @@ import { parseServerAddress } from '@thaw/common/wire/client/server-address.ts';
 import { type Connection, connectOnce } from './connection.ts';
 
 export interface NatsClientOptions {
-  /** The broker's address: nats://[user:password@]host[:port], or tls://… */
+  /** The broker's URL: nats://[user:password@]host[:port], or tls://… */
   readonly url: string;
-  /** The trainer's certificates, shown over TLS; absent where there are none. */
+  /** The trainer's TLS client certificates, if any. */
   readonly certificates?: Certificates | null;
   /** The client's name in the broker's own tools. */
   readonly name: string;
-  /** Called when the connection is gone for good: once, and never after close(). */
+  /** Called when the connection is permanently lost: once, and never after close(). */
   onLost(error: ThawError): void;
-  /** Called when written bytes have left, so that a sender that waited may go on. */
+  /** Called when the socket has drained, so a waiting sender can continue. */
   onDrain(): void;
   /** How long to try again, in milliseconds; default 3000. Longer only where the broker may restart. */
   readonly reconnectMilliseconds?: number;
@@ -29,14 +29,11 @@ export interface NatsClientOptions {
 }
 
 export interface NatsClient {
-  /** Largest message that the broker takes, in bytes. */
+  /** Largest message that the broker accepts, in bytes. */
   readonly maxPayload: number;
-  /** Bytes given to publish that the kernel has not taken yet. */
+  /** Published bytes that have not been handed to the OS yet. */
   pendingBytes(): number;
-  /**
-   * Sends a message. Returns false when there is no connection: the message is dropped. `parts` must stay unchanged
-   * until it has left.
-   */
+  /** Sends a message, or drops it and returns false if disconnected. `parts` must not change until it has been sent. */
   publish(subject: string, parts: readonly Uint8Array[]): boolean;
   /**
    * Subscribes to a subject. The payload is aligned to 8 bytes and valid only during the call. Returns a function that
@@ -44,9 +41,8 @@ export interface NatsClient {
    */
   subscribe(subject: string, onMessage: (payload: Uint8Array) => void): () => void;
   /**
-   * Resolves when the broker has seen everything that was sent before, by a PING/PONG round trip. Where the connection
-   * is lost, the round trip is made on the next one: subscriptions are renewed by then. Throws BrokerLost when the
-   * connection is gone for good.
+   * Resolves when a PING/PONG round trip confirms that the broker has processed all earlier messages. After a
+   * disconnect, the round trip is repeated once subscriptions are restored. Throws BrokerLost if reconnecting fails.
    */
   flush(): Promise<void>;
   close(): Promise<void>;
@@ -66,12 +62,12 @@ interface State {
 
 const retryMilliseconds = 100;
 /**
- * How many times longer than the first attempt a later one may take. More would cost time where a line was cut: a
- * client that still waits for an attempt notices late that the line is back.
+ * Maximum connect timeout, as a multiple of the first. Longer timeouts would delay recovery from a network outage,
+ * because a pending attempt does not notice that the network is back.
  */
 const connectGrowthMax = 5;
 
-/** Connects, and tries for the same time as after a loss. Throws BrokerLost. */
+/** Connects, retrying for as long as a reconnect would. Throws BrokerLost. */
 export async function connectNats(options: NatsClientOptions): Promise<NatsClient> {
   const state: State = { options, subscriptions: new Map(), connection: null, closed: false };
   await connect(state, null);
@@ -115,7 +111,7 @@ async function flush(state: State): Promise<void> {
   throw new ThawError('BrokerLost', 'no connection to NATS');
 }
 
-/** Tries to connect until the time is over. The error gives the last reason. */
+/** Retries connecting until the reconnect timeout. The error includes the last failure. */
 async function connect(state: State, lostBecause: ThawError | null): Promise<void> {
   const { url, name, certificates = null, onDrain } = state.options;
   const { reconnectMilliseconds = 3000, connectMilliseconds = 2000 } = state.options;

@@ -1,11 +1,11 @@
-// Makes the options of the comms thread from a trainer's environment.
+// Builds the comms thread's options from a trainer's environment.
 
 import { readCertificates } from '@thaw/common/certificates/read-certificates.ts';
 import { requireSafeListening } from '@thaw/common/environment/listening.ts';
 import type { StartComms } from '../comms/comms-link.ts';
 import type { Environment } from './environment.ts';
 
-/** Throws SetupMissing for certificates that are not there, and AccessDenied for an address that needs some. */
+/** Throws if the configured certificates are missing, and AccessDenied if the listen address needs certificates. */
 export async function commsOptions(environment: Environment, incarnation: string): Promise<Parameters<StartComms>[0]> {
   const certificates = await readCertificates(environment.certificates, 'trainer');
   requireSafeListening({ ...environment, hasCertificates: certificates !== null });

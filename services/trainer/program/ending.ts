@@ -1,4 +1,4 @@
-// How a trainer ends once its training is over or has failed: whom it tells, what it waits for, and its exit status.
+// A trainer's shutdown after training ends or fails: reporting, waiting for pod deletion, and the exit status.
 
 import { type ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Logger } from '@thaw/common/system/logger.ts';
@@ -11,9 +11,9 @@ export interface Ending {
   readonly log: Logger;
   /** Whether another process is started when this one ends. */
   readonly isReplaced: boolean;
-  /** Says whether a signal has come. */
+  /** Returns whether a termination signal was received. */
   readonly wasAsked: () => boolean;
-  /** Gives other processes precedence. */
+  /** Lowers this process's CPU priority. */
   readonly yieldProcessor: () => void;
 }
 
@@ -25,7 +25,7 @@ export async function endAfter(own: NodeJS.Process, training: Promise<string>, e
     log.info({ outcome }, 'finished');
     if (outcome === 'Released') yieldProcessor();
     await link.close();
-    // A pod that has had its signal is being taken away already, and gets no other before it is killed.
+    // A pod that already received SIGTERM is terminating, and gets no further signal before SIGKILL.
     if (isReplaced && !wasAsked()) await toBeTakenAway(own, outcome === 'Released');
     return exitStatus.finished;
   } catch (thrown) {
@@ -38,7 +38,7 @@ export async function endAfter(own: NodeJS.Process, training: Promise<string>, e
   }
 }
 
-/** Stage, step and tensor of an error, as far as it names them. */
+/** Extracts the stage, step and tensor from an error's data, where present. */
 function momentOfFailure({ data }: ThawError): { stage?: number; step?: number; tensor?: string } {
   return {
     ...(typeof data.stage === 'number' && { stage: data.stage }),

@@ -1,4 +1,4 @@
-// Reads from the environment what a launcher or the operator tells a trainer.
+// Reads a trainer's settings from the environment variables that the launcher or the operator sets.
 
 import os from 'node:os';
 import { cacheDirectory } from '@thaw/common/environment/cache-directory.ts';
@@ -10,10 +10,10 @@ import { type NetworkEnvironment, networkEnvironment } from '@thaw/common/networ
 import { type LogLevel, logLevelOf } from '@thaw/common/system/logger.ts';
 import { flipBitAfter } from '../train/state/flipped-bit.ts';
 
-/** Share of the memory that this process may use, kept for boundary features unless THAW_FEATURE_BYTES says else. */
+/** Fraction of the available memory for cached features, unless THAW_FEATURE_BYTES is set. */
 const featureMemoryShare = 0.25;
 
-/** Seconds between SIGTERM and SIGKILL, as Kubernetes has it (terminationGracePeriodSeconds). */
+/** Seconds between SIGTERM and SIGKILL: the Kubernetes default of terminationGracePeriodSeconds. */
 const graceSecondsDefault = 30;
 
 export interface Environment {
@@ -25,7 +25,7 @@ export interface Environment {
   readonly logLevel: LogLevel | undefined;
   readonly cacheDirectory: string;
   readonly featureBytes: number;
-  /** Bytes of disk for the cache; undefined: as much as there is room for. */
+  /** Disk budget of the cache in bytes; if undefined, it depends on the free space. */
   readonly diskBytes: number | undefined;
   readonly graceSeconds: number;
   /** Folder of certificates; null: connections are not encrypted. */
@@ -40,15 +40,15 @@ export interface Environment {
   readonly metricsListen: string;
   readonly isPlaintextAllowed: boolean;
   readonly isGuest: boolean;
-  /** Where the job's data lies on this machine; null: where the coordinator says. */
+  /** The job's data folder on this machine; null uses the coordinator's path. */
   readonly dataFolder: string | null;
-  /** How servers outside are reached. */
+  /** Network settings for external servers. */
   readonly network: NetworkEnvironment;
   /** Whether another process is started when this one ends, whatever the reason. */
   readonly isReplaced: boolean;
 }
 
-/** Throws SetupMissing. `env`: the process environment, read by main.ts only. */
+/** Throws SettingInvalid. `env` is the process environment, which only main.ts reads. */
 export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
   const coordinator = requiredIn(env, 'THAW_COORDINATOR', 'the host:port of a coordinator');
   const memory = process.constrainedMemory();
@@ -80,7 +80,7 @@ export function readEnvironment(env: NodeJS.ProcessEnv): Environment {
 function secondsIn(text: string): number {
   if (/^\d{1,6}$/.test(text)) return Number(text);
   throw new ThawError(
-    'SetupMissing',
-    `THAW_GRACE_SECONDS: found "${text}"; expected a whole number of seconds, 0 or more`,
+    'SettingInvalid',
+    `THAW_GRACE_SECONDS: found "${text}"; expected an integer number of seconds, 0 or more`,
   );
 }

@@ -1,3 +1,3 @@
-// The statuses with which a trainer ends. `asked` is that of one which left without being let go.
+// A trainer's exit statuses. `asked` means that it left without being released by the coordinator.
 
 export const exitStatus = { finished: 0, failed: 1, asked: 143 } as const;

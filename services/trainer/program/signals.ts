@@ -1,22 +1,25 @@
-// What a trainer does when it gets a signal or loses its launcher: while it starts, while it trains, and afterwards.
+// Handles signals and the loss of the launcher during a trainer's startup, training and shutdown.
 
 import type { CommsLink } from '../comms/comms-link.ts';
 import type { Environment } from './environment.ts';
 import { exitStatus } from './exit-status.ts';
 
-/** Seconds before SIGKILL that a trainer keeps for its goodbye, or half its grace if that is less. Until then it waits to be let go. */
+/**
+ * Seconds reserved before SIGKILL for sending the goodbye message, at most half the grace period. Until then, the
+ * trainer waits to be released.
+ */
 const goodbyeSeconds = 5;
 
-/** How long a trainer waits for the end of its pod after it was let go. */
+/** How long a released trainer waits for its pod to be deleted. */
 const letGoMilliseconds = 60_000;
-/** How long a trainer whose job is over waits for the end of its pod; far longer than that takes. */
+/** How long a trainer waits for pod deletion after the job has ended; far longer than deletion takes. */
 const doneMilliseconds = 86_400_000;
 
 type Signalled = Pick<NodeJS.Process, 'on' | 'once' | 'off' | 'exit' | 'stdin'>;
 
 /**
- * Makes SIGTERM end a trainer on a cluster at once, until the returned function is called. The first process of a
- * container ignores a signal that it has no handler for, and would be waited for.
+ * On a cluster, exits immediately on SIGTERM until the returned function is called. PID 1 in a container ignores
+ * signals without a handler, so Kubernetes would otherwise wait out the grace period.
  */
 export function leaveEarly(own: Signalled, { isReplaced }: Pick<Environment, 'isReplaced'>): () => void {
   const leave = (): never => own.exit(exitStatus.asked);
@@ -25,10 +28,10 @@ export function leaveEarly(own: Signalled, { isReplaced }: Pick<Environment, 'is
 }
 
 /**
- * Makes SIGTERM and SIGINT requests to leave: the coordinator is asked, and has this trainer finish as soon as the
- * others train without it, or what it holds is stored. The trainer leaves by itself before it takes part, without a
- * coordinator, and when it is not let go in time; when its launcher is gone, at once. A second signal ends it at once.
- * Returns a function that says whether a signal has come.
+ * Handles SIGTERM and SIGINT as a graceful shutdown. The trainer asks to leave, and the coordinator releases it once
+ * the others train without it or its state is stored. The trainer exits on its own if it has not joined yet, has no
+ * coordinator, or is not released in time. It exits immediately if its launcher is gone or a second signal arrives.
+ * Returns a function that reports whether a signal was received.
  */
 export function leaveWhenAsked(
   own: Signalled,
@@ -47,7 +50,7 @@ export function leaveWhenAsked(
     const isHeard = await link.askToLeave(reason).catch(() => false);
     if (!isHeard) return leave(reason);
     const milliseconds = (graceSeconds - Math.min(goodbyeSeconds, graceSeconds / 2)) * 1000;
-    setTimeout(() => void leave(`${reason}, not let go within ${milliseconds / 1000} s`), milliseconds).unref();
+    setTimeout(() => void leave(`${reason}, not released within ${milliseconds / 1000} s`), milliseconds).unref();
   };
   let signals = 0;
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
@@ -67,8 +70,8 @@ export function leaveWhenAsked(
 }
 
 /**
- * Waits until the pod is taken away. A trainer that was let go may be wanted again before that: it then ends, and is
- * started anew.
+ * Waits for the pod to be deleted. A released trainer may be needed again before that, so it exits after a timeout and
+ * is restarted.
  */
 export async function toBeTakenAway(own: Signalled, isLetGo: boolean): Promise<void> {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) own.on(signal, () => own.exit(exitStatus.finished));

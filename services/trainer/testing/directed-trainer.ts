@@ -1,5 +1,5 @@
-// A real trainer in the process of a test, which gives it its directives in the place of a coordinator. There is no
-// comms thread: blobs are read from the store itself, and the collectives are served in this thread.
+// Runs a real trainer in the test process, with the test sending directives instead of a coordinator. There is no comms
+// thread: blobs are read directly from the store, and the collectives are served in this thread.
 
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
@@ -32,7 +32,7 @@ export interface ServedJob {
   readonly blobs: Pick<CommsLink, 'fetch' | 'fetchFile' | 'store' | 'keep' | 'digest'>;
 }
 
-/** Stores what trainers fetch of a job in the folder. */
+/** Stores the job artifacts that trainers download in `folder`. */
 export async function servedJob(prepared: PreparedJob, folder: string): Promise<ServedJob> {
   const store = diskBlobStore(folder);
   const { artifacts } = await storeArtifacts(prepared, { blobs: store });
@@ -59,7 +59,7 @@ export function memberAt(index: number) {
 }
 
 interface Directing extends Partial<TrainerOptions> {
-  /** The index of the member that it is; by default the first. */
+  /** This trainer's member index; 0 by default. */
   readonly member?: number;
 }
 
@@ -71,7 +71,7 @@ export async function directedTrainer(context: TestContext, served: ServedJob, o
   let [revision, isEnded] = [0, false];
   let generation = { number: 1, members: [self], shardOwners: [0, 0], firstStep: 1 };
   const direct = (work: Partial<Directive__Output>): void => {
-    // No generation takes a step twice.
+    // A generation never repeats a step, so a restore starts a new one.
     const { restoreDigest, firstStep = 1 } = work.train ?? {};
     if (restoreDigest) generation = { ...generation, number: generation.number + 1, firstStep };
     const directive = { term: 1, revision: ++revision, generation, rankedBlocks: [], ...work } as Directive__Output;
@@ -99,7 +99,7 @@ export async function directedTrainer(context: TestContext, served: ServedJob, o
   });
   return {
     ...{ sent, observed, ended, direct, board: link.board },
-    /** Gives a directive, and resolves with its report. */
+    /** Sends a directive and resolves with its report. */
     async ask(work: Partial<Directive__Output>): Promise<Report__Output> {
       direct(work);
       const reported = once(reports, `${revision}`);
@@ -135,7 +135,7 @@ async function collectivePorts(context: TestContext, welcome: Welcome__Output, s
   const served = channels.map(({ port2 }) => port2);
   if (welcome.natsUrl === '') {
     for (const port of served) serveAlone(port);
-    // What a failed trainer has left open would keep the process for ever.
+    // Ports left open by a failed trainer would keep the process alive.
     context.after(() => {
       for (const { port1 } of channels) {
         port1.postMessage({ kind: 'close' } satisfies ToHost);

@@ -1,4 +1,4 @@
-// Servers on loopback that answer as a test says, and end with it.
+// Loopback servers with handlers supplied by a test. They close when the test ends.
 
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';

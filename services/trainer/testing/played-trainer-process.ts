@@ -1,11 +1,11 @@
-// A trainer's process at step 7, on the test's clock, with a link that notes what it is asked to do.
+// A fake trainer process at step 7, with mock timers and a link that records its calls.
 
 import type { TestContext } from 'node:test';
 import { playedProcess } from '@thaw/common/testing/played-process.ts';
 import type { CommsLink } from '../comms/comms-link.ts';
 import { newBoardBuffer, progressBoard } from '../comms/progress-board.ts';
 
-/** `isHeard`: answers the request to leave. */
+/** `isHeard` supplies the response to askToLeave(). */
 export function playedTrainerProcess(context: TestContext, isHeard = async (): Promise<boolean> => true) {
   context.mock.timers.reset();
   context.mock.timers.enable({ apis: ['setTimeout'] });
@@ -19,10 +19,10 @@ export function playedTrainerProcess(context: TestContext, isHeard = async (): P
       played.note('ask', reason);
       return isHeard();
     },
-    // It is noted late, so that an exit that does not wait for it shows.
+    // Recorded asynchronously, to expose an exit that does not await it.
     close: () => Promise.resolve().then(() => played.note('closed')),
   };
-  /** What happens in so many milliseconds. */
+  /** Advances the clock and returns the recorded events. */
   const within = (milliseconds: number) => {
     context.mock.timers.tick(milliseconds);
     return played.happened();

@@ -1,5 +1,5 @@
-// The tiny job as a coordinator prepares it, for tests that take the place of one: 24 pictures to train on in two
-// shards, which make three steps an epoch, and three each to validate and to test.
+// The prepared tiny job, for tests that act as the coordinator. It has 24 training images in two shards (three steps
+// per epoch), three validation images and three test images.
 
 import path from 'node:path';
 import { writeManifest } from '@thaw/common/data/manifest-file.ts';
@@ -10,13 +10,13 @@ import { textClassChanges, writeTinyTexts } from '../../../test/support/fixtures
 import type { TimedJob } from '../inference/measure-times.ts';
 import type { InferenceModel } from '../inference/messages.ts';
 
-/** Writes model and pictures into the folder. `spec` is laid over that of the job. */
+/** Writes the model and images to `folder`. `spec` overrides fields of the job. */
 export async function preparedTinyJob(folder: string, spec: Fields = {}): Promise<PreparedJob> {
   await writeTinyJob(folder, { images: { perClass: 10 } });
   return prepared(folder, { data: { shards: 2 }, trainers: { max: 2 }, ...spec });
 }
 
-/** An untrained classifier of texts, which has a token for each byte: 16 in a row of training, and 48 at most. */
+/** An untrained text classifier with byte-level tokens. The sequence length is 16 in training and 48 at most. */
 export async function tinyTextModel(folder: string): Promise<InferenceModel> {
   await writeTinyTexts(folder);
   const { graph, weights, job, tokenizer } = await prepared(folder, textClassChanges);

@@ -1,5 +1,5 @@
-// A made-up network for tests of training: two convolutions with normalisation and a shortcut, and a head of several
-// layers with dropout. Its weights are drawn, statistics included, so that nothing is 0 or 1 by chance.
+// A synthetic model for training tests: convolutions with batch normalization and a residual connection, and a
+// multilayer head with dropout. All weights and statistics are random, so that no value is trivially 0 or 1.
 
 import type { PictureSettings } from '@thaw/common/modalities/images/settings.ts';
 import { type Graph, graphVersion, type Layer, type Tensor, type Weights } from '@thaw/common/model/graph.ts';
@@ -41,7 +41,7 @@ const rows: readonly Row[] = [
   ['head/output', 'Dense', { units: smallClasses, activation: 'softmax' }, 'head/dropout_1'],
 ];
 
-/** The network for pictures of this height and width. Its weights are the same for all. */
+/** The model for square images of `side` pixels. The weights do not depend on the size. */
 export function smallGraph(side = smallSide): Graph {
   const layers = new Map<string, Layer>();
   const input: Row = ['backbone/input', 'InputLayer', { batch_input_shape: [null, side, side, 3] }];

@@ -1,7 +1,7 @@
-// Rows on disk, for the next stage that memory is too small for, and for the next process. Two trainers may use one
-// folder: each appends to packs of its own and reads everybody's. Space is claimed by making the pack longer before it
-// is measured, so the folder never holds more than the budget. Whatever goes wrong costs time only: a damaged entry is
-// computed again, and a disk that takes no more is left alone, with one warning.
+// The disk tier of the feature cache. It serves stages whose features do not fit in memory, and later processes.
+// Trainers may share a folder: each appends to its own pack files and reads all of them. A writer reserves space by
+// extending its pack before measuring the folder, so the folder never exceeds the budget. Failures only cost time: a
+// corrupt entry is recomputed, and a disk error disables writing, with one warning.
 
 import { randomBytes } from 'node:crypto';
 import { closeSync, fstatSync, ftruncateSync, openSync, rmSync } from 'node:fs';
@@ -32,10 +32,13 @@ import { noteOf, noteWriter, rowSecondsOf } from './pack-writer.ts';
 export interface DiskRowsOptions {
   /** The cache directory's feature folder. */
   readonly root: string;
-  /** Most bytes that all levels in the folder take together. */
+  /** Maximum total size of all levels in the folder. */
   readonly budgetBytes: number;
   readonly keyOf: SampleKeyOf;
-  /** A digest of all that decides bits beside a level's key; absent where rows of other processes are always proved. */
+  /**
+   * Digest of everything besides the level key that affects the cached values. If absent, rows from other processes are
+   * always verified.
+   */
   readonly writer?: string | undefined;
   readonly counts: FeatureCounts;
   readonly log: Pick<Logger, 'warn' | 'info'>;
@@ -45,11 +48,11 @@ export interface DiskRowsOptions {
 interface OpenPack {
   readonly name: string;
   readonly file: number;
-  /** Byte at which the first block begins that was not read yet. */
+  /** Byte offset of the first unread block. */
   end: number;
   /**
-   * Whether damage was reported; it is reported once, as it may only be a block that a process on another host is
-   * writing.
+   * Whether corruption was already reported. It is reported only once, because it may just be a block that a process on
+   * another host is still writing.
    */
   isDamaged: boolean;
 }
@@ -60,14 +63,14 @@ interface OpenLevel {
   readonly packs: Map<string, OpenPack>;
   readonly places: Map<string, PackPlace & { readonly file: number }>;
   own: OpenPack | null;
-  /** Files of the packs that have a note of this process's writer. */
+  /** File descriptors of the packs whose writer note matches this process. */
   readonly noted: Set<number>;
   shareBytes: number;
-  /** Whether rows of other processes were compared with rows of this one, and were equal. */
+  /** Whether rows from other processes matched rows recomputed by this process. */
   isProven: boolean;
   /**
-   * Whether the level is neither read nor written, and so gets no share: its rows have other bits, or take longer than
-   * computing.
+   * Whether the level is disabled: it is neither read nor written and gets no share of the budget. This happens when
+   * its rows are not bitwise identical to recomputed ones, or are slower to read than to compute.
    */
   isLeft: boolean;
 }
@@ -79,10 +82,10 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
   let bytesWritten = 0;
 
   const giveUpWriting = (reason: string): void => {
-    if (writes) log.warn({ root }, `the feature cache keeps nothing more on disk: ${reason}; the job goes on without`);
+    if (writes) log.warn({ root }, `the feature cache stopped writing to disk: ${reason}; the job continues`);
     writes = false;
   };
-  /** Does the work, or gives up writing and returns the other value. */
+  /** Runs `work`. If it throws, disables writing and returns `other`. */
   const orGiveUp = <T>(work: () => T, other: T): T => {
     try {
       return work();
@@ -93,7 +96,7 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
   };
   const damaged = (file: string, what: string): void => {
     counts.corrupt += 1;
-    log.warn({ file }, `the feature cache is damaged: ${file}: ${what}; that part is computed again`);
+    log.warn({ file }, `the feature cache is damaged: ${file}: ${what}; recomputing the affected entries`);
   };
   const readPacks = (opened: OpenLevel): void => {
     orGiveUp(() => {
@@ -124,7 +127,7 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
     const place = sample === null ? undefined : opened?.places.get(sample);
     if (sample === null || !opened || !place) return null;
     const isOwn = place.file === opened.own?.file || opened.noted.has(place.file);
-    return { sample, place, isBelieved: opened.isProven || isOwn };
+    return { sample, place, isTrusted: opened.isProven || isOwn };
   };
   const lackingOf = (opened: OpenLevel, refs: readonly SampleRef[]): number => {
     const samples = new Set(refs.map(keyOf).filter((sample) => sample !== null));
@@ -137,13 +140,13 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
     const row = orGiveUp(() => readPackRow(place.file, sample, place, level.rowBytes), null);
     if (row) return row;
     open.get(level.key)?.places.delete(sample);
-    damaged(levelDirectory(root, level), `the checksum refuses sample ${sample}`);
+    damaged(levelDirectory(root, level), `checksum mismatch for sample ${sample}`);
     return undefined;
   };
 
   return {
-    has: (level, ref) => findRow(level, ref)?.isBelieved === true,
-    hasUnproven: (level, ref) => findRow(level, ref)?.isBelieved === false,
+    has: (level, ref) => findRow(level, ref)?.isTrusted === true,
+    hasUnproven: (level, ref) => findRow(level, ref)?.isTrusted === false,
     async lookAgain(level) {
       const opened = openLevel(level);
       if (!opened.isLeft) readPacks(opened);
@@ -212,12 +215,12 @@ export function diskRows(options: DiskRowsOptions): DiskRows {
   };
 }
 
-/** Bytes that rows of a level take at most, as if each had a block of its own. */
+/** Upper bound on the size of `rows` rows in bytes, assuming one block per row. */
 function spaceFor(rows: number, { rowBytes }: Level): number {
   return rows === 0 ? 0 : packHeaderBytes + rows * packBlockBytes(1, rowBytes);
 }
 
-/** Reads the indices that a pack has got since it was last read. */
+/** Reads the block indices appended to a pack since it was last read. */
 function readPack(opened: OpenLevel, name: string, damaged: (file: string, what: string) => void): void {
   const { level, packs, places } = opened;
   const pack = packs.get(name) ?? { name, file: openSync(name, 'r'), end: 0, isDamaged: false };
@@ -234,7 +237,7 @@ function readPack(opened: OpenLevel, name: string, damaged: (file: string, what:
   damaged(name, found.damage);
 }
 
-/** A note counts against the budget like rows: it is written first, and taken back if the folder then holds too much. */
+/** Adds writer notes to packs. Notes count against the budget, so a note that exceeds it is removed again. */
 function notePacks(
   { level, noted }: OpenLevel,
   packs: readonly OpenPack[],
@@ -249,7 +252,7 @@ function notePacks(
   }
 }
 
-/** Finds the packs that need no proof. Their notes say what their rows save, which a proof would have measured. */
+/** Finds the packs that need no verification. Their notes supply the compute time that verification would measure. */
 function readNotes({ level, packs, noted }: OpenLevel, { writer, counts }: DiskRowsOptions): void {
   for (const { name, file } of packs.values()) {
     const rowSeconds = writer && !noted.has(file) ? rowSecondsOf(name, writer) : null;
@@ -260,14 +263,14 @@ function readNotes({ level, packs, noted }: OpenLevel, { writer, counts }: DiskR
 }
 
 /**
- * Whether the process that writes the pack is running, by the process number in the pack's name. A pack from another
- * host is judged by an unrelated process here, which only changes what is reported of its end.
+ * Whether the pack's writer is still running, judging by the PID in the file name. For a pack from another host the PID
+ * is meaningless here, which only affects whether an incomplete last block is reported.
  */
 function isBeingWritten(file: string): boolean {
   return isRunning(Number.parseInt(path.basename(file), 10));
 }
 
-/** Rows that are to be written: each sample once, as far as the level's share reaches. */
+/** Selects the rows to write: each sample once, up to the level's share of the budget. */
 function rowsToAppend(
   { level, places, shareBytes }: OpenLevel,
   entries: readonly Entry[],
@@ -325,7 +328,7 @@ function usedBytes(root: string): number {
   return storedLevels(root).reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-/** Removes levels of other jobs, the longest unused first. Processes that still read them keep the open files. */
+/** Evicts other jobs' levels, least recently used first. Current readers keep their open file descriptors. */
 function makeRoom(
   { root, budgetBytes, log }: DiskRowsOptions,
   kept: ReadonlyMap<string, unknown>,
@@ -337,6 +340,6 @@ function makeRoom(
     if (kept.has(stored.key)) continue;
     removeLevel(stored);
     used -= stored.bytes;
-    log.info({ level: stored.key, bytes: stored.bytes }, `the feature cache forgot ${stored.name} to make room`);
+    log.info({ level: stored.key, bytes: stored.bytes }, `the feature cache evicted ${stored.name} to free space`);
   }
 }

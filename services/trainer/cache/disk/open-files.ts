@@ -1,12 +1,11 @@
-// Keeps a limited number of files open that are read again and again: a large data set has more of them than a process
-// may open.
+// An LRU cache of file descriptors. A large dataset has more cache files than a process may keep open.
 
 import { closeSync, openSync } from 'node:fs';
 
 const openFilesMax = 64;
 
 export interface OpenFiles {
-  /** A descriptor for reading, valid until another file is asked for. */
+  /** Returns a read-only descriptor, valid until the next call. */
   open(name: string): number;
   close(): void;
 }
@@ -20,7 +19,7 @@ export function openFiles(): OpenFiles {
   return {
     open(name: string): number {
       const file = files.get(name) ?? openSync(name, 'r');
-      // The files used last stand last.
+      // Reinserting keeps the map ordered from least to most recently used.
       files.delete(name);
       files.set(name, file);
       const [oldest] = files.keys();

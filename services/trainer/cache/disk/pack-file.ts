@@ -1,10 +1,8 @@
-// One file of rows on disk. A pack is only ever appended to, by one process, a block at a time:
-//
+// The pack file format, which stores cached rows on disk. A single process appends to a pack, one block at a time:
 //   pack   = magic "THAWROWS", u32 version, u32 rowBytes, 32 bytes level key, checksum of these
 //   block  = magic "BLCK", u32 count, count x (sample key, checksum of key and row), checksum of these, count x row
-//
-// Little endian; a checksum is the first 16 bytes of a sha256. A pack that ends in half a block, or in zeros, was left
-// by a process that was killed: what comes before is good. pack-folder.ts says where packs lie.
+// Numbers are little-endian; a checksum is the first 16 bytes of a sha256. A killed process may leave a partial block
+// or zeros at the end; the preceding blocks remain valid. pack-folder.ts describes the folder layout.
 
 import { createHash } from 'node:crypto';
 import { readSync, writeSync } from 'node:fs';
@@ -26,7 +24,7 @@ export interface PackedRow {
   readonly row: Uint8Array;
 }
 
-/** Where a row lies in its pack. */
+/** The location of a row in its pack. */
 export interface PackPlace {
   readonly offset: number;
   readonly checksum: Buffer;
@@ -57,7 +55,7 @@ export function packIndexBytes(rows: number): number {
   return packBlockBytes(rows, 0);
 }
 
-/** How many whole rows a block of so many bytes has at most. */
+/** Maximum number of rows that fit in a block of `bytes` bytes. */
 export function packRowsIn(bytes: number, rowBytes: number): number {
   return Math.max(0, Math.floor((bytes - packIndexBytes(0)) / (entryBytes + rowBytes)));
 }
@@ -67,7 +65,7 @@ export interface PackBlock {
   readonly places: ReadonlyMap<string, PackPlace>;
 }
 
-/** Makes what goes before the rows of a block that begins at byte `start`. */
+/** Builds the index of a block that starts at byte offset `start`. */
 export function packBlock(start: number, rows: readonly PackedRow[]): PackBlock {
   const indexBytes = blockStartBytes + rows.length * entryBytes;
   const index = Buffer.alloc(indexBytes + checksumBytes);
@@ -87,10 +85,14 @@ export function packBlock(start: number, rows: readonly PackedRow[]): PackBlock 
   return { index, places };
 }
 
-/** Writes a block and returns the places of its rows. */
-export function writePackBlock(file: number, start: number, rows: readonly PackedRow[]): PackBlock['places'] {
+/** Writes a block and returns the locations of its rows. */
+export function writePackBlock(
+  file: number,
+  start: number,
+  rows: readonly PackedRow[],
+): ReadonlyMap<string, PackPlace> {
   const { index, places } = packBlock(start, rows);
-  // The index is written last: whoever reads this pack meanwhile sees no block, or a whole one.
+  // The index is written last, so a concurrent reader sees either no block or a complete one.
   writeWhole(file, Buffer.concat(rows.map(({ row }) => row)), start + index.length);
   writeWhole(file, index, start);
   return places;
@@ -107,23 +109,26 @@ export type ReadBytes = (position: number, length: number) => Buffer | null;
 
 export interface PackIndex {
   readonly places: ReadonlyMap<string, PackPlace>;
-  /** Byte at which the first block begins that was not read. */
+  /** Byte offset of the first unread block. */
   readonly end: number;
-  /** What is wrong with the pack from `end` on; null for a whole one. */
+  /** Describes the corruption at `end`; null if the pack is intact. */
   readonly damage: string | null;
   /** Whether the pack ends in a block that was never finished, or is being written. */
   readonly unfinished: boolean;
 }
 
-/**
- * Reads the indices of a pack's blocks, not its rows, between two bytes; `from` is 0, or the end of an index before.
- */
+/** Reads the block indices (not the rows) in a byte range. `from` is 0 or the `end` of a previous result. */
 export function indexPack(read: ReadBytes, range: { from: number; to: number }, kind: PackKind): PackIndex {
   const places = new Map<string, PackPlace>();
   if (range.from >= range.to) return { places, end: range.from, damage: null, unfinished: false };
   const header = read(0, packHeaderBytes);
   if (!header?.equals(packHeader(kind))) {
-    return { places, end: 0, damage: 'its header is not one of this version and level', unfinished: false };
+    return {
+      places,
+      end: 0,
+      damage: 'the header does not match this format version and cache level',
+      unfinished: false,
+    };
   }
   let start = Math.max(range.from, packHeaderBytes);
   while (start < range.to) {
@@ -132,7 +137,7 @@ export function indexPack(read: ReadBytes, range: { from: number; to: number }, 
     const next = start + packBlockBytes(rows?.length ?? 0, kind.rowBytes);
     if (!rows || next > range.to) {
       const unfinished = begin?.every((byte) => byte === 0) ?? true;
-      return { places, end: start, damage: `the block at byte ${start} is not whole`, unfinished };
+      return { places, end: start, damage: `the block at byte ${start} is incomplete or corrupt`, unfinished };
     }
     const first = next - rows.length * kind.rowBytes;
     for (const [i, { sample, sum }] of rows.entries()) {
@@ -156,7 +161,7 @@ function blockIndex(read: ReadBytes, start: number, begin: Buffer): { sample: st
   });
 }
 
-/** Reads a row; null when its checksum refuses it. */
+/** Reads a row; returns null on a checksum mismatch. */
 export function readPackRow(file: number, sample: string, place: PackPlace, rowBytes: number): Uint8Array | null {
   const row = bytesOfFile(file)(place.offset, rowBytes);
   return row && isPackRow(row, sample, place) ? row : null;

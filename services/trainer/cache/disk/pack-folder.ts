@@ -1,12 +1,10 @@
-// The folder of the feature cache:
-//
+// The folder layout of the feature cache:
 //   CACHE/features/v1/LEVEL/level.json        {"version": 1, "name": boundary, "rowBytes": n}
 //   CACHE/features/v1/LEVEL/PID-RANDOM.pack   rows, appended by one process only
-//   CACHE/features/v1/LEVEL/….pack.writer     who wrote the rows (pack-writer.ts)
+//   CACHE/features/v1/LEVEL/….pack.writer     identifies the writer of the rows (pack-writer.ts)
 //   CACHE/features/v1/LEVEL/PID-RANDOM.claim  the rows that a process is computing (row-claims.ts)
-//
-// LEVEL is the level's key, 64 hex digits. The modification time of level.json says when the level was last used. To
-// prune by hand, remove whole levels: running trainers keep what they have open.
+// LEVEL is the level's key, 64 hex digits. The modification time of level.json records the level's last use. To prune
+// by hand, remove whole levels: running trainers keep their open files.
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -38,7 +36,7 @@ export function packsOf(directory: string): string[] {
     .map((name) => path.join(directory, name));
 }
 
-/** Makes the level's folder where it is missing, and notes its use. */
+/** Creates the level's folder if needed, and updates its last-used time. */
 export function markUsed(root: string, level: Level, now: Date): void {
   const directory = levelDirectory(root, level);
   const file = path.join(directory, levelFile);
@@ -49,7 +47,7 @@ export function markUsed(root: string, level: Level, now: Date): void {
   utimesSync(file, now, now);
 }
 
-/** Every level under the folder, the longest unused first. A folder that vanishes meanwhile is left out. */
+/** Lists all levels, least recently used first. Tolerates folders that are deleted concurrently. */
 export function storedLevels(root: string): StoredLevel[] {
   if (!existsSync(root)) return [];
   const levels = readdirSync(root).map((key): StoredLevel => {

@@ -1,20 +1,23 @@
-// Says beside a pack who wrote or proved it, so that the same program on the same machine need not prove its rows.
-// Whatever goes wrong here costs a proof.
+// Writer notes: sidecar files that record which program and machine wrote or verified a pack, so that the same program
+// on the same machine can skip verification. A failure here only costs an extra verification.
 
 import { readFileSync, writeFileSync } from 'node:fs';
 
-/** The speed of a slow disk. Rows that are computed faster are proved in any case, which finds out whether reading them pays. */
+/**
+ * Throughput of a slow disk. Rows that are computed faster than this get no note, so they are always verified, which
+ * also measures whether reading beats recomputing.
+ */
 const slowBytesPerSecond = 100e6;
 
 export interface RowCost {
-  /** The time for one row from its sample. */
+  /** Time to compute one row from its sample. */
   readonly seconds: number;
   readonly bytes: number;
 }
 
 export const noteOf = (pack: string): string => `${pack}.writer`;
 
-/** `writer`: a digest of program, machine and decoder. Returns whether a note is there now. */
+/** Writes the note and returns whether it succeeded. `writer` is a digest of program, machine and decoder. */
 export function noteWriter(pack: string, writer: string, { seconds, bytes }: RowCost): boolean {
   if (seconds < bytes / slowBytesPerSecond) return false;
   try {
@@ -25,7 +28,7 @@ export function noteWriter(pack: string, writer: string, { seconds, bytes }: Row
   }
 }
 
-/** The seconds that a row of the pack took this very writer; null for a pack of any other, and one without a whole note. */
+/** Returns the recorded compute time per row, or null if the note is missing, incomplete or from another writer. */
 export function rowSecondsOf(pack: string, writer: string): number | null {
   try {
     const [, noted, seconds] = /^(\S+) ([\d.]+)\n$/.exec(readFileSync(noteOf(pack), 'latin1')) ?? [];

@@ -1,6 +1,6 @@
-// Rows that another process left in a folder are trusted once a block of them was computed here too: they have to have
-// the same bits, and take longer to compute than to read. One block is proved for each level, folder and process; its
-// times also give the gain that is reported. Rows of the same program and machine need none (pack-writer.ts).
+// Verifies rows cached by another process by recomputing one block. The cached rows are used only if they are bitwise
+// identical and faster to read than to compute. Each process verifies one block per level and folder; the timings also
+// feed the reported savings. Rows from the same program and machine need no verification (pack-writer.ts).
 
 import { type BlockLayout, packBlocks, runAtPositions } from '../block-positions.ts';
 import type { FeatureChoice, FeatureCounts } from '../feature-counts.ts';
@@ -12,10 +12,10 @@ import type { StoredNumbers } from '../stored-numbers.ts';
 
 export interface ProofOptions extends BlockLayout {
   readonly store: FeatureStore;
-  /** The folder whose rows are proved. */
+  /** The folder to verify. */
   readonly folder: DiskRows;
   readonly counts: FeatureCounts;
-  /** Samples that this process has read anyway, and need not fetch for the proof. */
+  /** Samples that this process has already read, so verifying with them needs no download. */
   readonly readBefore?: readonly SampleRef[];
   readonly loadBlock: LoadBlock;
   /** Computes rows of the stage's boundary from samples, then rows of each level of `passes`. */
@@ -26,25 +26,25 @@ export interface ProofOptions extends BlockLayout {
    * boundary.
    */
   readonly fromLevel: (rows: Uint8Array) => Uint8Array;
-  /** The stage's boundary. The proof also measures how long a row of it takes from a sample. */
+  /** The stage's cache boundary. Verification also measures the time to compute one of its rows from a sample. */
   readonly boundary: Level;
-  readonly say: (choice: FeatureChoice) => void;
+  readonly report: (choice: FeatureChoice) => void;
 }
 
-/** Samples with what was computed of them here. */
+/** A block of samples and their recomputed rows. */
 interface Computed {
   readonly block: readonly SampleRef[];
   /** Whether each sample could be read; a bad one has no row. */
   readonly present: readonly boolean[];
   /** The computed rows, [blockSize, rowBytes]. */
   readonly rows: Uint8Array;
-  /** Time for the whole block, from the samples on. */
+  /** Time for the whole block, including loading the samples. */
   readonly seconds: number;
 }
 
 /**
- * Proves the level by the first block of `refs` that the folder has; where that fails, the level is not used from then
- * on. Levels of later stages that are computed on the way are proved with it.
+ * Verifies a level with the first block of `refs` that the folder contains, and disables the level if that fails.
+ * Levels of later stages that the same forward pass produces are verified too.
  */
 export async function proveLevel(level: Level, refs: readonly SampleRef[], options: ProofOptions): Promise<void> {
   const { folder, counts, passes, boundary } = options;
@@ -80,10 +80,10 @@ function blockToProve(
 
 type InputProofOptions = Pick<
   ProofOptions,
-  'store' | 'folder' | 'counts' | keyof BlockLayout | 'loadBlock' | 'readBefore' | 'say'
+  'store' | 'folder' | 'counts' | keyof BlockLayout | 'loadBlock' | 'readBefore' | 'report'
 >;
 
-/** Proves stored samples as proveLevel() proves features: by reading a block of them again. */
+/** Verifies cached decoded samples like proveLevel() verifies features: by decoding one block again. */
 export async function proveInput(level: Level, refs: readonly SampleRef[], options: InputProofOptions): Promise<void> {
   const { store, folder } = options;
   const isUnproven = (ref: SampleRef): boolean => store.tierOf(level, ref) === null && folder.hasUnproven(level, ref);
@@ -101,7 +101,7 @@ export async function proveInput(level: Level, refs: readonly SampleRef[], optio
 async function compare(
   level: Level,
   { block, present, rows, seconds }: Computed,
-  { folder, counts, blockSize, positionOf, fromLevel, say }: InputProofOptions & Pick<ProofOptions, 'fromLevel'>,
+  { folder, counts, blockSize, positionOf, fromLevel, report }: InputProofOptions & Pick<ProofOptions, 'fromLevel'>,
 ): Promise<void> {
   const started = performance.now();
   const stored = new Uint8Array(blockSize * level.rowBytes);
@@ -125,17 +125,17 @@ async function compare(
   const [readEach, computeEach] = [readSeconds, seconds].map((all) => all / block.length) as [number, number];
   const choice = { level: level.name, reads, otherBits: !same, readSeconds: readEach, computeSeconds: computeEach };
   counts.choices = [...counts.choices, choice];
-  say(choice);
+  report(choice);
 }
 
 export function asItIs(rows: Uint8Array): Uint8Array {
   return rows;
 }
 
-/** What was chosen, in words for the log. */
+/** Formats the read-or-recompute decision for the log. */
 export function choiceText({ level, reads, otherBits, readSeconds, computeSeconds }: FeatureChoice): string {
   const features = level === inputLevelName ? 'decoded samples are' : `features at ${level} are`;
-  if (otherBits) return `${features} computed: what lies on disk has other bits than this engine computes`;
+  if (otherBits) return `${features} recomputed: the values on disk are not bitwise identical to this engine's`;
   const [reading, computing] = [readSeconds, computeSeconds].map((seconds) => `${(1000 * seconds).toFixed(3)} ms`);
   const chosen = reads ? 'read from disk' : 'computed';
   return `${features} ${chosen}: reading takes ${reading} a sample, computing ${computing}`;

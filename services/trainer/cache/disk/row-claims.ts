@@ -1,6 +1,7 @@
-// Says which rows a process is computing, so that others with the same cache folder take other ones. A claim is a file
-// beside the level's packs, LEVEL/PID-RANDOM.claim: the time at which it runs out, then a sample's key in each line.
-// Claims only save time. One that is lost, torn or cannot be written lets a row be computed twice, to the same bits.
+// Claims announce which rows a process is computing, so that other processes with the same cache folder pick different
+// ones. A claim is a file next to the level's packs, LEVEL/PID-RANDOM.claim: the expiry time, then one sample key per
+// line. Claims are only an optimization. If one is lost, torn or unwritable, a row is computed twice, with bitwise
+// identical results.
 
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,7 +12,7 @@ import type { DiskRowsOptions } from './disk-rows.ts';
 import { levelDirectory, markUsed } from './pack-folder.ts';
 
 const claimEnding = '.claim';
-/** No claim holds for longer. One that says so was written by another clock, and does not count. */
+/** Maximum duration of a claim. A later expiry time indicates clock skew, and the claim is ignored. */
 const claimSecondsMax = 600;
 
 export function rowClaims({ root, keyOf, now }: Pick<DiskRowsOptions, 'root' | 'keyOf' | 'now'>): RowClaims {
@@ -27,13 +28,13 @@ export function rowClaims({ root, keyOf, now }: Pick<DiskRowsOptions, 'root' | '
         }
         if (!made.has(file)) markUsed(root, level, now());
         const until = now().getTime() + Math.round(1000 * Math.min(seconds, claimSecondsMax));
-        // The file is written over and not emptied first, so that it never claims nothing. An empty line ends it.
+        // Overwrite without truncating, so readers never see an empty claim. A blank line marks the end.
         writeFileSync(file, `${[until, ...refs.flatMap((ref) => keyOf(ref) ?? [])].join('\n')}\n\n`, {
           flag: made.has(file) ? 'r+' : 'w',
         });
         made.add(file);
       } catch {
-        // The packs report a disk that takes nothing. After the level was pruned, the next claim makes its folder anew.
+        // Pack writes already report disk errors. If the level was pruned, the next claim recreates its folder.
         made.delete(file);
       }
     },
@@ -54,7 +55,7 @@ function namesIn(directory: string): string[] {
   }
 }
 
-/** Keys of the samples of a claim that still holds. The file of a process that has ended is removed. */
+/** Returns the sample keys of an unexpired claim. Deletes the file if its process has exited. */
 function claimedIn(file: string, now: Date): string[] {
   try {
     if (!isRunning(Number.parseInt(path.basename(file), 10))) {
@@ -66,6 +67,6 @@ function claimedIn(file: string, now: Date): string[] {
     const secondsLeft = (Number(until) - now.getTime()) / 1000;
     return secondsLeft > 0 && secondsLeft <= claimSecondsMax ? keys : [];
   } catch {
-    return []; // Its process has just given the claim up.
+    return []; // The owner has just released the claim.
   }
 }

@@ -1,5 +1,5 @@
-// The places of rows in many files. A large data set has millions of them, so a place is a number in flat arrays and no
-// object.
+// An index of row locations across many files. A large dataset has millions of rows, so locations are stored in flat
+// typed arrays instead of objects.
 
 import type { PackPlace } from './pack-file.ts';
 
@@ -11,10 +11,10 @@ export interface RowPlaces {
   readonly size: number;
   has(sample: string): boolean;
   get(sample: string): RowPlace | undefined;
-  /** Adds the rows of a file. A sample that has a place already keeps it. */
+  /** Adds the rows of a file. A sample that is already indexed keeps its location. */
   add(file: string, places: ReadonlyMap<string, PackPlace>): void;
   delete(sample: string): void;
-  /** Removes all places that lie in the file. */
+  /** Removes all locations in the file. */
   deleteFile(file: string): void;
 }
 

@@ -1,4 +1,4 @@
-// Rows that other processes have left in folders: found before a fill, and proved before one of them is used.
+// Discovers rows cached by other processes before a fill, and verifies them before use.
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import type { FeatureSourceOptions } from '../feature-options.ts';
@@ -7,9 +7,7 @@ import type { Level, SampleRef } from '../level.ts';
 import type { StoredNumbers } from '../stored-numbers.ts';
 import { asItIs, proveInput, proveLevel } from './proof.ts';
 
-/**
- * Looks for rows that other processes have written, and proves them before any is used, in the nearest folder first.
- */
+/** Rescans the cache folders and verifies rows from other processes, starting with the nearest folder. */
 export async function findRowsOfOthers(refs: readonly SampleRef[], options: FeatureSourceOptions): Promise<void> {
   await lookAgain(refs, options);
   for (const folder of options.store.folders) await proveFolder(folder, refs, options);
@@ -17,11 +15,11 @@ export async function findRowsOfOthers(refs: readonly SampleRef[], options: Feat
 
 async function proveFolder(folder: DiskRows, refs: readonly SampleRef[], options: FeatureSourceOptions): Promise<void> {
   const { level, inputLevel, ways, store } = options;
-  const say = options.onChoice ?? (() => {});
+  const report = options.onChoice ?? (() => {});
   const lacking = (): readonly SampleRef[] => refs.filter((ref) => !level || store.tierOf(level, ref) === null);
   const last = ways.at(-1);
   if (level && last) {
-    const proving = { ...options, folder, boundary: level, fromInput: last.run, passes: last.passes, say };
+    const proving = { ...options, folder, boundary: level, fromInput: last.run, passes: last.passes, report };
     await proveLevel(level, lacking(), { ...proving, fromLevel: asItIs });
     for (const { from, run } of ways) {
       if (from === null) continue;
@@ -29,10 +27,10 @@ async function proveFolder(folder: DiskRows, refs: readonly SampleRef[], options
       await proveLevel(from, lacking(), { ...proving, fromLevel });
     }
   }
-  if (inputLevel) await proveInput(inputLevel, lacking(), { ...options, folder, say });
+  if (inputLevel) await proveInput(inputLevel, lacking(), { ...options, folder, report });
 }
 
-/** Looks into the folders again: a trainer that takes over samples of another one may find them computed. */
+/** Rescans the folders: a trainer that takes over another trainer's samples may find them already cached. */
 async function lookAgain(refs: readonly SampleRef[], options: FeatureSourceOptions): Promise<void> {
   const { level, inputLevel, ways, store } = options;
   const isLacking = (wanted: Level): boolean => refs.some((ref) => store.tierOf(wanted, ref) === null);

@@ -1,4 +1,4 @@
-// Files of rows in a bucket. The comms thread reads and writes there; this file says which bytes.
+// Shared cache files in an S3 bucket. This module chooses the byte ranges; the comms thread does the I/O.
 
 import { isPackRow } from '../disk/pack-file.ts';
 import type { Level } from '../level.ts';
@@ -14,7 +14,7 @@ export interface BucketFiles {
   write(level: string, name: string, bytes: Uint8Array<ArrayBuffer>): Promise<void>;
 }
 
-/** Bytes between two rows that are read along with them, because they cost less than another request. */
+/** Ranges with a gap of at most this many bytes are merged, because reading the gap is cheaper than a request. */
 const gapMax = 64 * 1024;
 const rangeBytesMax = 8 * 2 ** 20;
 
@@ -57,7 +57,7 @@ function rangesOf({ rowBytes }: Level, rows: readonly WantedRow[]): ByteRange[] 
   return ranges;
 }
 
-/** Finds bytes in the pieces that were read; null for bytes that were not. */
+/** Returns a byte range from the downloaded pieces, or null if no piece contains it. */
 function partOf(
   ranges: readonly ByteRange[],
   pieces: readonly Uint8Array[],

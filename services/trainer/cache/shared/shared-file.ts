@@ -1,6 +1,6 @@
-// One file of shared rows: a pack that is written as a whole, named by a digest of what it holds, and never changed.
-// Wherever it lies, its indices are read first, and then the rows that are wanted.
-// It is not appended to, because network file systems show growing files incomplete and late.
+// A shared cache file: an immutable pack that is written at once and named by a digest of its content. Readers load its
+// indices first, then only the rows they need. Files are never appended to, because network file systems expose growing
+// files late and incompletely.
 
 import { createHash } from 'node:crypto';
 import { packEnding } from '@thaw/common/data/feature-files.ts';
@@ -19,12 +19,12 @@ import {
 import type { Level } from '../level.ts';
 import { sampleKeyBytes } from '../sample-key.ts';
 
-/** Bytes by which a row counts in its file's name. */
+/** Bytes per row that are hashed into the file name: the sample key and the checksum. */
 const toldBytes = sampleKeyBytes + 16;
 /** Rows in a block. A block's index is read at once, however many rows it has. */
 const blockRows = 1024;
 
-/** Where a file's rows lie, by sample key. */
+/** The locations of a file's rows, by sample key. */
 export type RowsOfFile = ReadonlyMap<string, PackPlace>;
 
 export interface SharedFile {
@@ -52,12 +52,12 @@ export function sharedFile(level: Level, rows: readonly PackedRow[]): SharedFile
   return { name: fileName(level, places), bytes, places };
 }
 
-/** Finds the rows of a file. Throws for a file that does not hold what its name says. */
+/** Reads a file's index. Throws if the content does not match the digest in the file name. */
 export function indexSharedFile(level: Level, file: { name: string; bytes: number; read: ReadBytes }): RowsOfFile {
   const kind = { levelKey: level.key, rowBytes: level.rowBytes };
   const { places, damage } = indexPack(file.read, { from: 0, to: file.bytes }, kind);
   if (damage !== null) throw new Error(damage);
-  if (file.name !== fileName(level, places)) throw new Error('it does not hold what its name says');
+  if (file.name !== fileName(level, places)) throw new Error('the content does not match the digest in the file name');
   return places;
 }
 
@@ -67,7 +67,7 @@ export interface ByteRange {
   readonly to: number;
 }
 
-/** The bytes that indexSharedFile() reads of a whole file, with nothing else between. */
+/** Returns exactly the byte ranges that indexSharedFile() reads from an intact file. */
 export function indicesOf({ rowBytes }: Level, fileBytes: number): ByteRange[] {
   const ranges: ByteRange[] = [];
   let from = 0;
@@ -81,7 +81,7 @@ export function indicesOf({ rowBytes }: Level, fileBytes: number): ByteRange[] {
   return ranges;
 }
 
-/** Names a file by a digest of the samples and of their rows' checksums, which stand for the rows. */
+/** Derives the file name from a digest of the sample keys and row checksums. */
 function fileName({ key, rowBytes }: Level, places: RowsOfFile): string {
   const told = Buffer.alloc(places.size * toldBytes);
   let at = 0;

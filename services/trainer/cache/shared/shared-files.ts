@@ -1,4 +1,4 @@
-// The place where machines share files of rows: a folder that all of them reach, or a bucket.
+// The storage interface of the shared feature cache: a folder that all machines can access, or a bucket.
 
 import type { PackPlace } from '../disk/pack-file.ts';
 import type { Level } from '../level.ts';
@@ -9,20 +9,17 @@ export interface WantedRow {
   readonly place: PackPlace;
 }
 
-/**
- * Reads and writes files of rows. Each method rejects where the place cannot be reached, or does not take what it is
- * given.
- */
+/** Reads and writes shared cache files. Each method rejects if the storage is unreachable or refuses the request. */
 export interface SharedFiles {
-  /** The place as messages name it. */
+  /** The storage location as shown in messages. */
   readonly shown: string;
-  /** Names of the level's files; none where nobody has written any. */
+  /** Lists the level's files; empty if none has been written. */
   names(level: Level): Promise<readonly string[]>;
-  /** Finds the rows of a file. Rejects for a file that does not hold what its name says. */
+  /** Reads a file's index. Rejects if the content does not match the digest in the file name. */
   index(level: Level, name: string): Promise<RowsOfFile>;
-  /** Reads rows in their order; null for one that its checksum refuses. */
+  /** Reads rows in the given order; a row with a checksum mismatch is null. */
   read(level: Level, name: string, rows: readonly WantedRow[]): Promise<readonly (Uint8Array | null)[]>;
-  /** Writes a file, so that others see it whole or not at all. */
+  /** Writes a file atomically. */
   write(level: Level, file: SharedFile): Promise<void>;
   close(): void;
 }

@@ -1,4 +1,4 @@
-// Files of rows in a folder that several machines share, such as a mounted volume.
+// Shared cache files in a folder that several machines can access, such as a mounted volume.
 
 import { randomBytes } from 'node:crypto';
 import {
@@ -21,7 +21,7 @@ import type { Level } from '../level.ts';
 import { indexSharedFile } from './shared-file.ts';
 import type { SharedFiles } from './shared-files.ts';
 
-/** Share of the volume that stays free, because results may lie on it too. */
+/** Fraction of the volume to leave free, because it may also store output folders. */
 const freeShareMin = 0.05;
 
 /** Opens a shared folder. `root`: the feature folder in it. */
@@ -58,7 +58,7 @@ export function sharedFolder(root: string, now: () => Date): SharedFiles {
 /** Names of the packs in a folder; none where the folder is not there yet. */
 function packsIn(directory: string, now: Date): string[] {
   try {
-    // Network file systems may list a folder from memory for a minute, unless it was changed from here.
+    // Network file systems may cache a directory listing for a minute; touching the directory invalidates it.
     utimesSync(directory, now, now);
   } catch {
     // The folder is read-only, or not there.
@@ -70,7 +70,7 @@ function packsIn(directory: string, now: Date): string[] {
   }
 }
 
-/** Writes a file under its name once it is whole. Throws where the volume would get full. */
+/** Writes a file atomically, through a temporary file. Throws if too little space would remain. */
 function writeInFull(directory: string, name: string, bytes: Uint8Array): void {
   requireSpace(directory, bytes.length);
   const temporary = path.join(directory, `.${process.pid}-${randomBytes(8).toString('hex')}.part`);
@@ -90,5 +90,5 @@ function writeInFull(directory: string, name: string, bytes: Uint8Array): void {
 function requireSpace(directory: string, bytes: number): void {
   const { bavail, blocks, bsize } = statfsSync(directory);
   if (bavail * bsize - bytes >= freeShareMin * blocks * bsize) return;
-  throw new Error(`less than ${100 * freeShareMin} % of the volume of ${directory} would stay free`);
+  throw new Error(`less than ${100 * freeShareMin}% of the volume containing ${directory} would remain free`);
 }

@@ -1,6 +1,5 @@
-// Rows in a place that several machines share. They go there in files that are written as a whole, under the digest of
-// what they hold, and never changed. A reader needs no word with the writer, and recognises a torn or foreign file by
-// its name. Nothing here can fail a job.
+// The shared tier of the feature cache. Rows are stored in immutable, content-addressed files, so readers need no
+// coordination with writers and can detect a torn or foreign file by its name. Errors here never fail a job.
 
 import { type RowPlace, type RowPlaces, rowPlaces } from '../disk/row-places.ts';
 import type { FeatureCounts } from '../feature-counts.ts';
@@ -17,12 +16,12 @@ export interface SharedRowsOptions extends Omit<SharedWriterOptions, 'written'> 
 
 interface SharedLevel {
   readonly level: Level;
-  /** Names of files that were looked at, good or not. */
+  /** Names of the files already scanned, valid or not. */
   readonly known: Set<string>;
   /** Names of files that this process has written. */
   readonly own: Set<string>;
   readonly places: RowPlaces;
-  isProven: boolean;
+  isVerified: boolean;
   isLeft: boolean;
   /** Whether this stage or a later one reads the level. */
   isDemanded: boolean;
@@ -45,14 +44,19 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
   const damaged = (file: string, what: string): void => {
     counts.corrupt += 1;
     const place = `${files.shown}: ${file}`;
-    log.warn({ place }, `shared features are of no use: ${place}: ${what}; they are computed again`);
+    log.warn({ place }, `shared features are unusable: ${place}: ${what}; recomputing them`);
   };
   const levelOf = (level: Level): SharedLevel => {
     const found = levels.get(level.key);
     if (found) return found;
     const opened: SharedLevel = {
-      ...{ level, known: new Set(), own: new Set(), places: rowPlaces() },
-      ...{ isProven: false, isLeft: false, isDemanded: false },
+      level,
+      known: new Set(),
+      own: new Set(),
+      places: rowPlaces(),
+      isVerified: false,
+      isLeft: false,
+      isDemanded: false,
     };
     levels.set(level.key, opened);
     return opened;
@@ -61,13 +65,13 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
     const sample = keyOf(ref);
     const opened = levels.get(level.key);
     if (sample === null || !opened || opened.isLeft) return null;
-    const kept = writer.rowOf(level, sample);
+    const buffered = writer.rowOf(level, sample);
     const place = opened.places.get(sample);
-    if (!kept && !place) return null;
-    const isBelieved = opened.isProven || kept !== undefined || opened.own.has(place?.file ?? '');
-    return { sample, kept, place, isBelieved };
+    if (!buffered && !place) return null;
+    const isTrusted = opened.isVerified || buffered !== undefined || opened.own.has(place?.file ?? '');
+    return { sample, buffered, place, isTrusted };
   };
-  /** Reads the indices of files that were not looked at yet. */
+  /** Reads the indices of files that have not been scanned yet. */
   const lookFor = async (opened: SharedLevel): Promise<void> => {
     const { level, known, places } = opened;
     const names = (await files.names(level)).filter((name) => !known.has(name));
@@ -83,8 +87,8 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
   };
 
   return {
-    has: (level, ref) => find(level, ref)?.isBelieved === true,
-    hasUnproven: (level, ref) => find(level, ref)?.isBelieved === false,
+    has: (level, ref) => find(level, ref)?.isTrusted === true,
+    hasUnproven: (level, ref) => find(level, ref)?.isTrusted === false,
     async lookAgain(level) {
       const opened = levelOf(level);
       if (opened.isLeft || !isReachable) return;
@@ -93,7 +97,7 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
       } catch (thrown) {
         isReachable = false;
         const place = files.shown;
-        log.warn({ place }, `features of others are not looked for: ${reasonOf(thrown)}; the job goes on without`);
+        log.warn({ place }, `cannot list shared features: ${reasonOf(thrown)}; the job continues without them`);
       }
     },
     async read(level, refs) {
@@ -106,7 +110,7 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
           for (const [i, { sample }] of wanted.entries()) {
             const row = rows[i];
             if (row) read.set(sample, row);
-            else damaged(file, `the checksum refuses sample ${sample}`);
+            else damaged(file, `checksum mismatch for sample ${sample}`);
             if (!row) places?.delete(sample);
           }
         } catch (thrown) {
@@ -115,7 +119,7 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
         }
       });
       await Promise.all(reading);
-      return found.map((one) => (one ? (one.kept ?? read.get(one.sample)) : undefined));
+      return found.map((one) => (one ? (one.buffered ?? read.get(one.sample)) : undefined));
     },
     append(level, entries) {
       const opened = levelOf(level);
@@ -136,15 +140,15 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
       const opened = levels.get(level.key);
       return writer.isOpen && opened?.isDemanded && !opened.isLeft ? Number.POSITIVE_INFINITY : 0;
     },
-    retain(kept) {
+    retain(retained) {
       void writer.publish();
-      const keys = new Set(kept.map(({ key }) => key));
+      const keys = new Set(retained.map(({ key }) => key));
       for (const key of levels.keys()) if (!keys.has(key)) levels.delete(key);
-      for (const level of kept) levelOf(level);
+      for (const level of retained) levelOf(level);
       files.close();
     },
     prove(level) {
-      levelOf(level).isProven = true;
+      levelOf(level).isVerified = true;
     },
     leave(level) {
       levelOf(level).isLeft = true;
@@ -166,16 +170,16 @@ export function sharedRows(options: SharedRowsOptions): SharedRows {
 
 interface Found {
   readonly sample: string;
-  /** The row itself while it waits for its file. */
-  readonly kept: Uint8Array | undefined;
+  /** The row's bytes, while it is buffered and not yet in a file. */
+  readonly buffered: Uint8Array | undefined;
   readonly place: RowPlace | undefined;
-  readonly isBelieved: boolean;
+  readonly isTrusted: boolean;
 }
 
 function byFile(found: readonly (Found | null)[]): ReadonlyMap<string, readonly WantedRow[]> {
   const files = new Map<string, WantedRow[]>();
   for (const one of found) {
-    if (!one?.place || one.kept) continue;
+    if (!one?.place || one.buffered) continue;
     const { sample, place } = one;
     const rows = files.get(place.file) ?? [];
     rows.push({ sample, place });

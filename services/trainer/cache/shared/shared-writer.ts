@@ -1,4 +1,4 @@
-// Collects rows for a place that machines share. They wait in memory until they make a file, or for a minute.
+// Buffers rows for the shared cache, and writes them once they fill a file or have waited for a minute.
 
 import type { Logger } from '@thaw/common/system/logger.ts';
 import type { PackedRow } from '../disk/pack-file.ts';
@@ -10,29 +10,29 @@ export interface SharedWriterOptions {
   readonly files: SharedFiles;
   readonly log: Pick<Logger, 'warn'>;
   readonly now: () => Date;
-  /** Bytes of rows that may wait for their file, of all levels together. */
+  /** Maximum bytes of buffered rows, over all levels. */
   readonly waitingBytesMax?: number;
   readonly written: (level: Level, file: SharedFile) => void;
 }
 
 export interface SharedWriter {
-  /** Whether rows are taken: false once the place has refused a file. */
+  /** Whether rows are accepted; false after a write has failed. */
   readonly isOpen: boolean;
   readonly bytesWritten: number;
-  /** A row that waits to be written; undefined for one that never waited, or is in a file. */
+  /** Returns a buffered row; undefined if it was never added or has already been written. */
   rowOf(level: Level, sample: string): Uint8Array | undefined;
   /** Copies rows, to write them with the next file. */
   add(level: Level, rows: readonly PackedRow[]): void;
-  /** Makes files of all rows that wait. Resolves when they are there, or the place has refused them. */
+  /** Flushes all buffered rows. Resolves when the writes have succeeded or failed. */
   publish(): Promise<void>;
-  /** Waits while more rows are on their way than should lie in memory. */
+  /** Applies backpressure: waits while too many writes are in flight. */
   keepPace(): Promise<void>;
 }
 
 const waitingBytesDefault = 64 * 2 ** 20;
-/** How long rows wait at most. A trainer that is killed loses those that wait, and has computed them for nobody. */
+/** Maximum time that rows are buffered. Buffered rows are lost if the trainer is killed. */
 const waitingMillisecondsMax = 60_000;
-/** How many files may be under way before keepPace() waits for a place that is slower than computing. */
+/** Maximum number of files in flight before keepPace() waits for slow storage. */
 const writingMax = 2;
 
 interface Rows {
@@ -59,7 +59,7 @@ export function sharedWriter(options: SharedWriterOptions): SharedWriter {
     } catch (thrown) {
       const reason = thrown instanceof Error ? thrown.message : String(thrown);
       const place = files.shown;
-      if (isOpen) log.warn({ place }, `no more features are shared: ${reason}; the job goes on without`);
+      if (isOpen) log.warn({ place }, `stopped writing to the shared feature cache: ${reason}; the job continues`);
       isOpen = false;
     }
   };

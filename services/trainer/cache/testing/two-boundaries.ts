@@ -1,5 +1,6 @@
-// Trainers with one cache folder, for a network with two boundaries. Sample i is the byte i + 10; the early boundary
-// doubles it, and the late one adds a half. The clock stands still, but for the eight seconds in which a block is read.
+// Test fixture: trainers that share one cache folder, for a model with two boundaries. Sample i is the byte i + 10; the
+// early boundary doubles it, and the late one adds 0.5. The fake clock advances only when a block is read, by eight
+// seconds.
 
 import { readFile, writeFile } from 'node:fs/promises';
 import type { TestContext } from 'node:test';
@@ -38,7 +39,7 @@ interface Circumstances
   readonly sharedRoot?: string;
   /** Index of a sample that cannot be read. */
   readonly bad?: number;
-  /** What this engine adds on the way to each boundary, by a sample's place in its block. */
+  /** A numerical error that this engine adds at each boundary, as a function of the sample's position in its block. */
   readonly drift?: (place: number) => number;
 }
 
@@ -54,7 +55,7 @@ export async function aMachine(context: TestContext) {
   return {
     ...machine,
     aTrainer: (circumstances: Circumstances = {}) => aTrainer(machine, circumstances),
-    /** Changes a row in the only pack of a level; the last one is 1 from the end. */
+    /** Corrupts a row in the level's only pack. `fromEnd` is 1 for the last row. */
     async damage(level: Level, fromEnd: number): Promise<void> {
       const [pack = ''] = packsOf(levelDirectory(machine.root, level));
       const bytes = await readFile(pack);
@@ -77,7 +78,7 @@ function aTrainer({ context, root, clock }: Machine, circumstances: Circumstance
   context.after(() => store.retain([]));
   /** The indices of each block that was read from its samples. */
   const loaded: string[] = [];
-  /** The indices that were said to follow each of these blocks. */
+  /** The indices passed as `following` with each of these blocks. */
   const announced: string[] = [];
   const loadBlock: LoadBlock = async (wanted, following = []) => {
     const indices = wanted.map(({ index }) => index);

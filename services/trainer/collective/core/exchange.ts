@@ -1,6 +1,6 @@
-// One member's side of the all-reduce (docs/collective.md): events in, effects out. It owns no socket, thread or clock.
-// It keeps two steps, the current one and the one before, whose frames it resends for as long as a peer may still miss
-// them: by the time a third begins, everybody has announced the second, so nobody needs the first.
+// One member's all-reduce state machine (docs/collective.md): events in, effects out. It owns no socket, thread or
+// clock. It retains the current and the previous step, to retransmit frames that a peer may have missed. When a third
+// step starts, every member has announced the second, so the first is no longer needed.
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -35,7 +35,7 @@ import {
 } from './step-record.ts';
 import type { Integers } from './vector-kernels.ts';
 
-/** A frame to send, without the fields that say who sends it: run token, incarnation, generation and source. */
+/** A frame to send, without the sender fields: run token, incarnation, generation and source. */
 export interface OutgoingFrame {
   readonly phase: Phase;
   readonly step: number;
@@ -50,7 +50,7 @@ export interface Sending {
   readonly kind: 'send';
   readonly to: number | 'everyone';
   readonly frame: OutgoingFrame;
-  /** Whether the frame answers a member that has missed it. */
+  /** Whether the frame is a retransmission to a member that missed it. */
   readonly isAnswer: boolean;
 }
 
@@ -68,20 +68,20 @@ export interface Outcome {
 
 export type Effect =
   | Sending
-  /** Everybody has announced and every gradient is finite: the gradients are to be quantised along the send order. */
+  /** All members have announced and all gradients are finite, so the caller must quantize them in send order. */
   | { readonly kind: 'scaled'; readonly step: number; readonly exponents: Int32Array }
   | { readonly kind: 'done'; readonly outcome: Outcome }
   | { readonly kind: 'refused'; readonly refusal: Refusal };
 
-/** Chunks that are read in their sender's memory. */
+/** Chunks that are read directly from the sender's shared memory. */
 export interface Borrowed {
-  /** The chunk itself, not a copy. It stands until the next one is asked for. */
+  /** Returns a view of the chunk, valid until the next call. */
   chunk(bounds: ChunkBounds): Integers | Refusal;
-  /** Whether the sender has not needed the memory again; asked when all chunks were used. */
+  /** Whether the sender has not reused the memory yet; checked after all chunks were consumed. */
   isStill(): boolean;
 }
 
-/** Gives access to the chunks that a frame lends. */
+/** Provides access to the shared-memory chunks that a frame refers to. */
 export type Borrow = (frame: Frame) => Borrowed | Refusal;
 
 export interface ExchangeOptions {
@@ -90,27 +90,25 @@ export interface ExchangeOptions {
   readonly tensors: number;
   readonly tensorSet: string;
   readonly shards: number;
-  /** Bits of the integers that are added up; 32 by default. */
+  /** Bit width of the summed integers; 32 by default. */
   readonly bits?: SumBits | undefined;
-  /**
-   * Called before anything is written to the step's buffers, more than once: everybody has announced the step by then.
-   */
+  /** Called, possibly repeatedly, before writes to the step's buffers. All members have announced the step by then. */
   readonly claim?: (step: number) => void;
 }
 
 export interface Exchange {
-  /** Starts a step; steps only grow. The step that the buffers held before is dropped. */
+  /** Starts a step; step numbers must increase. Drops the step that previously used these buffers. */
   begin(step: number, announcement: Announcement, buffers: StepBuffers): Effect[];
-  /** Says that this many chunks of the step's send order are quantised. */
+  /** Reports that the first `chunks` chunks in send order have been quantized. */
   made(step: number, chunks: number): Effect[];
-  /** Whether the next chunk of the send order is to be quantised; chunks far ahead of the sums can wait. */
+  /** Whether the next chunk in send order should be quantized now; chunks beyond the send window can wait. */
   isNextDue(): boolean;
   /** Takes a decoded frame of this generation. Throws ProtocolViolation when a member breaks the protocol. */
   receive(frame: Frame, borrow?: Borrow): Effect[];
-  /** Asks for missing frames when it is time. `now`: monotonic milliseconds; call it about every 50. */
+  /** Sends NACKs for missing frames when due. Call it about every 50 ms; `now` is monotonic milliseconds. */
   tick(now: number): Effect[];
   waitingFor(): number[];
-  /** What a member has announced of the current step; null while nothing has come. */
+  /** A member's announcement for the current step; null until it arrives. */
   heardFrom(member: number): Announcement | null;
 }
 
@@ -119,7 +117,7 @@ interface State {
   readonly order: readonly ChunkPlace[];
   current: StepRecord | null;
   previous: StepRecord | null;
-  /** Each member's newest announcement of a step that has not begun here. */
+  /** Each member's latest announcement for a step that has not started here. */
   readonly ahead: ({ readonly step: number; readonly bytes: Uint8Array } | null)[];
   progressed: boolean;
   pacer: NackPacer;
@@ -151,7 +149,10 @@ function begin(state: State, step: number, own: { announcement: Announcement; bu
   const { options, ahead } = state;
   const { geometry, self } = options;
   const { current } = state;
-  invariant(current === null || (current.done && step > current.step), `step ${step} begun before the last one ended`);
+  invariant(
+    current === null || (current.done && step > current.step),
+    `step ${step} started before the last one ended`,
+  );
   const record = newRecord(step, self, geometry, own.buffers);
   state.previous = current;
   state.current = record;
@@ -172,7 +173,7 @@ function receive(state: State, frame: Frame, borrow: Borrow): Effect[] {
   const record = recordOf(state, frame.step);
   if (frame.phase === phases.nack) return record ? answer(state, record, frame) : [];
   if (!record) return [refuse(state, frame)];
-  // A member that has announced a step holds all of the one before.
+  // A member that has announced a step has all sums of the previous step.
   if (record === state.previous && state.current?.scale) return [];
   return receiveChunks(state, record, { frame, borrow });
 }
@@ -203,20 +204,20 @@ function receiveAnnouncement(state: State, frame: Frame): Effect[] {
 }
 
 /**
- * Sends this member's first announcement again to a member that is heard for the first time: it may have subscribed
- * only after the announcement had left.
+ * Resends this member's first announcement to a peer that is heard from for the first time, because the peer may have
+ * subscribed after it was published.
  */
 function announcedBeforeIt({ previous }: State, record: StepRecord, member: number): Effect[] {
   const own = previous === null ? ownAnnouncement(record) : null;
   return own ? [send(member, own, true)] : [];
 }
 
-/** Takes a member's announcement. Returns false when it was heard before. */
+/** Records a member's announcement. Returns false for a duplicate. */
 function hear(state: State, record: StepRecord, member: number, bytes: Uint8Array): boolean {
   const heard = record.heard[member];
   if (heard) {
     if (Buffer.compare(heard.bytes, bytes) === 0) return false;
-    throw violation(`member ${member} announced step ${record.step} twice, and differently`);
+    throw violation(`member ${member} announced step ${record.step} twice with different content`);
   }
   const kept = copyOf(bytes);
   const announcement = decodeAnnouncement(kept);
@@ -255,9 +256,9 @@ function scaleWhenAllHeard({ options }: State, record: StepRecord): Effect[] {
 }
 
 /**
- * The members that send parts. A member that has nothing but zeros to add sends none, except between machines: there
- * its parts say how far it is, and without them the others would send it more than the broker keeps for one receiver.
- * Between two members the sums say that.
+ * Returns the members that send parts. A member with all-zero gradients normally sends none. Across machines it must,
+ * because its parts provide flow control: without them, peers would overflow the broker's buffer for that receiver.
+ * With two members, the sums provide flow control instead.
  */
 function giversOf(heard: readonly Heard[], { members, sender }: Geometry): number[] {
   const everybody = [...heard.keys()];
@@ -274,16 +275,18 @@ function giversOf(heard: readonly Heard[], { members, sender }: Geometry): numbe
 function requireSameStatistics({ step }: StepRecord, heard: readonly Heard[]): void {
   const lengths = new Set(heard.map(({ announcement }) => announcement.statistics.length).filter((size) => size > 0));
   if (lengths.size <= 1) return;
-  throw violation(`members announced step ${step} with ${[...lengths].join(' and ')} statistics; expected one number`);
+  throw violation(
+    `members announced step ${step} with ${[...lengths].join(' and ')} statistics; expected equal counts`,
+  );
 }
 
 function made(state: State, step: number, chunks: number): Effect[] {
   const record = state.current;
-  invariant(record?.step === step && record.scale !== null, `parts of step ${step} made before its scale was known`);
+  invariant(record?.step === step && record.scale !== null, `step ${step} was quantized before its scale was known`);
   const effects: Effect[] = [];
   for (; record.made < chunks; record.made++) {
     const place = state.order[record.made];
-    invariant(place !== undefined, `more parts made than the ${state.order.length} that there are`);
+    invariant(place !== undefined, `quantized more than the ${state.order.length} parts that exist`);
     record.isMade[chunkNumber(record.geometry, place.slice, place.chunk)] = 1;
     sendParts(record, place.slice, effects);
     const part = record.parts.subarray(place.start, place.end);
@@ -307,7 +310,7 @@ function receiveChunks(
   const before = record.held;
   const places = chunksIn(state.options, frame);
   if (frame.phase === phases.part && frame.slice !== record.ownSlice) {
-    throw violation(`member ${frame.source} sent a part of slice ${frame.slice} here`);
+    throw violation(`member ${frame.source} sent a part of slice ${frame.slice}, which this member does not own`);
   }
   const chunks = frame.isLent ? borrow(frame) : sentChunk(frame, state.options);
   if ('refused' in chunks) return [{ kind: 'refused', refusal: chunks }];
@@ -328,17 +331,17 @@ function receiveChunks(
 }
 
 /**
- * Drops the steps at hand, because what was added may have been another step's. This happens only to a member that is
- * so late that the others have gone on without it; it has nothing to do until it is told so.
+ * Drops both retained steps, because the data just added may belong to another step. This happens only to a member so
+ * late that the others have continued without it; it idles until the coordinator notifies it.
  */
 function giveUp(state: State, { source, step }: Frame): Effect[] {
   state.current = null;
   state.previous = null;
-  const message = `member ${source} needed the memory of step ${step} again while it was read here`;
+  const message = `member ${source} reused the memory of step ${step} while this member was reading it`;
   return [{ kind: 'refused', refusal: { refused: 'unreadable', message } }];
 }
 
-/** The chunk of a frame that carries it itself. */
+/** Wraps a chunk that is carried inline in the frame's payload. */
 function sentChunk({ payload, count }: Frame, { bits }: ExchangeOptions): Borrowed {
   const { buffer, byteOffset } = payload;
   const chunk = bits === 16 ? new Int16Array(buffer, byteOffset, count) : new Int32Array(buffer, byteOffset, count);
@@ -354,8 +357,8 @@ function contribute(
 }
 
 /**
- * Sends the complete sum of a chunk of the own slice. Where all members add the slice up, further parts are sent
- * instead, and sums only by a member that has no parts.
+ * Publishes the completed sum of a chunk in this member's slice. If all members own the slice, further parts are sent
+ * instead, and only a member without parts sends sums.
  */
 function passOn(record: StepRecord, place: ChunkPlace, effects: Effect[]): void {
   const { slices, members } = record.geometry;
@@ -374,8 +377,8 @@ function sendParts(record: StepRecord, slice: number, effects: Effect[]): void {
 }
 
 /**
- * Ends the step when all sums are held and its scale is known: what a single member sends may be here before everybody
- * has announced.
+ * Finishes the step once all sums have arrived and the scale is known. A sole contributor's data may arrive before all
+ * announcements.
  */
 function finishWhenComplete(record: StepRecord, effects: Effect[]): Effect[] {
   if (!record.done && record.scale && record.held === record.geometry.chunks) effects.push(finish(record));
@@ -415,9 +418,9 @@ function tick(state: State, now: number): Effect[] {
   });
 }
 
-/** Resends what a member asks for and this one holds; what it does not hold yet will come by itself. */
+/** Retransmits the requested frames that this member has. The rest are sent normally once they are ready. */
 function answer({ options }: State, record: StepRecord, frame: Frame): Effect[] {
-  if (frame.source === options.self) throw violation(`member ${frame.source} asks itself for what it misses`);
+  if (frame.source === options.self) throw violation(`member ${frame.source} sent a NACK to itself`);
   return decodeNack(frame.payload).flatMap((missing) => {
     const held = missing.phase === phases.announce ? ownAnnouncement(record) : heldChunk(record, missing);
     return held ? [send(frame.source, held, true)] : [];
@@ -433,8 +436,8 @@ function heldChunk(record: StepRecord, { phase, slice, chunk }: Missing): Outgoi
   const chunks = record.geometry.slices[slice]?.chunks ?? 0;
   if (chunk >= chunks) throw violation(`a NACK asks for chunk ${chunk} of slice ${slice}, which has ${chunks}`);
   const number = chunkNumber(record.geometry, slice, chunk);
-  // The only giver answers with any part that it has made, sent or not: its own step is over, and the request says how
-  // far the others are.
+  // A sole contributor replies with any quantized part, even an unsent one: its own step is over, and the NACK shows
+  // how far the peer has progressed.
   const isSent = chunk < (record.sent[slice] as number) || (isOnlyGiver(record) && record.isMade[number] === 1);
   const held = phase === phases.part ? isSent : record.isHeld[number];
   return held ? chunkFrame(record, phase, placeAt(record.geometry, slice, chunk)) : null;
@@ -447,15 +450,15 @@ function placeAt(geometry: Geometry, slice: number, chunk: number): ChunkPlace {
 }
 
 /**
- * Where received chunks belong: one, or several in a row that are lent. Throws when they do not fit the cut that all
- * members share.
+ * Locates a frame's chunks: one inline chunk, or several consecutive ones in shared memory. Throws if they do not match
+ * the geometry that all members share.
  */
 function chunksIn({ geometry, bits = 32 }: ExchangeOptions, frame: Frame): ChunkPlace[] {
   const { source, slice: index, offset, count } = frame;
   const slice = geometry.slices[index];
   const first = slice ? (offset - slice.start) / geometry.chunkElements : -1;
   if (!slice || !Number.isInteger(first) || first < 0 || first >= slice.chunks) {
-    throw violation(`member ${source} sent offset ${offset} of slice ${index}, which is no chunk`);
+    throw violation(`member ${source} sent offset ${offset} of slice ${index}, which is not a chunk boundary`);
   }
   const places = [placeAt(geometry, index, first)];
   const end = (): number => places.at(-1)?.end ?? 0;
@@ -488,8 +491,8 @@ function copyOf(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes);
 }
 
-/** Borrow for a member that reads no other member's memory. */
-export const borrowNothing: Borrow = () => ({ refused: 'unreadable', message: 'this member reads no memory' });
+/** The Borrow function of a member that does not use shared memory. */
+export const borrowNothing: Borrow = () => ({ refused: 'unreadable', message: 'shared memory is not in use' });
 
 function violation(message: string): ThawError {
   return new ThawError('ProtocolViolation', message);

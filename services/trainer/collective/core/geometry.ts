@@ -1,11 +1,12 @@
-// How a vector is cut for one generation: slices, each summed by its owner, and chunks, each one frame. A pure function
-// of the vector's length and the number of members, so every member cuts alike. Two members both own all of it: each
-// adds up for itself, which moves as many bytes as halves and their sums would, and is a round trip shorter.
+// Partitions the gradient vector for one generation into slices, each summed by its owner, and chunks, each sent as one
+// frame. The partition is a pure function of the vector length and the member count, so all members agree on it. With
+// two members, both own and sum the whole vector. That moves as many bytes as reduce-scatter plus all-gather, and saves
+// a round trip.
 
 import { payloadBytesMax } from '@thaw/common/wire/frames/frame.ts';
 
 export interface Slice {
-  /** Members that sum it, in ascending order. */
+  /** Members that sum this slice, in ascending order. */
   readonly owners: readonly number[];
   readonly start: number;
   readonly end: number;
@@ -22,20 +23,20 @@ export interface Geometry {
   readonly slices: readonly Slice[];
   readonly chunkElements: number;
   readonly chunks: number;
-  /** Chunks of a slice that may be under way: chunk c + windowChunks goes out when chunk c was taken. */
+  /** Send window, in chunks per slice: chunk c + windowChunks is sent once chunk c is acknowledged. */
   readonly windowChunks: number;
 }
 
 export interface GeometryOptions {
-  /** Smallest slice worth an owner of its own: with less than a frame, there are only more frames. */
+  /** Minimum size of a slice. Slices smaller than one frame would only increase the number of frames. */
   readonly sliceBytesMin: number;
   /** Largest frame payload; at most payloadBytesMax. */
   readonly frameBytes: number;
-  /** Largest window; a smaller one where 2 (N-1) windows would fill the broker's buffer for one receiver. */
+  /** Maximum send window. It is reduced if 2 (N-1) windows would fill the broker's buffer for one receiver. */
   readonly windowChunks: number;
   /** The broker's limit on bytes waiting for one client; nats-server's default is 64 MiB. */
   readonly maxPendingBytes: number;
-  /** Bytes in which an element is sent; default 4. */
+  /** Bytes per element on the wire; default 4. */
   readonly elementBytes?: number;
 }
 
@@ -50,9 +51,7 @@ const elementBytesDefault = 4;
 const windowChunksWanted = 2;
 const frameBytesMin = 4096;
 
-/**
- * Cuts a vector of `length` elements for so many members. With a `sender`, its parts are the sums that go to everybody.
- */
+/** Partitions a vector of `length` elements. With a `sender` (broadcast), that member's parts are the sums. */
 export function geometryOf(
   length: number,
   members: number,
@@ -92,8 +91,8 @@ export function sliceOf({ slices }: Geometry, member: number): number {
 }
 
 /**
- * Rounds down to an even element, so that slices and chunks lie as received payloads do, aligned to 8 bytes: V8 copies
- * between differently aligned vectors byte by byte when one of them is shared memory.
+ * Rounds down to an even element, so that slices and chunks are 8-byte aligned like received payloads. V8 copies byte
+ * by byte between differently aligned vectors when one of them is in shared memory.
  */
 function roundDown(element: number): number {
   return Math.floor(element / 2) * 2;
@@ -126,7 +125,7 @@ export interface ChunkPlace extends ChunkBounds {
   readonly chunk: number;
 }
 
-/** The order in which a member makes and sends its parts: chunk by chunk over all slices, its own slice last. */
+/** The order in which a member quantizes and sends its parts: chunk by chunk over all slices, its own slice last. */
 export function sendOrder(geometry: Geometry, self: number): ChunkPlace[] {
   const { slices } = geometry;
   const order: ChunkPlace[] = [];

@@ -1,10 +1,10 @@
-// Prepares the gradients of a member's shards for the exchange: their magnitudes, then their quantised sum, range by
+// Prepares a member's shard gradients for the exchange: first their magnitudes, then their quantized sum, range by
 // range.
 
 import type { TensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
 import { dequantiseRange, ditherSum, largestMagnitude, quantiseSum } from './vector-kernels.ts';
 
-/** The bits of each tensor's largest |g| over the single shards. */
+/** Returns each tensor's largest |g| over the individual shards, as a float32 bit pattern. */
 export function maximaOf(layout: TensorLayout, gradients: readonly Float32Array[]): Uint32Array {
   const maxima = new Uint32Array(layout.entries.length);
   for (const gradient of gradients) {
@@ -23,12 +23,12 @@ export interface GradientSum {
   readonly exponents: Int32Array;
   /** One gradient for each shard; without any, the sum is zero. */
   readonly gradients: readonly Float32Array[];
-  /** A key for each gradient where they are rounded by chance, as for sums of 16 bits; null: to the nearest integer. */
+  /** One key per gradient for stochastic rounding, which int16 sums use; null rounds to nearest. */
   readonly keys: readonly number[] | null;
   readonly target: Int32Array;
 }
 
-/** The key by which a shard's gradient is rounded in a step, whoever computes it. */
+/** The stochastic rounding key of a shard's gradient in a step. It does not depend on the trainer. */
 export function roundingKey(step: number, shard: number): number {
   return Math.imul(step, 0x9e3779b1) ^ Math.imul(shard + 1, 0x85ebca77);
 }
@@ -53,7 +53,7 @@ export function quantiseRange(sum: GradientSum, start: number, end: number): voi
   }
 }
 
-/** Fills target[start, end) with words, which a broadcast's sender has in place of a gradient, whatever they mean. */
+/** Fills target[start, end) with the opaque 32-bit words that a broadcast sender supplies instead of a gradient. */
 export function copyWords({ gradients: [words], target }: GradientSum, start: number, end: number): void {
   if (words) target.set(new Int32Array(words.buffer, words.byteOffset + start * 4, end - start), start);
 }

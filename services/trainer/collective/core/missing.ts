@@ -1,5 +1,5 @@
-// What a member asks for when nothing comes, and which members it asks. One that sends parts knows by them which sums
-// there can be, and asks for no others.
+// Determines which frames a stalled member requests with NACKs, and from which peers. A contributor requests only the
+// sums of chunks for which it has already sent parts.
 
 import { phases } from '@thaw/common/wire/frames/frame.ts';
 import { type Missing, missingPerNackMax } from '@thaw/common/wire/frames/nack.ts';
@@ -9,7 +9,7 @@ import { chunkNumber, isGiver, type StepRecord } from './step-record.ts';
 const ownerAttempts = 2;
 
 /**
- * What is missing of this step, by the member that is asked for it. `attempt` counts the NACKs since the last progress.
+ * Returns the step's missing frames, grouped by the member to ask. `attempt` counts the NACKs since the last progress.
  */
 export function missingOf(record: StepRecord, attempt: number): Map<number, Missing[]> {
   const asked = new Map<number, Missing[]>();
@@ -32,7 +32,7 @@ export function missingOf(record: StepRecord, attempt: number): Map<number, Miss
   return asked;
 }
 
-/** Members without which this step cannot go on. */
+/** Members that this step is blocked on. */
 export function waitingFor(record: StepRecord): number[] {
   return [...missingOf(record, 0).keys()].sort((a, b) => a - b);
 }

@@ -1,5 +1,5 @@
-// Decides when to ask again for missing frames: after no progress for max(250 ms, 4 x the usual gap), then each time
-// twice as long, up to a limit. It knows time only as an argument.
+// Schedules NACKs for missing frames: after max(250 ms, 4 x the average gap) without progress, then with capped
+// exponential backoff. The caller supplies the time.
 
 const quietMillisecondsMin = 250;
 const quietMillisecondsMax = 2000;
@@ -9,12 +9,12 @@ const usualFactor = 4;
  * certain.
  */
 const firstQuietMilliseconds = 25;
-/** Weight of the newest gap in the usual one. */
+/** Weight of the latest gap in the exponential moving average. */
 const smoothing = 0.1;
 
 export interface NackPacer {
   /**
-   * Returns the attempt's number when it is time to ask, else null. `progressed`: whether something came since the last
+   * Returns the attempt number if a NACK is due, else null. `progressed` is whether a frame arrived since the last
    * call.
    */
   tick(now: number, progressed: boolean): number | null;

@@ -1,5 +1,6 @@
-// Float gradients become integers that may be added in any order (docs/collective.md). The exponent of a tensor follows
-// from the largest magnitude over all single shards, so no sum can overflow and no grouping of shards can change it.
+// Chooses the fixed-point scale that turns float gradients into integers, which can be added in any order
+// (docs/collective.md). A tensor's exponent depends on the largest magnitude over all individual shards, so sums cannot
+// overflow and the assignment of shards to trainers does not affect it.
 
 import { nonFiniteBits } from '@thaw/common/wire/frames/announcement.ts';
 
@@ -13,7 +14,7 @@ export function magnitudeExponent(bits: number): number {
   return 32 - Math.clz32(bits) - 149;
 }
 
-/** Bits of the integers in which gradients are added up. */
+/** Bit width of the integers in which gradients are summed. */
 export type SumBits = 32 | 16;
 
 /**

@@ -1,12 +1,12 @@
-// What a member holds of one step: what everybody announced, its own parts, the sums so far, and who gave what. Bits
-// are set before anything is added, so a frame that comes again changes nothing.
+// A member's state for one step: all announcements, its own parts, the partial sums, and which parts have arrived.
+// Arrival flags are set before a part is added, so duplicate frames have no effect.
 
 import type { Announcement } from '@thaw/common/wire/frames/announcement.ts';
 import { type ChunkPlace, type Geometry, sliceOf } from './geometry.ts';
 import type { Scale } from './scale.ts';
 import { type Integers, writeIntegers, writeSum } from './vector-kernels.ts';
 
-/** The two vectors of one step; the caller gives the pair of the step's parity, free of any earlier use. */
+/** The two vectors of one step. The caller double-buffers them by step parity, and passes a pair not in use. */
 export interface StepBuffers {
   /** The integers of this member's shards, added up. */
   readonly parts: Int32Array;
@@ -24,22 +24,19 @@ export interface StepRecord extends StepBuffers {
   readonly geometry: Geometry;
   /** Index of the slice that this member sums; -1 where it sums none. */
   readonly ownSlice: number;
-  /** What each member has announced; this member's own announcement is there from the start. */
+  /** Each member's announcement; this member's own is present from the start. */
   readonly heard: (Heard | null)[];
   scale: Scale | null;
   /** Members that send parts, once everybody has announced. */
   givers: readonly number[] | null;
-  /** How many parts are written, counted along the send order. */
+  /** Number of parts quantized so far, in send order. */
   made: number;
-  /** Whether this member's part is written, for each chunk. */
+  /** For each chunk, whether this member's part is quantized. */
   readonly isMade: Uint8Array;
-  /** Whether the sum is held, for each chunk. */
+  /** For each chunk, whether this member has the complete sum. */
   readonly isHeld: Uint8Array;
   held: number;
-  /**
-   * How many chunks of each slice its owner has taken from this member. Parts more than a window further on wait for
-   * that.
-   */
+  /** For each slice, the number of chunks that its owner has acknowledged. This advances the send window. */
   readonly taken: Int32Array;
   /** Whether a part has been added, for each chunk of the own slice and each source. */
   readonly arrived: Uint8Array;
@@ -53,8 +50,7 @@ export interface StepRecord extends StepBuffers {
 export function newRecord(step: number, self: number, geometry: Geometry, buffers: StepBuffers): StepRecord {
   const ownSlice = sliceOf(geometry, self);
   const ownChunks = geometry.slices[ownSlice]?.chunks ?? 0;
-  // The record is written field by field: an object that begins as a copy gets a shape of its own in V8, which is slow
-  // to use.
+  // Written field by field, because V8 gives an object that starts with a spread its own hidden class, which is slow.
   return {
     parts: buffers.parts,
     sums: buffers.sums,
@@ -91,7 +87,7 @@ export function isOnlyGiver(record: StepRecord): boolean {
   return record.givers?.length === 1 && isGiver(record);
 }
 
-/** Adds a part of the own slice, once for each source. Returns true when the chunk's sum became complete by it. */
+/** Adds a part to this member's slice, once per source. Returns true if it completes the chunk's sum. */
 export function addPart(record: StepRecord, source: number, place: ChunkPlace, part: Integers): boolean {
   const { self, geometry, arrived, contributions, parts, sums } = record;
   const bit = place.chunk * geometry.members + source;
@@ -102,7 +98,7 @@ export function addPart(record: StepRecord, source: number, place: ChunkPlace, p
   if (before === 0) {
     if (source !== self || isOnlyGiver(record)) writeIntegers(sums.subarray(place.start, place.end), part);
   } else {
-    // The own part waits where it was made, which saves copying it to the sums.
+    // The local part stays in `parts` until a second part arrives, which saves a copy.
     const isOwnAlone = before === 1 && source !== self && arrived[place.chunk * geometry.members + self];
     const sum = sums.subarray(place.start, place.end);
     writeSum(sum, isOwnAlone ? parts.subarray(place.start, place.end) : sum, part);
@@ -110,34 +106,26 @@ export function addPart(record: StepRecord, source: number, place: ChunkPlace, p
   return complete(record, place.chunk);
 }
 
-/**
- * Holds the sum of the own slice's chunk where every part has been added. Returns false when one is missing, or it was
- * held.
- */
+/** Marks a chunk of this member's slice as complete. Returns false if a part is missing or it was already complete. */
 export function complete(record: StepRecord, chunk: number): boolean {
   const { geometry, ownSlice, contributions, givers } = record;
   const number = chunkNumber(geometry, ownSlice, chunk);
   if (record.isHeld[number] || contributions[chunk] !== givers?.length) return false;
   hold(record, number);
-  // The other owner's part says that it is as far. An only giver gets no part; there the other owner's sum says it.
+  // The co-owner's part is an implicit acknowledgment. A sole contributor receives no parts, so the co-owner
+  // acknowledges with its sum instead.
   const isAddedElsewhere = (geometry.slices[ownSlice]?.owners.length ?? 0) > 1;
   if (!isAddedElsewhere || !isOnlyGiver(record)) take(record, ownSlice, chunk);
   return true;
 }
 
-/**
- * Holds the only giver's own part as a sum, which it is. The slice's owners add it up as well, and know only later that
- * it is.
- */
+/** Stores a sole contributor's part as the final sum. The slice's owners reach the same sum, but later. */
 export function keepOwnPart(record: StepRecord, { slice, chunk, start, end }: ChunkPlace): void {
   record.sums.set(record.parts.subarray(start, end), start);
   hold(record, chunkNumber(record.geometry, slice, chunk));
 }
 
-/**
- * Keeps a sum that its owner, or a peer, has sent, unless it is held. Returns true when further parts may be sent by
- * then.
- */
+/** Stores a sum received from its owner or a peer, unless already present. Returns true if the send window advanced. */
 export function keepSum(record: StepRecord, place: ChunkPlace, sum: Integers): boolean {
   const number = chunkNumber(record.geometry, place.slice, place.chunk);
   if (!record.isHeld[number]) {
@@ -147,10 +135,7 @@ export function keepSum(record: StepRecord, place: ChunkPlace, sum: Integers): b
   return take(record, place.slice, place.chunk);
 }
 
-/**
- * Notes that a chunk was taken, and so those before it, so that a lost frame stops nothing. Returns false when it was
- * known.
- */
+/** Records a cumulative acknowledgment, so a lost frame cannot stall sending. Returns false if it is not new. */
 function take({ taken }: StepRecord, slice: number, chunk: number): boolean {
   if (chunk < (taken[slice] as number)) return false;
   taken[slice] = chunk + 1;
@@ -162,10 +147,7 @@ function hold(record: StepRecord, number: number): void {
   record.held += 1;
 }
 
-/**
- * The slice's next chunk to send, which counts as sent from then on; null where it is not made yet, or beyond the
- * window.
- */
+/** Returns the slice's next chunk and marks it as sent; null if it is not quantized yet or is beyond the window. */
 export function takeNextPart(record: StepRecord, slice: number): number | null {
   const { geometry, sent } = record;
   const next = sent[slice] as number;
@@ -176,7 +158,7 @@ export function takeNextPart(record: StepRecord, slice: number): number | null {
   return next;
 }
 
-/** Whether a chunk may be sent: the one that lies a window before it was taken. */
+/** Whether a chunk may be sent, that is, the chunk one window before it has been acknowledged. */
 export function isInWindow({ geometry, taken }: StepRecord, slice: number, chunk: number): boolean {
   return chunk - geometry.windowChunks < (taken[slice] as number);
 }

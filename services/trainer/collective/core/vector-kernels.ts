@@ -1,6 +1,6 @@
-// The loops over gradients and their integers, as WebAssembly SIMD (vector-kernels.wat). Such code reaches one memory.
-// Vectors in it are worked on where they lie; others pass through its first pages, block by block. Bits are those of
-// float64 arithmetic with one rounding, half to even; the tests hold them against BigInt.
+// Quantization and summation kernels in WebAssembly SIMD (vector-kernels.wat). A module can address only one memory.
+// Vectors in that memory are processed in place; others are copied through scratch pages block by block. Results match
+// float64 arithmetic with a single round-half-to-even; the tests check them against BigInt.
 
 import {
   instantiateKernels,
@@ -24,15 +24,15 @@ interface Kernels {
   dequantise(from: number, to: number, bytes: number, factor: number): void;
 }
 
-/** Whether what was there is added to: the bits of it that stay. */
+/** Bit masks for the previous value: `all` accumulates onto it, `none` overwrites it. */
 const kept = { all: -1, none: 0 } as const;
 type Kept = (typeof kept)[keyof typeof kept];
 
 type Vector = Float32Array | Int32Array | Int16Array;
-/** Integers as they come from another member: of 16 bits where the job says so. */
+/** Integers received from another member; 16-bit with `train.gradientPrecision: int16`. */
 export type Integers = Int32Array | Int16Array;
 
-/** A page that blocks of vectors outside of the kernels' memory are copied to or from. */
+/** A scratch page for blocks of vectors that are outside the kernels' memory. */
 interface Page {
   readonly address: number;
   readonly floats: Float32Array;
@@ -43,7 +43,7 @@ interface Page {
 interface Workplace {
   readonly kernels: Kernels;
   readonly buffer: SharedArrayBuffer;
-  readonly pages: { readonly first: Page; readonly second: Page; readonly made: Page };
+  readonly pages: { readonly first: Page; readonly second: Page; readonly output: Page };
 }
 
 export interface Range {
@@ -57,26 +57,24 @@ export interface ScaledRange extends Range {
 
 const elementBytes = 4;
 const pagesPerThread = 3;
-/** Copies from and to shared memory are quick where both sides are equally aligned to so many bytes, see leadOf. */
+/** Copies to and from shared memory are fast if both sides have the same offset modulo this many bytes; see leadOf. */
 const alignment = 8;
-/** Elements that pass through a page at once: two less than it holds, for that. */
+/** Elements per block: two fewer than a page holds, to leave room for alignment. */
 const blockElements = pageBytes / elementBytes - 2;
 
-/** Bytes that the pages of two threads take at the beginning of a memory that they share. */
+/** Bytes reserved at the start of a shared memory for the scratch pages of both threads. */
 export const pagesBytes = 2 * pagesPerThread * pageBytes;
 
 const workplaces = new WeakMap<ArrayBufferLike, Workplace>();
 let ownWorkplace: Workplace | null = null;
 
-/**
- * Compiles the loops, once in each thread. Throws EngineUnavailable where the processor has no SIMD that Node can use.
- */
+/** Compiles the kernels, once per thread. Throws EngineUnavailable if the CPU has no SIMD that Node can use. */
 export function loadVectorKernels(): Workplace {
   ownWorkplace ??= workplaceIn(kernelMemory(pagesPerThread * pageBytes), 0);
   return ownWorkplace;
 }
 
-/** Lets this thread work on vectors in that memory where they lie. `thread`: which of the two threads that share it. */
+/** Lets this thread process vectors in `memory` in place. `thread` selects one of the two sets of scratch pages. */
 export function workIn(memory: SharedKernelMemory, thread: 0 | 1): void {
   if (!workplaces.has(memory.buffer)) workplaces.set(memory.buffer, workplaceIn(memory, thread * pagesPerThread));
 }
@@ -94,7 +92,7 @@ function workplaceIn(memory: SharedKernelMemory, firstPage: number): Workplace {
     };
   };
   const kernels = instantiateKernels<Kernels>(vectorKernelsBase64, { thread: { memory } });
-  return { kernels, buffer, pages: { first: page(0), second: page(1), made: page(2) } };
+  return { kernels, buffer, pages: { first: page(0), second: page(1), output: page(2) } };
 }
 
 function workplaceOf(vector: Vector): Workplace {
@@ -133,8 +131,8 @@ export function quantiseSum(target: Int32Array, gradients: readonly Float32Array
 }
 
 /**
- * Writes target = the sum over gradients of their scaled values, each rounded up or down by chance, so that it is right on
- * average. `keys`: one for each gradient, on which its chances depend, beside the element's number.
+ * Writes target = the sum of the scaled gradients, with unbiased stochastic rounding. `keys` has one key per gradient;
+ * the rounding noise depends only on the key and the element index.
  */
 export function ditherSum(
   target: Int32Array,
@@ -185,7 +183,7 @@ export function writeIntegers(target: Int32Array, integers: Integers): void {
   });
 }
 
-/** Writes target = integers, none of which may be beyond 16 bits. */
+/** Narrows integers to 16 bits; all values must fit. */
 export function writeNarrow(target: Int16Array, integers: Int32Array): void {
   const place = workplaceOf(integers);
   const { kernels, pages } = place;
@@ -213,7 +211,7 @@ function eachBlock({ start, end }: Range, work: (block: Range, bytes: number) =>
   }
 }
 
-/** The address at which a block can be read: where it lies, or in a page that it is copied to. */
+/** Returns the address of a block in kernel memory, copying it to a scratch page first if necessary. */
 function addressOf({ buffer }: Workplace, page: Page, vector: Vector, { start, end }: Range): number {
   if (vector.buffer === buffer) return vector.byteOffset + start * vector.BYTES_PER_ELEMENT;
   const lead = leadOf(vector, start);
@@ -221,12 +219,12 @@ function addressOf({ buffer }: Workplace, page: Page, vector: Vector, { start, e
   return page.address + lead * vector.BYTES_PER_ELEMENT;
 }
 
-/** Writes a block of the target. `make` gets the address at which the block is to be made. */
+/** Writes a block of the target. `make` receives the address to write to. */
 function write({ buffer, pages }: Workplace, target: Vector, { start, end }: Range, make: (to: number) => void): void {
   if (target.buffer === buffer) return void make(target.byteOffset + start * target.BYTES_PER_ELEMENT);
   const lead = leadOf(target, start);
-  make(pages.made.address + lead * target.BYTES_PER_ELEMENT);
-  target.set(viewOf(pages.made, target).subarray(lead, lead + end - start), start);
+  make(pages.output.address + lead * target.BYTES_PER_ELEMENT);
+  target.set(viewOf(pages.output, target).subarray(lead, lead + end - start), start);
 }
 
 function viewOf({ floats, integers, narrow }: Page, vector: Vector): Vector {
@@ -235,8 +233,8 @@ function viewOf({ floats, integers, narrow }: Page, vector: Vector): Vector {
 }
 
 /**
- * How many elements into a page a block begins. Copies from and to shared memory go byte by byte, at a tenth of the
- * speed, unless both sides are equally aligned.
+ * A block's offset in its scratch page, in elements. Unless both sides are equally aligned, copies to and from shared
+ * memory run byte by byte, ten times slower.
  */
 function leadOf({ byteOffset, BYTES_PER_ELEMENT: bytes }: Vector, start: number): number {
   return ((byteOffset + start * bytes) % alignment) / bytes;

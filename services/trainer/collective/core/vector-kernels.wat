@@ -1,6 +1,6 @@
-;; The loops over gradients and their integers (docs/collective.md), eight elements at a time and the last ones singly:
-;; with four at a time the loop itself would take half of it. Addresses and lengths are in bytes, lengths whole
-;; elements.
+;; Gradient quantization and summation kernels (docs/collective.md). Each loop processes eight elements per iteration,
+;; with a scalar tail: with four, loop overhead would take half the time. Addresses and lengths are in bytes, and
+;; lengths are multiples of the element size.
 
 (module
   ;; The memory that the threads of one trainer share.
@@ -18,7 +18,7 @@
         (v128.and (local.get $mask) (v128.load offset=16 (local.get $from))))))
       (local.set $from (i32.add (local.get $from) (i32.const 32)))
       (br_if $next (i32.lt_u (local.get $from) (local.get $last))))))
-    ;; The upper two lanes over the lower two, then the second over the first.
+    ;; Horizontal maximum: fold the upper two lanes into the lower two, then the second lane into the first.
     (local.set $largest (i32x4.max_u (local.get $largest)
       (i8x16.shuffle 8 9 10 11 12 13 14 15 0 1 2 3 4 5 6 7 (local.get $largest) (local.get $largest))))
     (local.set $largest (i32x4.max_u (local.get $largest)
@@ -75,11 +75,11 @@
       (local.set $to (i32.add (local.get $to) (i32.const 4)))
       (br_if $next (i32.lt_u (local.get $from) (local.get $end)))))))
 
-  ;; to = (to and $kept) + nearest(from x factor + u), where u is one of the 65,536 numbers from -1/2 on and follows from the key and the
-  ;; element's number alone: a value between two integers becomes the upper one as often as it is nearer to it, and so is right on
-  ;; average. Eight elements in a row, from a multiple of eight on, share four numbers that count up and are mixed by lowbias32 of
-  ;; https://github.com/skeeto/hash-prospector: the first four elements take their lower halves.
-  ;; Adding 1.5 x 2^23 rounds, and leaves the integer in the lowest bits; |integer| has to be below 2^22.
+  ;; Unbiased stochastic rounding: to = (to and $kept) + nearest(from x factor + u), where u is one of 65,536 values in
+  ;; [-1/2, 1/2) and depends only on the key and the element index. Each aligned group of eight elements shares four
+  ;; consecutive counters, hashed with lowbias32 from https://github.com/skeeto/hash-prospector; the first four elements
+  ;; use the low 16 bits. Adding 1.5 x 2^23 rounds and leaves the integer in the lowest bits; |integer| must be below
+  ;; 2^22.
   (func (export "dither")
     (param $from i32) (param $to i32) (param $bytes i32) (param $factor f32) (param $key i32) (param $element i32) (param $kept i32)
     (local $end i32) (local $last i32) (local $single i32) (local $mixed v128) (local $count v128)
@@ -91,7 +91,7 @@
     (local.set $all (i32x4.splat (local.get $kept)))
     (local.set $end (i32.add (local.get $from) (local.get $bytes)))
     (loop $next
-      ;; Elements before a multiple of eight, and the last ones, come singly.
+      ;; Scalar path for the unaligned head and the tail.
       (if (i32.and (i32.lt_u (local.get $from) (local.get $end)) (i32.or
           (i32.ne (i32.and (local.get $element) (i32.const 7)) (i32.const 0))
           (i32.lt_u (i32.sub (local.get $end) (local.get $from)) (i32.const 32)))) (then
@@ -159,7 +159,7 @@
       (local.set $to (i32.add (local.get $to) (i32.const 4)))
       (br_if $next (i32.lt_u (local.get $a) (local.get $end)))))))
 
-  ;; to = from in half the bytes; no integer may be beyond 16 bits. `bytes`: those of `from`.
+  ;; Narrows int32 to int16; all values must fit. `bytes` is the length of `from`.
   (func (export "narrow") (param $from i32) (param $to i32) (param $bytes i32)
     (local $end i32) (local $last i32)
     (local.set $end (i32.add (local.get $from) (local.get $bytes)))
@@ -176,7 +176,7 @@
       (local.set $to (i32.add (local.get $to) (i32.const 2)))
       (br_if $next (i32.lt_u (local.get $from) (local.get $end)))))))
 
-  ;; to = (a and $kept) + b, where b has 16 bits; `to` may be a. `bytes`: those of `to`.
+  ;; to = (a and $kept) + b, where b is int16; `to` may be a. `bytes` is the length of `to`.
   (func (export "addNarrow") (param $a i32) (param $b i32) (param $to i32) (param $bytes i32) (param $kept i32)
     (local $end i32) (local $last i32) (local $all v128)
     (local.set $all (i32x4.splat (local.get $kept)))

@@ -1,6 +1,6 @@
-// The blobs that this host holds, by digest, under one folder. A blob is verified before it is used; a torn or changed file is
-// removed and counts as missing. A blob comes in under a name of its own and is renamed, so that two trainers may fill
-// the folder at once. A large one is read again only if its file looks otherwise than when it was verified.
+// This host's content-addressed blob cache. A blob is verified before use; a torn or modified file is deleted and
+// counts as missing. Downloads go to a unique temporary name and are then renamed, so trainers can fill the folder
+// concurrently. A large blob is rehashed only if its file stamp has changed since it was verified.
 
 import { randomBytes } from 'node:crypto';
 import { access, rm } from 'node:fs/promises';
@@ -11,12 +11,12 @@ import type { KeptFindings } from '@thaw/common/data/kept-findings.ts';
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 
 export interface BlobCache {
-  /** Whether the blob's file is there and has its digest. */
+  /** Whether the blob's file exists and matches the digest. */
   verify(digest: string): Promise<boolean>;
   /** Whether there is a file for the blob; its contents are not verified. */
   has(digest: string): Promise<boolean>;
   fileOf(digest: string): string;
-  /** A fresh name for the file of a blob that is on its way to `fileOf`. */
+  /** Returns a unique temporary path for a download that will be renamed to `fileOf`. */
   partOf(digest: string): string;
 }
 

@@ -1,6 +1,6 @@
-// Blobs that stay on this host: read from its cache, else fetched once for all of its trainers, from other trainers
-// first, and served to others from then on. The coordinator is told again and again which blobs are held, so that it
-// may forget, or be another process.
+// Peer-to-peer distribution of cached blobs. A blob is read from this host's cache, or else downloaded once for all
+// trainers on the host, preferably from other trainers, and is then served to peers. The cached blobs are advertised
+// periodically, so the coordinator may lose that list or be replaced.
 
 import { addressOf, hostOf, isEverywhere } from '@thaw/common/environment/address.ts';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -21,26 +21,27 @@ export interface BlobExchangeOptions {
   /** Address, host:port, at which blobs are served; port 0 is any free one. */
   readonly listen: string;
   readonly access: PeerAccess;
-  /** How many seconds a coordinator that is away is waited for. */
+  /** How many seconds to wait for an unreachable coordinator. */
   readonly patienceSeconds: () => number | undefined;
   readonly observer: BlobObserver;
 }
 
 export interface BlobObserver {
-  /** Called with bytes that have come. `from` is null where the coordinator sent them. */
+  /** Called with the number of bytes received. `from` is null if the coordinator sent them. */
   received(bytes: number, from: string | null): void;
   served(bytes: number): void;
   dropped(peer: BlobPeer__Output, reason: DropReason, message: string): void;
   /**
-   * Called when the coordinator cannot fetch states from this trainer: they are sent, which is slower over a distance.
+   * Called when the coordinator cannot pull states from this trainer. They are pushed instead, which is slower on
+   * high-latency links.
    */
   unreachable(reason: string): void;
 }
 
 export interface BlobExchange {
   /**
-   * Gives the file of a verified blob, from the cache or from others. Throws BlobNotFound, BlobCorrupt, StorageFailed and
-   * CoordinatorLost.
+   * Returns the path of a verified blob, downloading it if necessary. Throws BlobNotFound, BlobCorrupt, StorageFailed
+   * and CoordinatorLost.
    */
   fetch(digest: string): Promise<string>;
   /** Stores a state at the coordinator. Throws BlobCorrupt, StorageFailed, AccessDenied and CoordinatorLost. */
@@ -50,7 +51,7 @@ export interface BlobExchange {
 
 const sayMilliseconds = 10_000;
 const heldMax = 32;
-/** Calls in progress are not waited for at the end: those who fetch from here find another source. */
+/** Closing does not wait for calls in progress; their clients switch to another source. */
 const closingMilliseconds = 0;
 
 interface Growing {
@@ -104,7 +105,7 @@ export async function openBlobExchange(options: BlobExchangeOptions): Promise<Bl
       const isDone = (): Promise<boolean> => cache.has(digest);
       await onePerHost(`${cache.fileOf(digest)}.lock`, { isDone, work: () => get(digest) });
       if (await cache.verify(digest)) return nowHeld(digest);
-      throw new ThawError('BlobCorrupt', `${cache.fileOf(digest)} does not hold what was written to it`);
+      throw new ThawError('BlobCorrupt', `${cache.fileOf(digest)} does not match its digest after being written`);
     },
     async close() {
       clearInterval(saying);
@@ -120,8 +121,8 @@ export async function openBlobExchange(options: BlobExchangeOptions): Promise<Bl
 }
 
 /**
- * The address that others use. A server that listens on every address leaves its host to the coordinator, which sees
- * where its calls come from.
+ * The address to advertise. With a wildcard listen address, the host is left empty and the coordinator fills in the
+ * source address of the calls.
  */
 function servedAt(listen: string, port: number): string {
   const host = hostOf(listen);

@@ -1,6 +1,6 @@
-// Fetches one blob into the cache of this host. The coordinator says whom to fetch it from: another trainer, where one
-// holds it or has begun to. A trainer that breaks off, or sends what is not the blob, is not asked again, and what it
-// sent before stays. What the coordinator itself breaks off is tried again.
+// Downloads one blob into this host's cache. The coordinator picks the source, preferring a trainer that has the blob
+// or is downloading it. A trainer that disconnects or sends corrupt data is not asked again, but its verified pieces
+// are retained. Interrupted transfers from the coordinator are retried.
 
 import type { ServiceError } from '@grpc/grpc-js';
 import { ThawError, toThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -21,24 +21,24 @@ export interface DownloadOptions {
   readonly coordinator: BlobsClient;
   /** This trainer's address, as others reach it. */
   readonly self: BlobPeer;
-  /** Credentials that are shown to other trainers. */
+  /** Credentials presented to other trainers. */
   readonly access: ClientAccess;
-  /** How many seconds a coordinator that is away is waited for. */
+  /** How many seconds to wait for an unreachable coordinator. */
   readonly patienceSeconds: number | undefined;
-  /** Called for each piece that has come; `peer` is null where the coordinator sent it. */
+  /** Called for each received piece; `peer` is null if the coordinator sent it. */
   readonly received: (bytes: number, peer: BlobPeer__Output | null) => void;
   readonly dropped: (peer: BlobPeer__Output, reason: DropReason, message: string) => void;
-  /** Called with the blob's length when the coordinator has said where to fetch it. */
+  /** Called with the blob's length once the coordinator has picked a source. */
   readonly located: (totalBytes: number) => void;
 }
 
 /** How many trainers may fail before the coordinator itself is asked. */
 const failedMax = 8;
 
-/** Fetches a blob. Resolves when it is whole. Throws BlobNotFound, BlobCorrupt, StorageFailed and CoordinatorLost. */
+/** Downloads a complete blob. Throws BlobNotFound, BlobCorrupt, StorageFailed and CoordinatorLost. */
 export async function download(digest: string, blob: GrowingBlob, options: DownloadOptions): Promise<void> {
   const failed: string[] = [];
-  await retried(`fetching ${digest}`, {
+  await retried(`downloading ${digest}`, {
     attempt: async () => {
       while (!(await attempt(digest, blob, { ...options, failed })));
     },

@@ -1,6 +1,5 @@
-// A blob on its way into the cache: a file that grows piece by piece and can be read meanwhile as far as it has come,
-// so that a trainer passes a blob on while it is still fetching it. Only verified pieces are added. No more of it than
-// a chunk for each reader is in memory.
+// A blob that is being downloaded into the cache. The file can be read while it grows, so a trainer can relay a blob
+// before it has all of it. Only verified pieces are appended. Each reader holds at most one chunk in memory.
 
 import { type FileHandle, mkdir, open, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,15 +10,15 @@ import { blobChunkBytes } from '@thaw/common/wire/client/blob-client.ts';
 const writing = 'storing a blob';
 
 export interface GrowingBlob {
-  /** Bytes that are written so far; known once the first piece is there. */
+  /** Bytes written so far. */
   readonly bytes: number;
   /** Adds a verified piece. Throws StorageFailed. */
   append(piece: Uint8Array): Promise<void>;
-  /** Moves the whole blob to its place, where its digest is compared whenever it is read. Throws StorageFailed. */
+  /** Renames the complete blob to its final path, where it is verified before each use. Throws StorageFailed. */
   finish(): Promise<void>;
-  /** Gives the blob up: its readers get an error, and the file is removed. */
+  /** Aborts the download: readers get an error, and the file is deleted. */
   abandon(reason: string): Promise<void>;
-  /** Reads from `offset` on, as the bytes come; ends after `totalBytes`. Throws when the blob is abandoned. */
+  /** Streams from `offset` to `totalBytes`, waiting for data to arrive. Throws if the blob is abandoned. */
   read(offset: number, totalBytes: number): AsyncGenerator<Buffer>;
 }
 
@@ -28,18 +27,18 @@ export interface GrowingPlace {
   readonly file: string;
 }
 
-/** Creates the file of a blob that is on its way. Throws StorageFailed. */
-export async function growingBlob(place: GrowingPlace): Promise<GrowingBlob> {
+/** Creates the temporary file of a download. Throws StorageFailed. */
+export async function growingBlob(paths: GrowingPlace): Promise<GrowingBlob> {
   try {
-    await mkdir(path.dirname(place.part), { recursive: true });
-    return new GrowingFile(place, await open(place.part, 'wx+'));
+    await mkdir(path.dirname(paths.part), { recursive: true });
+    return new GrowingFile(paths, await open(paths.part, 'wx+'));
   } catch (thrown) {
-    throw storageFailed(thrown, place.part, writing);
+    throw storageFailed(thrown, paths.part, writing);
   }
 }
 
 class GrowingFile implements GrowingBlob {
-  readonly #place: GrowingPlace;
+  readonly #paths: GrowingPlace;
   readonly #handle: FileHandle;
   #bytes = 0;
   #abandoned: string | null = null;
@@ -47,8 +46,8 @@ class GrowingFile implements GrowingBlob {
   #readers = 0;
   #waiting: (() => void)[] = [];
 
-  constructor(place: GrowingPlace, handle: FileHandle) {
-    this.#place = place;
+  constructor(paths: GrowingPlace, handle: FileHandle) {
+    this.#paths = paths;
     this.#handle = handle;
   }
 
@@ -60,14 +59,14 @@ class GrowingFile implements GrowingBlob {
     try {
       await writeAll(this.#handle, piece, this.#bytes);
     } catch (thrown) {
-      throw storageFailed(thrown, this.#place.part, writing);
+      throw storageFailed(thrown, this.#paths.part, writing);
     }
     this.#bytes += piece.length;
     this.#wake();
   }
 
   async finish(): Promise<void> {
-    const { part, file } = this.#place;
+    const { part, file } = this.#paths;
     try {
       await rename(part, file);
     } catch (thrown) {
@@ -80,7 +79,7 @@ class GrowingFile implements GrowingBlob {
     this.#abandoned = reason;
     this.#wake();
     await this.#close();
-    await rm(this.#place.part, { force: true }).catch(() => undefined);
+    await rm(this.#paths.part, { force: true }).catch(() => undefined);
   }
 
   async *read(offset: number, totalBytes: number): AsyncGenerator<Buffer> {
@@ -90,7 +89,7 @@ class GrowingFile implements GrowingBlob {
         while (at >= this.#bytes) await this.#grown();
         const length = Math.min(blobChunkBytes, this.#bytes - at);
         const { buffer, bytesRead } = await this.#handle.read(Buffer.allocUnsafe(length), 0, length, at);
-        if (bytesRead === 0) throw new ThawError('BlobCorrupt', `${this.#place.part} was cut off at ${at} bytes`);
+        if (bytesRead === 0) throw new ThawError('BlobCorrupt', `${this.#paths.part} was truncated at ${at} bytes`);
         yield buffer.subarray(0, bytesRead);
         at += bytesRead;
       }

@@ -1,5 +1,5 @@
-// Bytes in memory that the coordinator fetches from this trainer. They are hashed piece by piece as they go, because
-// hashing a large state in one go would hold up whatever else this thread has to do.
+// An in-memory blob that the coordinator pulls from this trainer. It is hashed incrementally while being sent, because
+// hashing a large state at once would block the comms thread.
 
 import { createHash } from 'node:crypto';
 import type { Digest } from '@thaw/common/data/digest.ts';

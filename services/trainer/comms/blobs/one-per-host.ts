@@ -1,7 +1,6 @@
-// Has one trainer of a host fetch a blob while the others that share its cache wait for it. They agree by a file whose
-// modification time its owner moves: that works between containers that do not see each other's processes, and the file
-// of a dead owner stands still. Agreement only saves work: two trainers that both believe to be the owner fetch twice,
-// into files of their own.
+// A lock file that lets one trainer download a blob while others with the same cache wait. The owner touches the file
+// periodically, so a dead owner's lock goes stale. This also works across containers that cannot see each other's
+// processes. The lock is only an optimization: if two trainers both think they own it, they download to separate files.
 
 import { mkdir, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -10,17 +9,17 @@ import { storageFailed } from '@thaw/common/errors/storage-failed.ts';
 
 export interface Patience {
   readonly pollMilliseconds: number;
-  /** How long an owner's file may stand still before its owner counts as dead. */
+  /** How long the lock file may go untouched before its owner is presumed dead. */
   readonly staleMilliseconds: number;
 }
 
 export const usualPatience: Patience = { pollMilliseconds: 200, staleMilliseconds: 10_000 };
 
-/** Owners move their file this many times within `staleMilliseconds`. */
+/** Owners touch the lock file this many times per `staleMilliseconds`. */
 const movesPerStale = 10;
 
 export interface HostWork {
-  /** Whether there is nothing left to do, because another has done it. */
+  /** Whether another process has already done the work. */
   isDone(): Promise<boolean>;
   work(): Promise<void>;
 }
@@ -34,10 +33,9 @@ export async function onePerHost(
   { isDone, work }: HostWork,
   patience: Patience = usualPatience,
 ): Promise<void> {
-  // Patience is counted in looks and not in time: a machine that stands still holds up the owner and whoever looks
-  // alike.
-  const looksMax = patience.staleMilliseconds / patience.pollMilliseconds;
-  let seen = { modified: Number.NaN, looks: 0 };
+  // The timeout counts polls instead of elapsed time, because a paused machine stalls the owner too.
+  const pollsMax = patience.staleMilliseconds / patience.pollMilliseconds;
+  let seen = { modified: Number.NaN, polls: 0 };
   while (!(await isDone())) {
     if (await create(file)) {
       await asOwner(file, patience, async () => {
@@ -46,8 +44,8 @@ export async function onePerHost(
       return;
     }
     const modified = (await stat(file).catch(() => null))?.mtimeMs ?? Number.NaN;
-    if (modified !== seen.modified) seen = { modified, looks: 0 };
-    else if (++seen.looks > looksMax) await rm(file, { force: true });
+    if (modified !== seen.modified) seen = { modified, polls: 0 };
+    else if (++seen.polls > pollsMax) await rm(file, { force: true });
     await delay(patience.pollMilliseconds);
   }
 }
@@ -65,7 +63,7 @@ async function asOwner(file: string, { staleMilliseconds }: Patience, work: () =
   }
 }
 
-/** Creates the owner's file. Returns false when it is there already. */
+/** Creates the lock file. Returns false if it already exists. */
 async function create(file: string): Promise<boolean> {
   try {
     await mkdir(path.dirname(file), { recursive: true });
@@ -73,6 +71,6 @@ async function create(file: string): Promise<boolean> {
     return true;
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code === 'EEXIST') return false;
-    throw storageFailed(thrown, file, 'beginning to fetch a blob');
+    throw storageFailed(thrown, file, 'starting a blob download');
   }
 }

@@ -1,5 +1,5 @@
-// A trainer's own blob server. It gives other trainers of the same run what this host holds, and what it is just
-// fetching. It runs in the comms thread, beside the compute thread; the number of calls at once is limited.
+// A trainer's blob server. It serves cached and partly downloaded blobs to other trainers of the same run. It runs in
+// the comms thread and limits the number of concurrent calls.
 
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -18,20 +18,20 @@ export interface ServedBlobs {
   /** The file of a verified blob that this host holds; null where it does not. */
   fileOf(digest: string): string | null;
   growing(digest: string): { readonly blob: GrowingBlob; readonly totalBytes: number } | null;
-  /** What is offered to the coordinator under a name that it was told; null where there is nothing. */
+  /** The blob offered to the coordinator under this name, or null. */
   offered(name: string): Chunks | null;
   sent(bytes: number): void;
 }
 
 /**
- * Calls that are served at once. The coordinator sends at most two trainers to one; others come back to it after a
- * break.
+ * Maximum concurrent calls. The coordinator assigns at most two peers to a trainer; the rest is for peers that return
+ * after an interruption.
  */
 export const servedCallsMax = 4;
 
 const tooMany = {
   code: status.UNAVAILABLE,
-  details: `this trainer serves ${servedCallsMax} others already; expected fewer`,
+  details: `this trainer is already serving the maximum of ${servedCallsMax} peers`,
 };
 
 /** Only trainers of the same job, and its coordinator, may fetch. */
@@ -76,9 +76,9 @@ async function chunksOf({ request: { digest } }: FetchCall, blobs: ServedBlobs):
     return { totalBytes, data: (offset) => blob.read(offset, totalBytes), sent };
   }
   const file = blobs.fileOf(digest);
-  if (file === null) throw new ThawError('BlobNotFound', `${digest} is not held here`);
+  if (file === null) throw new ThawError('BlobNotFound', `${digest} is not in this trainer's cache`);
   const { size } = await stat(file).catch((cause: unknown) => {
-    throw new ThawError('BlobNotFound', `${digest} is not held here any more`, { cause });
+    throw new ThawError('BlobNotFound', `${digest} is no longer in this trainer's cache`, { cause });
   });
   const data = (start: number): AsyncIterable<Buffer> =>
     createReadStream(file, { start, highWaterMark: blobChunkBytes });
@@ -86,5 +86,5 @@ async function chunksOf({ request: { digest } }: FetchCall, blobs: ServedBlobs):
 }
 
 function onlyFetch(reply: sendUnaryData<never>): void {
-  reply({ code: status.UNIMPLEMENTED, details: 'a trainer serves Fetch alone; ask the coordinator' });
+  reply({ code: status.UNIMPLEMENTED, details: 'a trainer only serves Fetch; call the coordinator instead' });
 }

@@ -1,5 +1,5 @@
-// Brings states and snapshots to the coordinator's store. The coordinator fetches them from this trainer, which is as
-// fast as the line is. Where it cannot reach the trainer, behind an address translation, they are sent, at 64 KiB a
+// Uploads training states and checkpoints to the coordinator's store. Normally the coordinator pulls them from this
+// trainer, at full link speed. If it cannot reach the trainer (behind NAT), the trainer pushes them, at 64 KiB per
 // round trip.
 
 import { type ServiceError, status } from '@grpc/grpc-js';
@@ -15,7 +15,7 @@ export interface StateStoringOptions {
   readonly coordinator: BlobsClient;
   /** This trainer's address, as others reach it. */
   readonly self: BlobPeer;
-  /** How many seconds a coordinator that is away is waited for. */
+  /** How many seconds to wait for an unreachable coordinator. */
   readonly patienceSeconds: () => number | undefined;
   /** Called with the reason when the coordinator cannot fetch from this trainer. */
   readonly unreachable: (reason: string) => void;
@@ -24,17 +24,17 @@ export interface StateStoringOptions {
 export interface StateStoring {
   /** Stores bytes at the coordinator. Throws BlobCorrupt, StorageFailed, AccessDenied and CoordinatorLost. */
   store(bytes: Uint8Array): Promise<{ readonly digest: string; readonly bytes: number }>;
-  /** What is offered to the coordinator under a name; null where there is nothing. */
+  /** The blob offered to the coordinator under this name, or null. */
   offered(name: string): Chunks | null;
 }
 
-/** Answers of a coordinator that cannot fetch from here, or is of a version that does not fetch. */
+/** Status codes of a coordinator that cannot pull from this trainer, or whose version does not support pulling. */
 const declined: ReadonlySet<status> = new Set([
   status.FAILED_PRECONDITION,
   status.UNIMPLEMENTED,
   status.PERMISSION_DENIED,
 ]);
-/** How long nothing is offered to a coordinator that could not fetch. */
+/** After a failed pull, how long to push before trying again. */
 const sendingMilliseconds = 600_000;
 
 export function stateStoring({ coordinator, self, patienceSeconds, unreachable }: StateStoringOptions): StateStoring {
@@ -54,7 +54,7 @@ export function stateStoring({ coordinator, self, patienceSeconds, unreachable }
     if ('reason' in reply) return reply;
     const digest = blob.digest();
     if (reply.digest === digest) return { digest, bytes: bytes.length };
-    throw new ThawError('BlobCorrupt', `${what} as ${digest}; the store answered ${reply.digest}`);
+    throw new ThawError('BlobCorrupt', `${what} as ${digest}; the store returned ${reply.digest}`);
   };
 
   return {

@@ -1,5 +1,6 @@
-// Runs tfjs' operations on TensorFlow. While a graph is built they add nodes to it, and a tensor is a node's output.
-// Otherwise each one is a graph of its own, which takes a millisecond to open: good for what is done once.
+// A tfjs backend for the TensorFlow C library. During tracing, operations add nodes to a graph and tensors are
+// symbolic. Otherwise each operation runs eagerly as its own graph, which takes a millisecond to open and suits one-off
+// work.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -29,20 +30,20 @@ interface Operation {
   readonly outputs?: number | undefined;
 }
 
-/** An operation that runs by itself, on any tensors of the shapes that it was opened for. */
+/** A session for one eager operation, reusable for any inputs of the same shapes. */
 interface OpenOperation {
   readonly outputs: readonly Node[];
   readonly session: GraphSession;
   dispose(): void;
 }
 
-/** How many operations stay open for the next tensors of the same shapes. */
+/** Capacity of the LRU cache of eager operations. */
 const openOperationsMax = 512;
 
 /** A graph that is being built. */
 export interface Growing {
   readonly graph: GraphBuilder;
-  /** Makes an input of a tensor that would become a constant; undefined where it shall be one. */
+  /** Turns a would-be constant into a graph input, or returns undefined to leave it a constant. */
   readonly inputFor?: ((tensor: tf.TensorInfo) => Node | undefined) | undefined;
 }
 
@@ -68,7 +69,7 @@ export class TensorflowBackend extends tf.KernelBackend {
   readonly #data: tf.DataStorage<Data>;
   readonly #references = new WeakMap<object, number>();
   #building: Building | null = null;
-  /** Operations that have run by themselves, by all that makes them differ. */
+  /** Cached eager operations, keyed by type, attributes and input signature. */
   readonly #open = new Map<string, OpenOperation>();
 
   constructor(library: Library) {
@@ -91,7 +92,7 @@ export class TensorflowBackend extends tf.KernelBackend {
     });
   }
 
-  /** The operation as it was opened for tensors of the same shapes, or as it is opened now. */
+  /** Returns the cached session for this operation and these shapes, opening it if necessary. */
   #opened(operation: Operation): OpenOperation {
     const key = keyOf(operation, (dataId) => this.fedOf(dataId));
     const open = this.#open.get(key) ?? this.#openAlone(operation);
@@ -129,7 +130,7 @@ export class TensorflowBackend extends tf.KernelBackend {
     return addTo(graph, operation, ({ dataId }) => this.nodeOf(dataId)).map((node) => this.tensorOf(node));
   }
 
-  /** Adds what `build` computes to the graph; without one, it is computed at once. */
+  /** Traces `build` into the graph. With a null graph, `build` runs eagerly. */
   whileBuilding<T>(growing: Growing | null, build: () => T): T {
     const before = this.#building;
     this.#building = growing && { ...growing, constants: new Map() };
@@ -140,7 +141,7 @@ export class TensorflowBackend extends tf.KernelBackend {
     }
   }
 
-  /** Makes a tensor that stands for a node of the graph that is built. */
+  /** Creates a symbolic tensor for a node of the graph being built. */
   tensorOf(node: Node): tf.TensorInfo {
     const { graph } = this.#current();
     const { shape, dtype } = node;
@@ -168,7 +169,7 @@ export class TensorflowBackend extends tf.KernelBackend {
   }
 
   #current(): Building {
-    invariant(this.#building !== null, 'no graph is built');
+    invariant(this.#building !== null, 'no graph is being built');
     return this.#building;
   }
 
@@ -176,7 +177,7 @@ export class TensorflowBackend extends tf.KernelBackend {
   memoryOf(dataId: object): MemoryTensor {
     const data = this.#data.get(dataId);
     invariant(data.kind !== 'node', 'a tensor has no values while its graph is built');
-    invariant(data.kind !== 'borrowed', 'a borrowed tensor stays where it lies');
+    invariant(data.kind !== 'borrowed', 'a borrowed tensor is never copied to TensorFlow memory');
     if (data.kind === 'memory') return data.memory;
     const { dtype, shape } = data;
     const memory = copyToMemory(this.library, data);
@@ -184,7 +185,7 @@ export class TensorflowBackend extends tf.KernelBackend {
     return memory;
   }
 
-  /** Makes a float32 tensor that stays in its stored bytes, which never change. */
+  /** Creates a float32 tensor backed by immutable stored bytes, without a copy. */
   borrow(tensor: Tensor, form: StoredBytes): tf.TensorInfo {
     const { shape } = tensor;
     const { type, isTransposed } = form;
@@ -255,7 +256,7 @@ export class TensorflowBackend extends tf.KernelBackend {
     return { kernelMs: performance.now() - start };
   }
 
-  /** Says that memory figures are reliable; tfjs adds what it has counted itself. */
+  /** Reports that the memory counts are reliable; tfjs adds its own counts. */
   override memory(): { unreliable: boolean } {
     return { unreliable: false };
   }
@@ -270,7 +271,7 @@ function valuesOf(data: Exclude<Data, { readonly kind: 'node' }>): TensorValues 
   return data.kind === 'memory' ? data.memory.values : data.values;
 }
 
-/** Adds an operation to a graph and returns its outputs. `nodeOf` says which node stands for a tensor. */
+/** Adds an operation to a graph and returns its outputs. `nodeOf` maps a tensor to its node. */
 function addTo(
   graph: GraphBuilder,
   { type, inputs, attributes, outputs }: Operation,
@@ -295,7 +296,7 @@ function keyOf({ type, inputs, attributes, outputs }: Operation, formOf: (dataId
     }
     if (!('shape' in input)) return input.map(part);
     const { buffer, byteOffset, byteLength } = input.values;
-    // As bytes, because JSON has one text for all numbers that are infinite or none.
+    // Encoded as bytes, because JSON serializes NaN and both infinities as null.
     return [dataTypeOf(input.values), input.shape, Buffer.from(buffer, byteOffset, byteLength).toString('hex')];
   };
   return JSON.stringify([type, attributes, outputs, inputs.map(part)]);

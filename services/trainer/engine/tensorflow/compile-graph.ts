@@ -1,5 +1,4 @@
-// Runs a computation as one TensorFlow graph. It is written down as operations of tfjs, which build the graph at the
-// first call.
+// Runs a computation as one TensorFlow graph, which is traced from tfjs operations on the first call.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { elementsOf } from '@thaw/common/model/weights/parameters.ts';
@@ -16,22 +15,22 @@ interface Program<Argument> {
   dispose(): void;
 }
 
-/** Most numbers of a constant in a graph that runs only a few times. */
+/** Maximum elements of a constant in a graph that runs only a few times; larger tensors are fed. */
 const briefConstantMax = 4096;
 
 export function compileGraphs(
   backend: TensorflowBackend,
   { products, isBrief = false, gpus = 0 }: Partial<EngineOptions> = {},
 ): Compile {
-  // Only of these products is it known with how many rows they keep their bits.
-  const hasPieces = gpus === 0 && products !== 'bfloat16' && process.arch === 'x64';
+  // The chunk sizes that give bitwise identical results are known only for float32 matmuls on x64 CPUs.
+  const chunksRows = gpus === 0 && products !== 'bfloat16' && process.arch === 'x64';
   return <Argument>(build: Build<Argument>): TensorFunction<Argument> => {
     let program: Program<Argument> | null = null;
     return {
       run(argument, into = []) {
         const isFirst = program === null;
         program ??= compile(
-          { backend, isBrief, hasPieces, graph: buildGraph(backend.library, products) },
+          { backend, isBrief, chunksRows, graph: buildGraph(backend.library, products) },
           build,
           argument,
         );
@@ -46,7 +45,7 @@ export function compileGraphs(
             outputs.push(output);
           }
         });
-        // At its first run a graph takes several times the memory of its constants, most of it only until it is prepared.
+        // The first run allocates several times the size of the graph's constants, mostly for temporary copies.
         if (isFirst) backend.library.giveBack();
         return outputs;
       },
@@ -62,12 +61,12 @@ interface Building {
   readonly backend: TensorflowBackend;
   readonly graph: GraphBuilder;
   readonly isBrief: boolean;
-  /** Whether wide products are computed for some rows after the others. */
-  readonly hasPieces: boolean;
+  /** Whether wide matmuls are computed in chunks of rows. */
+  readonly chunksRows: boolean;
 }
 
 function compile<Argument>(
-  { backend, graph, isBrief, hasPieces }: Building,
+  { backend, graph, isBrief, chunksRows }: Building,
   build: Build<Argument>,
   argument: Argument,
 ): Program<Argument> {
@@ -94,8 +93,8 @@ function compile<Argument>(
   const outputs: Node[] = [];
   const tensors = tf.tidy(() =>
     backend.whileBuilding({ graph, inputFor }, () => {
-      const built = [...build(feed, hasPieces ? rowsInPieces(backend, graph) : allRowsAtOnce)];
-      // Each output gets a node of its own, so that even what was fed can be asked for.
+      const built = [...build(feed, chunksRows ? rowsInPieces(backend, graph) : allRowsAtOnce)];
+      // Each output gets its own node, so that even a fed input can be fetched.
       for (const { dataId } of built) outputs.push(...graph.operation('Identity', [backend.nodeOf(dataId)]));
       return built;
     }),

@@ -1,8 +1,8 @@
-// Finds the features of this machine's processor that decide TensorFlow's bits.
+// Detects the CPU features that affect TensorFlow's exact results.
 
 import { readFileSync } from 'node:fs';
 
-/** Processor features that make TensorFlow choose other code, and so other bits. */
+/** CPU features that make TensorFlow select different kernels, with different rounding. */
 const relevantFeatures = [
   'avx',
   'avx2',
@@ -16,7 +16,7 @@ const relevantFeatures = [
   'sve',
 ];
 
-/** Lists the features that the processor has; none where the system does not tell. */
+/** Lists the relevant features of this CPU; empty if the system does not report them. */
 export function cpuFeatures(): string[] {
   const flags = new Set(/^(?:flags|Features)\s*:\s*(.*)$/m.exec(cpuInfo())?.[1]?.split(' '));
   return relevantFeatures.filter((feature) => flags.has(feature));

@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import { gpuProblem } from '../../../setup/gpus.mjs';
 
-/** Loads a library, and gives its functions by their C declarations. */
+/** Loads a library and looks up its functions by their C declarations. */
 export type LoadFunctions = (file: string) => (declaration: string) => (...given: unknown[]) => unknown;
 
 /** Numbers of a CUdevice_attribute. */

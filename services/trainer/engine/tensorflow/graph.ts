@@ -1,4 +1,4 @@
-// A TensorFlow graph. It is built node by node, whose shapes TensorFlow infers, and then run as often as one likes.
+// Builds a TensorFlow graph node by node, with shape inference, and runs it in a reusable session.
 
 import type * as tf from '@tensorflow/tfjs-core';
 import type { Products } from '@thaw/common/job/resolved-job.ts';
@@ -21,9 +21,9 @@ import {
 export interface Node extends NodeOutput {
   readonly shape: readonly number[];
   readonly dtype: tf.DataType;
-  /** Set for a float32 that is in 16 bits, such as one that is fed in them. */
+  /** Set if a logically float32 node is stored as float16 or bfloat16, such as a half-precision weight. */
   readonly half?: HalfType | undefined;
-  /** Set for a matrix that is fed as its transpose: the placeholder, which products read in its place. */
+  /** Set for a matrix that is fed transposed: the placeholder, which matmuls read directly. */
   readonly transpose?: Node | undefined;
 }
 
@@ -48,7 +48,7 @@ export interface GraphBuilder {
   placeholder(dtype: tf.DataType, shape: readonly number[], form?: FedForm): Node;
   constant(constant: Constant): Node;
   operation(type: string, inputs: readonly NodeInput[], attributes?: Attributes, outputs?: number): Node[];
-  /** Takes a part of a node, in the numbers that it has, and not before `after` is computed. */
+  /** Slices a node without changing its dtype, with a control dependency on `after`. */
   slice(node: Node, part: { readonly begin: readonly number[]; readonly size: readonly number[] }, after: Node): Node;
   /** Opens a session for these inputs and outputs. No node can be added afterwards. */
   open(inputs: readonly Node[], outputs: readonly Node[]): GraphSession;
@@ -62,8 +62,8 @@ export interface GraphSession {
 }
 
 /**
- * `products`: the numbers that matrices are multiplied in. Each product takes and gives float32 all the same, so that a
- * layer's bits do not depend on where a network is divided.
+ * `products` is the matmul precision. Every matmul still takes and returns float32, so a layer's results do not depend
+ * on the position of the cache boundary.
  */
 export function buildGraph(library: Library, products: Products = 'float32'): GraphBuilder {
   const graph = library.TF_NewGraph();
@@ -84,8 +84,9 @@ export function buildGraph(library: Library, products: Products = 'float32'): Gr
   };
   const begin = (type: string): Pointer => library.TF_NewOperation(graph, type, `${type}_${count++}`);
   /**
-   * Converts a node for one operation, once its other inputs are there. TensorFlow runs what can run: without that wait,
-   * or with one conversion for the way forward and back, it would hold the whole network in both forms.
+   * Casts a node for one operation, after that operation's other inputs are ready. TensorFlow runs nodes as early as
+   * possible. Without the control dependency, or with one cast shared by the forward and backward passes, it would hold
+   * the whole model in both dtypes.
    */
   const converted = (node: Node, half: HalfType | undefined, others: readonly Node[] = []): Node => {
     if (node.dtype !== 'float32' || node.half === half) return node;
@@ -113,7 +114,7 @@ export function buildGraph(library: Library, products: Products = 'float32'): Gr
     },
     operation(type, given, attributes = {}, outputs = 1) {
       const all = given.flat();
-      // These only move numbers, so that of a table no more than the rows that are read are converted.
+      // These operations only move data, so they stay in 16 bits and only the embedding rows in use are cast.
       const kept = type === 'Reshape' || type === 'GatherV2' ? all[0]?.half : undefined;
       const half = products === 'bfloat16' && isLargeProduct(type, all) ? 'BF16' : kept;
       const taken = (node: Node): Node => converted(node, half, all);

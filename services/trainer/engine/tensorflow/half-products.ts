@@ -1,15 +1,15 @@
-// Says which products are computed in bfloat16, and on which devices. TensorFlow would imitate it on others, more slowly
-// than it computes in float32.
+// bfloat16 mixed precision: selects the matmuls and convolutions that use it, and the devices that support it. On other
+// devices TensorFlow would emulate it, which is slower than float32.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { EngineClass } from '../engine.ts';
 
 /** Depthwise convolutions would gain nothing. */
 const convolutions = new Set(['Conv2D', 'Conv2DBackpropInput', 'Conv2DBackpropFilter']);
-/** Matrices with a shorter side gain nothing either. So means over a batch, and logits of few classes, stay exact. */
+/** Matrices with a smaller dimension gain nothing either, so batch means and logits of few classes stay in float32. */
 const sideMin = 16;
 
-/** Whether an operation with these inputs takes bfloat16. Batches of products, as in attention, do not. */
+/** Whether an operation with these inputs runs in bfloat16. Batched matmuls, as in attention, do not. */
 export function isLargeProduct(type: string, inputs: readonly { readonly shape: readonly number[] }[]): boolean {
   return convolutions.has(type) || (type === 'MatMul' && inputs.every(({ shape }) => Math.min(...shape) >= sideMin));
 }
@@ -18,8 +18,8 @@ export function isLargeProduct(type: string, inputs: readonly { readonly shape: 
 const capabilityMin = 8;
 
 /**
- * The class of an engine that multiplies in bfloat16. It has a version of its own, so that its features, stages and proofs are never
- * taken for those of float32. Throws EngineUnavailable.
+ * Returns the engine class for bfloat16 matmuls. Its version string is part of cache keys, so its features, stages and
+ * determinism checks are never confused with those of float32. Throws EngineUnavailable.
  */
 export function withHalfProducts(engineClass: EngineClass): EngineClass {
   const { version, cpuFeatures, gpu } = engineClass;
@@ -28,11 +28,11 @@ export function withHalfProducts(engineClass: EngineClass): EngineClass {
     return { ...engineClass, version: `${version}, products in bfloat16` };
   const [found, expected] =
     gpu === ''
-      ? [`a processor with ${cpuFeatures || 'no known features'}`, 'one with avx512_bf16 or amx_bf16']
+      ? [`a CPU with ${cpuFeatures || 'no known features'}`, 'one with avx512_bf16 or amx_bf16']
       : [gpu, `a compute capability of ${capabilityMin} or more`];
-  const remedy = 'leave the field out to compute in float32';
+  const remedy = 'omit the field to use float32';
   throw new ThawError(
     'EngineUnavailable',
-    `trainers.products is bfloat16: found ${found}; expected ${expected}; ${remedy}`,
+    `trainers.matmulPrecision is bfloat16: found ${found}; expected ${expected}; ${remedy}`,
   );
 }

@@ -1,20 +1,20 @@
-// Sets the variables that TensorFlow and the libraries beneath it read while they load. Variables that decide the bits
-// are set or removed here, whatever the caller's environment says.
+// Sets the environment variables that TensorFlow and its dependencies read on loading. Variables that affect numerical
+// results are overridden or removed, regardless of the caller's environment.
 
 import path from 'node:path';
 import type { EngineOptions } from '../engine.ts';
 
 /**
- * Variables of TensorFlow, XLA, oneDNN (formerly DNNL) and NVIDIA's libraries, which may choose other algorithms and so
- * other bits.
+ * Variables of TensorFlow, XLA, oneDNN (formerly DNNL) and NVIDIA's libraries, which may select other algorithms and so
+ * change results.
  */
 const deciding = /^(TF_|XLA_|ONEDNN_|DNNL_|CUBLAS_|CUDNN_|NVIDIA_TF32_OVERRIDE$)/;
-/** Variables that only decide what the libraries log, and how they share a card's memory. */
+/** Variables that only affect logging and GPU memory allocation. */
 const harmless = /^(TF_CPP_|TF_GPU_ALLOCATOR$|ONEDNN_VERBOSE|CUBLAS_LOG|CUDNN_LOG)/;
 
 /**
- * Prepares `env`, the environment of the process that the library is then loaded into. With oneDNN, TensorFlow says so
- * on stderr, whatever the log level: the process that starts a trainer keeps that line to itself.
+ * Prepares `env`, the environment of the process that will load the library. TensorFlow announces oneDNN on stderr at
+ * any log level; the trainer's parent process filters out that line.
  */
 export function setEnvironment(env: NodeJS.ProcessEnv, { threads, gpus, products }: Omit<EngineOptions, 'kind'>): void {
   for (const name of Object.keys(env)) if (deciding.test(name) && !harmless.test(name)) delete env[name];
@@ -37,9 +37,9 @@ function gpuVariables({ THAW_CACHE, CUDA_CACHE_PATH }: NodeJS.ProcessEnv, tf32: 
     TF_DETERMINISTIC_OPS: '1',
     // TensorFlow requests TF32 by default, and its C API has no switch for that.
     ...(!tf32 && { NVIDIA_TF32_OVERRIDE: '0' }),
-    // cuBLAS promises the same bits for a fixed workspace only.
+    // cuBLAS is deterministic only with a fixed workspace.
     CUBLAS_WORKSPACE_CONFIG: ':4096:8',
-    // Without this the first process takes nearly all memory of the card.
+    // Without this, the first process reserves nearly all GPU memory.
     TF_FORCE_GPU_ALLOW_GROWTH: 'true',
     // The driver caches kernels that it compiles, which can take minutes: in the home folder a container would lose
     // them.

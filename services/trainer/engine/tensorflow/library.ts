@@ -1,5 +1,5 @@
-// TensorFlow's C API, as much of it as Thaw calls. Node has no way to call a library, so koffi does: nothing is
-// compiled, and every Node version that koffi loads in will do.
+// Bindings for the parts of TensorFlow's C API that Thaw uses. Calls go through the koffi FFI, so nothing is compiled
+// and every Node version that koffi supports works.
 
 import { createRequire } from 'node:module';
 import { gpuMemoryError } from '../gpu-memory-error.ts';
@@ -19,7 +19,7 @@ export interface Library {
   TF_GetCode(status: Pointer): number;
   TF_Message(status: Pointer): string;
   TF_AllocateTensor(type: number, shape: BigInt64Array, rank: number, bytes: number): Pointer;
-  /** Makes a tensor of bytes that stay the caller's. It copies them unless they begin at a multiple of 64. */
+  /** Creates a tensor over caller-owned bytes. TensorFlow copies them unless they are 64-byte aligned. */
   TF_NewTensor(
     type: number,
     shape: BigInt64Array,
@@ -58,7 +58,7 @@ export interface Library {
   TF_DeviceListCount(devices: Pointer): number;
   TF_DeviceListType(devices: Pointer, index: number, status: Pointer): string;
   TF_DeleteDeviceList(devices: Pointer): void;
-  /** Runs a session. Lists of outputs and of tensors are given as they lie in memory. */
+  /** Runs a session. The lists of outputs and tensors are passed as raw C arrays. */
   TF_SessionRun(
     session: Pointer,
     runOptions: null,
@@ -77,9 +77,9 @@ export interface Library {
   TF_DeleteSession(session: Pointer, status: Pointer): void;
   /** Gives access to the library's own memory, without a copy. */
   memory(address: Pointer, bytes: number): ArrayBuffer;
-  /** Gives memory back to the system that was used for a while only, such as while a graph was prepared. */
+  /** Returns freed heap memory to the operating system (malloc_trim), for example after a graph was prepared. */
   giveBack(): void;
-  /** Address of a function that changes nothing, for where TensorFlow wants one that frees memory. */
+  /** Address of a function without side effects, for use as a deallocator. */
   readonly doNothing: Pointer;
   /** Address of the status in which every call reports its success. */
   readonly status: Pointer;
@@ -92,7 +92,7 @@ type Functions = Omit<Library, 'memory' | 'giveBack' | 'doNothing' | 'status' | 
 const output = 'output';
 const pointer = 'void *';
 const text = 'const char *';
-/** What each function returns, and its arguments. */
+/** Each function's return type, then its argument types. */
 const signatures: Readonly<Record<keyof Functions, readonly [string, ...string[]]>> = {
   TF_Version: [text],
   TF_NewStatus: [pointer],
@@ -141,8 +141,8 @@ const signatures: Readonly<Record<keyof Functions, readonly [string, ...string[]
 };
 
 /**
- * The flags RTLD_LAZY and RTLD_NODELETE, as <dlfcn.h> of Linux has them. Finding every function at once would take a third
- * of the library's start.
+ * RTLD_LAZY and RTLD_NODELETE from Linux's <dlfcn.h>. Eager symbol binding would take a third of the library's load
+ * time.
  */
 const lazyAndForGood = 0x1001;
 
@@ -158,13 +158,13 @@ export function loadPermanently(file: string): ReturnType<typeof import('koffi')
 
 /** Bytes of a sigset_t. */
 const signalSetBytes = 128;
-/** The operations SIG_BLOCK and SIG_SETMASK, as <signal.h> of Linux has them. */
+/** SIG_BLOCK and SIG_SETMASK from Linux's <signal.h>. */
 const [block, restore] = [0, 2];
 
 /**
- * Makes a function that runs a call without signals. A signal that the thread handles during a matrix product of
- * oneDNN's writes over the heap, and the process dies of it later (seen with AVX2). So another thread takes the
- * signals, or they wait until the call is through.
+ * Creates a wrapper that blocks signals during a call. Handling a signal on this thread during a oneDNN matmul corrupts
+ * the heap and crashes the process later (seen with AVX2). Blocked signals go to another thread or stay pending until
+ * the call returns.
  */
 function signalsKeptBack(koffi: typeof import('koffi')): (call: () => void) => void {
   const system = koffi.load(null);
@@ -180,13 +180,13 @@ function signalsKeptBack(koffi: typeof import('koffi')): (call: () => void) => v
   };
 }
 
-/** Gives the functions of any other library, by their C declarations. Throws where the library is not there. */
+/** Loads any other library and looks up its functions by their C declarations. Throws if the library is missing. */
 export function loadWithKoffi(file: string): (declaration: string) => (...given: unknown[]) => unknown {
   const library = (createRequire(import.meta.url)('koffi') as typeof import('koffi')).load(file);
   return (declaration) => library.func(declaration);
 }
 
-/** Loads TensorFlow's library. Throws where the file is not there, or is of another system. */
+/** Loads the TensorFlow library. Throws if the file is missing or built for another platform. */
 export function loadLibrary(file: string): Library {
   const koffi = createRequire(import.meta.url)('koffi') as typeof import('koffi');
   const library = loadPermanently(file);

@@ -1,5 +1,5 @@
-// Loads the TensorFlow library as a backend of tfjs, and says exactly what was loaded. The number of threads is fixed
-// before the library starts, because it decides the bits.
+// Loads the TensorFlow library as a tfjs backend and returns its engine class. The thread count is fixed before the
+// library starts, because it affects the exact results.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { installedImage } from '@thaw/common/environment/installed-image.ts';
@@ -22,7 +22,7 @@ import { whyNoGpu } from './missing-gpu.ts';
 
 const backendName = 'tensorflow';
 
-/** Registers the backend. Throws SetupMissing, or EngineUnavailable where the machine lacks what the job wants. */
+/** Registers the backend. Throws SetupMissing, or EngineUnavailable if the machine does not meet the job's needs. */
 export async function loadTensorflow({ threads, gpus, products }: EngineOptions): Promise<EngineClass> {
   invariant(ahead === undefined || (ahead === threads && gpus === 0), `TensorFlow was loaded for ${ahead} threads`);
   setEnvironment(process.env, { threads, gpus, products });
@@ -30,7 +30,7 @@ export async function loadTensorflow({ threads, gpus, products }: EngineOptions)
   if (gpus === 0) letThreadsSleep(library);
   const isOnGpu = gpus > 0 && hasGpu(library);
   if (gpus > 0 && !isOnGpu) throw await noGpu(gpus);
-  // tfjs-core by itself has operations and no gradients; its layers library brings them.
+  // tfjs-core registers no gradients by itself; importing tfjs-layers does.
   await import('@tensorflow/tfjs-layers');
   if (!tf.findBackend(backendName)) {
     registerKernels(backendName);
@@ -50,13 +50,13 @@ export async function loadTensorflow({ threads, gpus, products }: EngineOptions)
 /** The number of threads that the library was loaded for before the job was known. */
 let ahead: number | undefined;
 
-/** Loads the library for the processor while there is time. Where that fails, loadTensorflow() says why. */
+/** Preloads the library for the CPU during idle time. Errors are ignored here; loadTensorflow() reports them. */
 export async function loadTensorflowAhead(threads: number): Promise<void> {
   setEnvironment(process.env, { threads, gpus: 0 });
   try {
     openLibrary(0);
   } catch {
-    return; // it may still be on its way, or the job takes another engine
+    return; // it may still be installing, or the job may use another engine
   }
   ahead = threads;
   await import('@tensorflow/tfjs-layers');
@@ -66,11 +66,11 @@ export async function loadTensorflowAhead(threads: number): Promise<void> {
 const withoutSpinning = Uint8Array.of(0x82, 0x01, 0x02, 0x48, 0x01);
 
 /**
- * Lets threads sleep that have nothing to do. By default they look for work, and take processors from other processes: of a MobileNetV2
- * on two threads that was a fifth of all processor time.
+ * Disables spin-waiting in idle threads, which takes CPU time from other processes: a fifth of the total for
+ * MobileNetV2 on two threads.
  */
 function letThreadsSleep(library: Library): void {
-  // This call leaves a status as it is where it succeeds, and the usual one may hold an earlier error.
+  // TF_SetConfig does not reset the status on success, and the shared status may hold an earlier error.
   const status = library.TF_NewStatus();
   library.TF_SetConfig(library.sessionOptions, withoutSpinning, withoutSpinning.length, status);
   requireSuccess({ ...library, status });
@@ -81,7 +81,7 @@ let opened: Library | undefined;
 function openLibrary(gpus: number): Library {
   try {
     const file = tensorflowLibrary();
-    if (file === null) throw new Error(withoutEngine(process.env) ?? 'its library is not there');
+    if (file === null) throw new Error(withoutEngine(process.env) ?? 'the library is not installed');
     if (gpus > 0) loadCudaLibraries(file);
     opened ??= loadLibrary(file);
     return opened;
@@ -98,10 +98,7 @@ export function tensorflowBackend(): TensorflowBackend {
   return tf.findBackend(backendName) as TensorflowBackend;
 }
 
-/**
- * The error for a job that wants a GPU where there is none. `data.reason`: TensorFlow's own words alone, where it has
- * any.
- */
+/** The error for a job that requests a GPU when none is visible. `data.reason` is TensorFlow's explanation, if any. */
 async function noGpu(gpus: number): Promise<ThawError> {
   const isLeftOut = process.env.CUDA_VISIBLE_DEVICES === '';
   const reason = isLeftOut ? 'no GPU is left for this trainer' : await whyNoGpu(process.env);

@@ -1,5 +1,5 @@
-// Finds out why TensorFlow sees no GPU. It says so only on stderr while it loads, at a log level that trainers do
-// without: so it is loaded once more, in a process whose stderr is read.
+// Finds out why TensorFlow sees no GPU. It logs the reason only to stderr while loading, at a level that trainers
+// suppress, so the library is loaded again in a child process whose stderr is captured.
 
 import { execFile } from 'node:child_process';
 import { createRequire } from 'node:module';
@@ -16,17 +16,12 @@ const call = (name, ...given) => library.func(name, 'void *', given.map(() => 'v
 call('TF_NewSession', call('TF_NewGraph'), call('TF_NewSessionOptions'), call('TF_NewStatus'));
 `;
 const loadMilliseconds = 60_000;
-/**
- * What stands before a message: `W0000 00:00:1797902941.191889   10355 gpu_device.cc:2430] `, or with date and time.
- */
+/** The prefix of a log line: `W0000 00:00:1797902941.191889   10355 gpu_device.cc:2430] `, or with date and time. */
 const prefix = /^.{0,200}?\w+\.cc:\d+\] /;
 const telling = /not load dynamic library|Cannot dlopen|cuda drivers|cuInit|Ignoring visible gpu/i;
 const reasonsMax = 3;
 
-/**
- * TensorFlow's reasons in words; null where it gives none, as a build without CUDA. `koffi`: the file of the package
- * that loads it.
- */
+/** Returns TensorFlow's reasons, or null if it logs none, as in a CPU build. `koffi` is the path of the FFI package. */
 export async function whyNoGpu(
   environment: NodeJS.ProcessEnv,
   library = tensorflowLibrary(),

@@ -1,18 +1,18 @@
-// Multiplies by a very large matrix of 16 bits, such as the table of a vocabulary, one piece after the other, so that it
-// is never whole in float32. Each piece gives some columns of the product, so no sum is divided.
+// Multiplies by a very large 16-bit matrix, such as an embedding table, in chunks, so it is never converted to float32
+// all at once. Each chunk yields complete output columns, so no sum is split.
 
 import type { Attributes, GraphBuilder, Node } from './graph.ts';
 
 const usualSizes = {
-  /** Most numbers of a matrix that is converted whole: 268 MB in float32. */
+  /** Maximum elements of a matrix that is converted at once: 268 MB in float32. */
   wholeFloatsMax: 2 ** 26,
-  /** About so many numbers are converted at a time. Smaller pieces save little more, and take longer. */
+  /** Approximate elements per chunk. Smaller chunks save little more memory and are slower. */
   pieceFloats: 2 ** 24,
 };
-/** Pieces have a multiple of so many columns, which fill the tiles in which processors multiply. */
+/** Chunk widths are multiples of this, to fill the tiles of CPU matmul kernels. */
 const columnsStep = 64;
 
-/** Adds the product to the graph. Returns null, and adds nothing, where the right matrix needs no pieces. */
+/** Adds the chunked matmul to the graph. Returns null, and adds nothing, if the right matrix needs no chunking. */
 export function productInPieces(
   graph: GraphBuilder,
   [left, right]: readonly [Node, Node],
@@ -35,7 +35,7 @@ export function productInPieces(
   return graph.operation('ConcatV2', [products, graph.constant({ shape: [], values: Int32Array.of(1) })])[0] as Node;
 }
 
-/** How many columns each piece of a matrix of 16 bits has; none where it is converted whole. */
+/** Returns the width of each chunk of a 16-bit matrix; empty if it is converted at once. */
 export function columnPieces(
   { columns, depth }: { readonly columns: number; readonly depth: number },
   { wholeFloatsMax, pieceFloats } = usualSizes,

@@ -1,5 +1,5 @@
-// Computes what follows from a very wide product, such as the loss over a vocabulary, for some rows after the others.
-// The pieces have one shape, and are so high that each row gets the bits that the whole product would give it.
+// Computes a very wide matmul and its consumers, such as the loss over a vocabulary, in chunks of rows. All chunks have
+// the same shape, with enough rows to be bitwise identical to the unchunked matmul.
 
 import * as tf from '@tensorflow/tfjs-core';
 import type { RowByRow } from '../tensor-function.ts';
@@ -8,15 +8,15 @@ import type { GraphBuilder } from './graph.ts';
 import { columnPieces } from './product-in-pieces.ts';
 
 /**
- * oneDNN has a kernel of its own for narrow products, which adds in another order. It takes it where 1 / rows +
- * 1 / columns reaches this limit with AVX-512, and a higher one with AVX2. So no piece may be narrow.
+ * oneDNN has a separate kernel for narrow matmuls, which sums in a different order. It is selected when 1 / rows + 1 /
+ * columns reaches this limit with AVX-512, or a higher one with AVX2. Chunks must stay below the limit.
  */
 const narrowFrom = 0.00196;
-/** Pieces have a multiple of so many rows, which fill a processor's vectors without a remainder. */
+/** Chunk heights are multiples of this, to fill the CPU's SIMD registers exactly. */
 const rowsStep = 16;
-/** Fewest rows of a piece: with one step less every product would be narrow. */
+/** Minimum rows per chunk: with one step fewer, every matmul would be narrow. */
 const rowsMin = 528;
-/** Products with fewer columns take little memory, and stay whole. */
+/** Matmuls with fewer columns use little memory and are not chunked. */
 const columnsMin = 2 ** 14;
 
 export function rowsInPieces(backend: TensorflowBackend, graph: GraphBuilder): RowByRow {
@@ -26,7 +26,7 @@ export function rowsInPieces(backend: TensorflowBackend, graph: GraphBuilder): R
     if (height === rows) return compute(inputs);
     const results: tf.Tensor[] = [];
     for (let done = 0; done < rows; done += height) {
-      // The last piece reaches back into the one before it.
+      // The last chunk overlaps the previous one.
       const first = Math.min(done, rows - height);
       const pieceOf = (input: tf.Tensor): tf.Tensor => {
         const part = { begin: input.shape.map(() => 0).with(0, first), size: input.shape.with(0, height) };
@@ -46,10 +46,10 @@ interface ProductShape {
   readonly depth: number;
 }
 
-/** How many rows each piece has: the fewest that keep the bits, with few rows computed twice. */
+/** Returns the rows per chunk: the fewest that give bitwise identical results, with little overlap. */
 export function pieceRows({ rows, columns, depth }: ProductShape): number {
   if (columns < columnsMin) return rows;
-  // A matrix of 16 bits is multiplied in pieces of columns, of which the last may be small.
+  // A 16-bit matrix is also chunked by columns, and its last chunk may be narrow.
   const width = Math.min(columns, ...columnPieces({ columns, depth }));
   for (let pieces = Math.floor(rows / (rowsMin - rowsStep)); pieces > 1; pieces--) {
     const height = Math.max(rowsMin, rowsStep * Math.ceil(rows / pieces / rowsStep));

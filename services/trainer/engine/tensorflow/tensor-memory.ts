@@ -27,10 +27,10 @@ const types = {
 
 type KnownType = keyof typeof types;
 
-/** Types of 16 bits in which weights are fed. To everything above a graph they are float32. */
+/** The 16-bit dtypes in which weights can be fed. Outside the graph builder they appear as float32. */
 export type HalfType = Exclude<FloatType, 'F32'>;
 
-/** The numbers of the TF_DataType. */
+/** TF_DataType enum values. */
 export const floatTypeNumbers: Readonly<Record<FloatType, number>> = { F32: types.float32.number, F16: 19, BF16: 14 };
 
 export function typeNumber(dtype: tf.DataType): number {
@@ -38,7 +38,7 @@ export function typeNumber(dtype: tf.DataType): number {
 }
 
 function typeOf(dtype: tf.DataType) {
-  invariant(dtype in types, `no tensors of ${dtype}`);
+  invariant(dtype in types, `unsupported dtype ${dtype}`);
   return types[dtype as KnownType];
 }
 
@@ -52,11 +52,11 @@ export function dataTypeOf(values: TensorValues): KnownType {
 
 function typeThat(is: (type: (typeof types)[KnownType]) => boolean): KnownType {
   const found = (Object.keys(types) as KnownType[]).find((name) => is(types[name]));
-  invariant(found !== undefined, 'TensorFlow has data of another type');
+  invariant(found !== undefined, 'unsupported TensorFlow dtype');
   return found;
 }
 
-/** Whole numbers in the form in which the C API takes lists of them. */
+/** Converts integers to the int64 array that the C API expects. */
 export function longs(numbers: readonly number[]): BigInt64Array {
   return BigInt64Array.from(numbers, BigInt);
 }
@@ -69,7 +69,7 @@ export function copyToMemory(library: Library, { shape, values }: Constant): Mem
   return tensor;
 }
 
-/** Makes a tensor of bytes that never change, without a copy. They have to be kept for as long as it is. */
+/** Creates a zero-copy tensor over immutable bytes, which must outlive it. */
 export function tensorOver(library: Library, shape: readonly number[], { type, bytes }: StoredBytes): Pointer {
   const number = floatTypeNumbers[type];
   return library.TF_NewTensor(number, longs(shape), shape.length, bytes, bytes.length, library.doNothing, null);

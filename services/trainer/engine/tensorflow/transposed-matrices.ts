@@ -1,9 +1,9 @@
-// Computes with matrices that lie transposed in their file. A product reads such a matrix as it lies. Any other operation
-// gets it turned, which takes a copy at each run, and TensorFlow leaves that out where nothing needs it.
+// Handles matrices that are stored transposed in their file. MatMul reads them directly through `transpose_b`. Other
+// operations use a Transpose node, which costs a copy per run; TensorFlow prunes that node if it is unused.
 
 import type { Attributes, GraphBuilder, Node, NodeInput } from './graph.ts';
 
-/** Adds an operation that has no need to turn such a matrix. Returns null, and adds nothing, for other operations. */
+/** Adds an operation that can skip the explicit transpose. Returns null, and adds nothing, for other operations. */
 export function withoutTurning(
   graph: GraphBuilder,
   type: string,
@@ -16,15 +16,15 @@ export function withoutTurning(
     return graph.operation(type, [first, second.transpose], turned)[0] as Node;
   }
   if (type !== 'Reshape' || !first?.transpose) return null;
-  // tfjs makes a batch of one of each matrix that it multiplies.
+  // tfjs reshapes every matmul operand to a batch of one.
   const reshaped = graph.operation(type, inputs, attributes)[0] as Node;
   const isSame = reshaped.shape.slice(-2).join() === first.shape.slice(-2).join();
   return isSame ? { ...reshaped, transpose: first.transpose } : reshaped;
 }
 
 /**
- * Whether a product has the same bits with such a matrix as with the turned one, on a processor with these features.
- * With AVX-512 oneDNN adds in one order for both, with AVX2 it does not, and of other processors it is not known.
+ * Whether `transpose_b` and an explicit transpose give bitwise identical results on a CPU with these features. oneDNN
+ * sums in the same order for both with AVX-512, but not with AVX2. For other CPUs it is unknown.
  */
 export function keepsBitsTransposed(cpuFeatures: readonly string[]): boolean {
   return cpuFeatures.includes('avx512f');

@@ -1,5 +1,5 @@
-// Registers a kernel of tfjs' wasm backend as a composition of kernels that the backend has. tfjs records nothing for
-// gradients while a kernel runs, so none of what a composition does lands on a tape.
+// Registers a kernel for the tfjs wasm backend as a composition of existing kernels. tfjs pauses the gradient tape
+// while a kernel runs, so the inner operations are not recorded.
 
 import * as tf from '@tensorflow/tfjs-core';
 
@@ -8,10 +8,7 @@ export const wasmBackend = 'wasm';
 /** A kernel's inputs by the names that tfjs gives them. */
 export type Inputs = Readonly<Record<string, tf.Tensor>>;
 
-/**
- * Registers a composition in place of the kernel of that name, keeping the kernel's set-up. `compose` has to free
- * nothing.
- */
+/** Replaces the named kernel with a composition, keeping its setup function. `compose` need not dispose tensors. */
 export function composeKernel<Attributes extends object>(
   kernelName: string,
   compose: (inputs: Inputs, attributes: Attributes) => tf.Tensor,

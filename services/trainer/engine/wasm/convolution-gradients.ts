@@ -1,5 +1,5 @@
-// The gradients of a convolution, composed for tfjs' wasm backend: the one of the filter it lacks, and the one of the
-// input it computes by a plain loop, eleven times as slow as a convolution of that size.
+// Convolution gradients for the tfjs wasm backend. The backend lacks the filter gradient, and computes the input
+// gradient with a naive loop that is eleven times slower than a convolution of that size.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { composeKernel } from './compose-kernel.ts';
@@ -24,10 +24,7 @@ export function composeConvolutionGradients(): void {
   );
 }
 
-/**
- * The filter's gradient. For each place of the filter it is the input that the place sees, transposed, times the
- * outputs' gradient.
- */
+/** The filter gradient: for each filter cell, the transposed inputs under that cell times the output gradient. */
 function filterGradient(x: tf.Tensor, dy: tf.Tensor, attributes: FilterAttributes): tf.Tensor {
   const { filterShape } = attributes;
   const window = convolutionWindow({ input: x.shape, filter: filterShape, isDepthwise: false }, attributes);

@@ -24,8 +24,8 @@ export function composeDepthwiseGradients(): void {
 }
 
 /**
- * The filter's gradient. For each place of the filter it is the input that the place sees times the outputs' gradient,
- * summed over the images and all outputs.
+ * The filter gradient: for each filter cell, the inputs under that cell times the output gradient, summed over the
+ * batch and all output positions.
  */
 function filterGradient(x: tf.Tensor, dy: tf.Tensor, attributes: FilterAttributes): tf.Tensor {
   const { filterShape } = attributes;

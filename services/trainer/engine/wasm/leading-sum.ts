@@ -1,5 +1,5 @@
-// Sums over leading axes, composed for tfjs' wasm backend as a product with a row of ones: thirty times as fast as the
-// backend's own, which transposes first. They are the gradients of everything that is added to each row or pixel.
+// Sums over leading axes for the tfjs wasm backend, as a matmul with a row of ones. This is thirty times faster than
+// the backend's kernel, which transposes first. Gradients of biases and other broadcast terms need these sums.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -12,7 +12,7 @@ interface SumAttributes {
 
 export function replaceLeadingSum(): void {
   const plain = tf.getKernel('Sum', wasmBackend);
-  invariant(plain !== undefined, 'the wasm backend sums');
+  invariant(plain !== undefined, 'the wasm backend has a Sum kernel');
   composeKernel<SumAttributes>('Sum', ({ x }, { axis, keepDims }) => {
     const input = x as tf.Tensor;
     const axes = tf.util.parseAxisParam(axis as number | number[], input.shape);

@@ -1,6 +1,6 @@
-// The matrix product of tfjs' wasm backend, with transposes made before it. The backend multiplies by XNNPACK only what
-// is not transposed, and everything else by a plain loop that takes ten times as long; every gradient of a dense layer
-// or a 1x1 convolution is a product with one side transposed.
+// A matmul for the tfjs wasm backend that transposes its operands first. The backend uses XNNPACK only for untransposed
+// operands, and otherwise a naive loop that is ten times slower. Every gradient of a dense layer or 1x1 convolution is
+// a matmul with one transposed operand.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
@@ -13,7 +13,7 @@ interface ProductAttributes {
 
 export function replaceMatrixProduct(): void {
   const plain = tf.getKernel('BatchMatMul', wasmBackend);
-  invariant(plain !== undefined, 'the wasm backend multiplies matrices');
+  invariant(plain !== undefined, 'the wasm backend has a BatchMatMul kernel');
   composeKernel<ProductAttributes>('BatchMatMul', ({ a, b }, { transposeA, transposeB }) => {
     const inputs = { a: upright(a as tf.Tensor, transposeA), b: upright(b as tf.Tensor, transposeB) };
     const attrs = { transposeA: false, transposeB: false };
@@ -22,7 +22,7 @@ export function replaceMatrixProduct(): void {
   });
 }
 
-/** The matrix as it is multiplied: its last two axes swapped where it was given transposed. */
+/** Swaps the last two axes if `isTransposed` is set. */
 function upright(matrix: tf.Tensor, isTransposed: boolean): tf.Tensor {
   if (!isTransposed) return matrix;
   const axes = [...matrix.shape.keys()];

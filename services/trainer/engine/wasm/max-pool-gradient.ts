@@ -28,7 +28,7 @@ interface Pooled {
   readonly window: ReturnType<typeof poolingWindow>;
 }
 
-/** Each output's gradient goes to the first of its window's places, row by row, that has the largest value. */
+/** Each output's gradient goes to the first cell of its window, in row-major order, that has the maximum value. */
 function maxPoolGradient(dy: tf.Tensor, { input, output, window }: Pooled): tf.Tensor {
   const padded = paddedInput(input, window, Number.NEGATIVE_INFINITY);
   let open: tf.Tensor = tf.onesLike(output);

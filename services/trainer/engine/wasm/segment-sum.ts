@@ -1,5 +1,4 @@
-// Sums of rows by the numbers of their segments. They are the gradient of a table from which rows were taken, such as
-// that of tokens, and tfjs' wasm backend has none.
+// UnsortedSegmentSum, which the tfjs wasm backend lacks. It is the gradient of a gather, such as an embedding lookup.
 
 import * as tf from '@tensorflow/tfjs-core';
 import { composeKernel } from './compose-kernel.ts';

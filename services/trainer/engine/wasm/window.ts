@@ -1,6 +1,6 @@
-// Sliding windows of convolutions and poolings, as tfjs works their shapes out, and the arrangements of data that the
-// composed gradients need: the input as each place of the window sees it, and values of the outputs spread out to the
-// size of the input. Channels last, and without dilation, which tfjs differentiates nowhere.
+// Sliding-window geometry of convolutions and pooling, and the data rearrangements that the composed gradients need:
+// gathering the inputs under each filter cell, and scattering output values back to the input size. The layout is
+// channels-last. Dilation is unsupported, since tfjs has no gradients for it.
 
 import * as tf from '@tensorflow/tfjs-core';
 
@@ -39,13 +39,13 @@ export function poolingWindow(
   return tf.backend_util.computePool2DInfo([...input] as Shape4D, filterSize, strides, 1, pad, dimRoundingMode);
 }
 
-/** A place within the window, from 0. */
+/** A cell within the window, counted from 0. */
 export interface Place {
   readonly row: number;
   readonly column: number;
 }
 
-/** All places of the window, row by row. */
+/** All cells of the window in row-major order. */
 export function filterCells({ filterHeight, filterWidth }: Window): Place[] {
   const columns = [...new Array(filterWidth).keys()];
   return [...new Array(filterHeight).keys()].flatMap((row) => columns.map((column) => ({ row, column })));
@@ -57,7 +57,7 @@ export function paddedInput(x: tf.Tensor, { padInfo }: Window, value = 0): tf.Te
   return tf.pad(x, around([top, bottom], [left, right]), value);
 }
 
-/** What a place of the window sees, over all outputs: [batch, outHeight, outWidth, channels]. */
+/** Gathers the inputs under one filter cell, for all outputs: [batch, outHeight, outWidth, channels]. */
 export function seenFrom({ row, column }: Place, padded: tf.Tensor, window: Window): tf.Tensor {
   const { batchSize, inChannels, outHeight, outWidth, strideHeight, strideWidth } = window;
   const last = [row + (outHeight - 1) * strideHeight + 1, column + (outWidth - 1) * strideWidth + 1] as const;
@@ -65,7 +65,7 @@ export function seenFrom({ row, column }: Place, padded: tf.Tensor, window: Wind
   return tf.stridedSlice(padded, [0, row, column, 0], end, [1, strideHeight, strideWidth, 1]);
 }
 
-/** The reverse of `seenFrom`: values of the outputs at their places in the padded input, zeros elsewhere. */
+/** The inverse of `seenFrom`: scatters output values to their positions in the padded input, with zeros elsewhere. */
 export function spreadOver(values: tf.Tensor, { row, column }: Place, window: Window): tf.Tensor {
   const { inHeight, inWidth, padInfo } = window;
   const strided = zerosBetween(values, window);
@@ -81,8 +81,8 @@ export function unpadded(padded: tf.Tensor, { batchSize, inHeight, inWidth, padI
 }
 
 /**
- * Spreads the outputs' gradient, [batch, outHeight, outWidth, channels], with zeros between (for strides) and around,
- * so that the reversed filter, slid over every place of it, gives the input's gradient.
+ * Dilates the output gradient, [batch, outHeight, outWidth, channels], by the strides and zero-pads it, so that
+ * convolving it with the flipped filter gives the input gradient.
  */
 export function spreadGradient(dy: tf.Tensor, window: Window): tf.Tensor4D {
   const { inHeight, inWidth, filterHeight, filterWidth, padInfo } = window;

@@ -1,4 +1,4 @@
-// A broker on loopback that says what a test wants, which a real one cannot be made to.
+// A fake loopback broker that sends scripted responses, which a real broker cannot be made to do.
 
 import { on, once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
@@ -6,7 +6,7 @@ import type { TestContext } from 'node:test';
 import tls from 'node:tls';
 import type { KeyPair } from '@thaw/common/certificates/make-certificates.ts';
 
-/** Listens until the test ends, with TLS where it has keys. Clients ping only when the test moves its timers on. */
+/** Listens until the test ends, with TLS if `keys` is given. Clients ping only when the test advances its timers. */
 export async function scriptedBroker(context: TestContext, keys?: KeyPair) {
   context.mock.timers.enable({ apis: ['setInterval'] });
   const server = (keys ? tls.createServer(keys) : createServer()).listen(0, '127.0.0.1');
@@ -31,14 +31,14 @@ function lineOf(socket: Socket) {
   socket.on('data', (bytes) => {
     heard += bytes;
   });
-  /** Waits for these words, and returns all that has come since the last call. */
+  /** Waits until the input ends with `last`, and returns everything received since the previous call. */
   const hear = async (last: string): Promise<string> => {
     while (!heard.endsWith(last)) await once(socket, 'data');
     const all = heard;
     heard = '';
     return all;
   };
-  /** Takes the client in, for messages of 20,000 bytes, and returns what it has said for that. */
+  /** Completes the handshake with a max_payload of 20,000 bytes, and returns the client's side of it. */
   const greet = async (): Promise<string> => {
     socket.write('INFO {"max_payload":20000}\r\n');
     const hello = await hear('PING\r\n');

@@ -1,13 +1,14 @@
-// Keeps what a probe found, so that this machine proves a network once and not in each run. A proof is found again by all that decides its
-// bits: the samples and their reader, the values of the weights, the program of the trainer, and the processor.
+// Caches the results of the determinism check (the probe), so a machine checks a model once instead of in every run.
+// The key covers everything that affects the result: the samples and their reader, the weight values, the trainer's
+// code, and the CPU.
 
 import { hostname } from 'node:os';
 import { KeptFindings } from '@thaw/common/data/kept-findings.ts';
 import type { EngineClass } from '../../engine/engine.ts';
 
 /**
- * `reader`: the key of what reads the samples. Null on a graphics card, which proves itself anew each time: it may break,
- * or get another driver, while its name stays.
+ * `reader` is the sample reader's key. Returns null on a GPU, which is checked every time, because it can develop
+ * faults or get a new driver while keeping its name.
  */
 export function keptProofs(cacheDirectory: string, engineClass: EngineClass, reader: string): KeptFindings | null {
   if (engineClass.gpu !== '') return null;

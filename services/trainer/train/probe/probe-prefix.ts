@@ -1,7 +1,6 @@
-// The probe's look at frozen prefixes: a sample has the same features wherever it lies in a block and whatever lies
-// beside it, at every boundary of the schedule. One pass over the samples serves all boundaries on the way to the
-// deepest, as a stage's own fill does it; what no pass can serve beside others, because it folds otherwise, runs its
-// own program.
+// The determinism check for frozen prefixes: at every cache boundary of the schedule, a sample's features must not
+// depend on its position in a block or on the other samples. As in a cache fill, one forward pass covers all boundaries
+// up to the deepest. A boundary whose layers are folded differently runs its own program.
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import type { Partition } from '@thaw/common/model/graph.ts';
@@ -14,7 +13,7 @@ type Prefix = (input: Uint8Array) => readonly Float32Array[];
 
 export interface PrefixFeaturesOptions {
   readonly model: EngineModel;
-  /** Where each stage of the schedule cuts the network. */
+  /** The prefix/suffix partition of each stage in the schedule. */
   readonly partitions: readonly Partition[];
   readonly input: Uint8Array;
   /** Whether each sample has a fixed position in a block, so that its features may depend on that position. */
@@ -24,7 +23,7 @@ export interface PrefixFeaturesOptions {
 
 type PrefixOf = Pick<StageProgram, 'partition' | 'features'>;
 
-/** Features of the block at a program's boundary. Each boundary is computed when it is first asked for, or before. */
+/** Returns a memoized function for the block's features at a program's boundary. Shared passes run up front. */
 export function prefixFeatures(options: PrefixFeaturesOptions) {
   const { model, partitions, input, hasFixedPositions, tick } = options;
   const blockSize = blockSizeOf(model.graph);
@@ -60,7 +59,7 @@ export function prefixFeatures(options: PrefixFeaturesOptions) {
   };
 }
 
-/** Groups of boundaries that one pass gives, the deepest first. A boundary that shares with none is in no group. */
+/** Groups the boundaries that one pass can produce, deepest first. Boundaries that share no pass are omitted. */
 function sharedPasses(model: EngineModel, partitions: readonly Partition[]): Partition[][] {
   const groups: Partition[][] = [];
   const deepestFirst = partitions.filter(prefixComputes).sort((a, b) => b.prefix.length - a.prefix.length);
@@ -75,7 +74,7 @@ function sharedPasses(model: EngineModel, partitions: readonly Partition[]): Par
   return groups.filter(({ length }) => length > 1);
 }
 
-/** Another arrangement of a block: where its first rows lie in it; all other rows are zero. */
+/** A rearrangement of a block: new positions for its first rows, with all other rows zero. */
 interface Arrangement {
   readonly dependsOn: string;
   /** How much of the block is filled, from 0 to 1. */
@@ -90,30 +89,30 @@ interface Block {
   readonly blockSize: number;
 }
 
-/** Half of a block's samples, the last ones first, with a gap behind each: there they must have the same features. */
+/** Half of the block's samples in reverse order, with a gap after each. Their features must not change. */
 const rearranged: Arrangement = {
-  dependsOn: 'its place in the block and its neighbours',
+  dependsOn: 'its position in the batch and the other samples',
   part: 1 / 2,
   placeInBlock: (row, blockSize) => blockSize - 2 - 2 * row,
 };
 
-/** Every other sample of the first half keeps its position, so both near and distant neighbours change. */
+/** Every other sample of the first half keeps its position, so both near and distant neighbors change. */
 const otherNeighbours: Arrangement = {
-  dependsOn: 'its neighbours',
+  dependsOn: 'the other samples in the batch',
   part: 1 / 2,
   stride: 2,
   placeInBlock: (row) => row,
 };
 
-/** Each change by itself, to tell which one matters. */
+/** Each change in isolation, to identify the cause of a mismatch. */
 const changes: readonly Arrangement[] = [
-  { dependsOn: 'its place in the block', part: 1, placeInBlock: (row, blockSize) => blockSize - 1 - row },
+  { dependsOn: 'its position in the batch', part: 1, placeInBlock: (row, blockSize) => blockSize - 1 - row },
   otherNeighbours,
 ];
 
 /**
- * Computes a block's features, and throws EngineUnavailable where they depend on its arrangement. A pass costs most of
- * the probe, so that there are more than two only to tell which defect it is.
+ * Computes a block's features, and throws EngineUnavailable if they depend on its arrangement. Forward passes dominate
+ * the cost of the check, so more than two run only to diagnose a failure.
  */
 function stableFeatures(prefix: Prefix, block: Block, other: Arrangement): readonly Float32Array[] {
   const { input } = block;
@@ -123,7 +122,7 @@ function stableFeatures(prefix: Prefix, block: Block, other: Arrangement): reado
   const defect = (other === rearranged && changes.find((change) => !isStableIn(change))) || other;
   const again = [prefix(input), prefix(input)];
   const repeats = again.every((found) => features.every((first, i) => sameBytes(first, found[i] as Float32Array)));
-  if (!repeats) throw unstable('a prefix block differs between two runs');
+  if (!repeats) throw unstable('the output of the frozen prefix differs between two runs');
   throw unstable(`a sample's features depend on ${defect.dependsOn}`);
 }
 

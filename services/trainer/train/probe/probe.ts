@@ -1,7 +1,7 @@
-// Proves, before a trainer may join, that its engine computes this job's bits: decoding, the prefix up to every
-// boundary, and for every network that a stage trains gradients and evaluation, on fixed samples at the source weights
-// (never the current state), everything twice. Trainers work together only when their digests are equal. What this machine has proved in an
-// earlier run is not computed again, and its samples are not read again.
+// The determinism check (the probe) that a trainer must pass before it joins a job. It covers decoding, the frozen
+// prefix up to every boundary, and each stage's gradients and evaluation. Computations run twice, on fixed samples with
+// the source weights (never the current state). Trainers work together only if their digests are equal. Results cached
+// by an earlier run on this machine are reused without reading the samples.
 
 import { createHash } from 'node:crypto';
 import { serialize } from 'node:v8';
@@ -35,16 +35,13 @@ export interface ProbeOptions {
   readonly loadBlock: (refs: readonly SampleRef[]) => Promise<InputBlock>;
   /** Whether a sample's features may depend on its position in a block, as on a GPU. */
   readonly hasFixedPositions?: boolean;
-  /** What this machine has proved before with the same reader of samples; absent where all is proved anew. */
+  /** This machine's cached results for the same sample reader. If absent, everything is checked. */
   readonly kept?: Pick<KeptFindings, 'keyOf' | 'find' | 'keep'> | null;
   /** Called after each block, which may take a minute on a slow machine. */
   readonly tick: () => void;
 }
 
-/**
- * What a probe found, as hex sha256 over the block as it was read and the results of a program, tensors in layout
- * order.
- */
+/** The probe's result: hex sha256 digests of the decoded block and each program's outputs, in layout order. */
 export interface Probe {
   /** Digest over all stages, which trainers must have in common. */
   readonly digest: string;
@@ -53,8 +50,7 @@ export interface Probe {
 }
 
 /**
- * Runs the probe. Throws EngineUnavailable when two runs differ, or when features depend on a sample's place or
- * neighbours.
+ * Runs the probe. Throws EngineUnavailable if two runs differ, or features depend on a sample's position or neighbors.
  */
 export async function runProbe(options: ProbeOptions): Promise<Probe> {
   const { context, loadBlock, kept = null, tick } = options;
@@ -65,7 +61,7 @@ export async function runProbe(options: ProbeOptions): Promise<Probe> {
     block ??= loadBlock(refs).finally(tick);
     return (await block).input;
   };
-  // Blocks that are not ranked yet are proved all at once, as they are measured.
+  // Model blocks that are not ranked yet are checked all together, the same way as ranking measures them.
   const stages = job.stages.map((stage) => withEveryBlock(stage, graph));
   const shapes = stages.map((stage) => shapeOf(context, stage));
   const keys = kept && (await proofKeys(kept, options, { refs, readInput }));
@@ -97,11 +93,11 @@ interface Unproved {
   readonly refs: readonly SampleRef[];
   /** The block of these samples. */
   readonly input: Uint8Array;
-  /** Where the stages that are to be proved cut the network. */
+  /** The partitions of the stages that need checking. */
   readonly partitions: readonly Partition[];
 }
 
-/** Makes a function that proves a stage's program, and returns its digest. */
+/** Creates a function that checks a stage's program and returns its digest. */
 function prover(
   { model, context, hasFixedPositions = false, tick }: ProbeOptions,
   { refs, input, partitions }: Unproved,
@@ -129,8 +125,8 @@ function prover(
 }
 
 /**
- * Gives the key of a stage's proof, by the stage's name among shapes. Samples count by their keys, as they do for
- * features; those that the manifest only names have none, and are read.
+ * Returns a function from a StageShape name to the cache key of its check. Samples contribute their feature cache keys;
+ * if any has none, the samples are read and hashed.
  */
 async function proofKeys(
   kept: Pick<KeptFindings, 'keyOf'>,
@@ -142,9 +138,9 @@ async function proofKeys(
   const weightOf = weightDigests(source);
   const facts = {
     ...{ hasFixedPositions, graph, task: job.task, seed: job.train.seed, loss: job.train.loss },
-    // The longest reply of the whole data decides over how many places a loss is summed, and so its last bit.
+    // The dataset's longest reply determines how many positions a loss is summed over, which affects its last bit.
     ...(askedMax && { askedMax }),
-    // The program makes the network's input of the samples as they were read.
+    // The program applies preprocessing to the decoded samples.
     preprocessing: job.model.preprocessing,
     samples: refs.map(({ index }) => manifest.sets.train.ids.at(index)),
     weights: graph.layers.flatMap(({ weights }) => weights.map(({ name }) => weightOf(name))),
@@ -163,8 +159,8 @@ interface StageShape {
 }
 
 /**
- * What tells stages' programs apart: the trainable set decides the prefix, the micro-batch the shape of a batch, and
- * the statistics how layers normalise.
+ * The properties that distinguish stage programs: the trainable tensors determine the prefix, the micro-batch size the
+ * batch shape, and the statistics how layers normalize.
  */
 function shapeOf({ graph }: JobContext, stage: ResolvedStage): StageShape {
   const { microBatch } = stage;
@@ -175,7 +171,7 @@ function shapeOf({ graph }: JobContext, stage: ResolvedStage): StageShape {
   return { name, trainable, microBatch, statistics };
 }
 
-/** What a stage that adapts statistics measures on one block. */
+/** Measures one block's batch statistics, for a stage that adapts them. */
 function measuredBlock(model: EngineModel, statistics: StageStatistics['adapted'], input: Uint8Array): Uint8Array {
   const blockSize = blockSizeOf(model.graph);
   const program = model.momentsProgram({ statistics, blockSize });
@@ -196,7 +192,7 @@ export function probeSamples({ job, graph, shards }: Pick<JobContext, 'job' | 'g
   }));
 }
 
-/** Features of samples that are seen in windows, each made of the block's rows from its own on. */
+/** Builds features for windowed samples: sample i uses the block's rows from i onward as its windows. */
 export function withWindows(
   features: Float32Array,
   { blockSize, windows }: { readonly blockSize: number; readonly windows: number },

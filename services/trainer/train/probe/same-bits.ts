@@ -1,4 +1,4 @@
-// Checks whether an engine gives the same bits for the same input, and makes the error for one that does not.
+// Checks that an engine returns bitwise identical results for the same input, and builds the error if it does not.
 
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -13,7 +13,7 @@ export function twice(what: string, compute: () => Float32Array): Float32Array {
 export function unstable(what: string): ThawError {
   return new ThawError(
     'EngineUnavailable',
-    `the engine does not give the same bits for the same input (${what}), so results could not be reproduced; ` +
+    `the engine is not deterministic (${what}), so training would not be reproducible; ` +
       'use one engine thread (trainers.threads: 1) or another engine',
   );
 }

@@ -1,6 +1,6 @@
-// Measures what is left of the previous task: the source's own classifier, unchanged, on the backbone as training has
-// left it. Nothing is trained here. The program's frozen part is what the stage leaves frozen too, so that its features
-// are computed once for each sample.
+// Measures forgetting of the previous task by running the source model's unchanged classifier on the fine-tuned
+// backbone. Nothing is trained here. The program's frozen prefix is also frozen in the stage, so its features are
+// computed once per sample.
 
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
@@ -17,7 +17,7 @@ export interface OldTaskProgram {
 
 interface Opening {
   readonly stage: Pick<ResolvedStage, 'microBatch'>;
-  /** Names of the weights that the stage trains, and of the statistics that move in it. */
+  /** Names of the weights and running statistics that the stage updates. */
   readonly changing: readonly string[];
 }
 

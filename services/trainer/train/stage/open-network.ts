@@ -1,4 +1,4 @@
-// A job's network in its engine, and the job's samples as rows that it takes.
+// Loads a job's model into its engine, together with a loader for the job's samples.
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import type { RowReader } from '@thaw/common/modalities/modality.ts';
@@ -14,19 +14,19 @@ export interface Network {
   readonly engine: Engine;
   readonly model: EngineModel;
   readonly reader: RowReader;
-  /** Reads a block of samples as the network takes them. */
+  /** Reads a block of samples in the model's input layout. */
   readonly loadBlock: LoadBlock;
 }
 
 export interface NetworkSamples extends Pick<RowSourceOptions, 'samples' | 'lengths' | 'onBad'> {
-  /** The cache folder, where all samples lie on this machine, so that a thread of their own may read them. */
-  readonly besideWith?: string;
+  /** The cache folder for a data loader thread. Set only if all samples are local, which that thread requires. */
+  readonly loaderCacheDirectory?: string;
 }
 
-/** Opens the engine with the job's network, once in a process. Throws SetupMissing or EngineUnavailable. */
+/** Opens the engine and loads the job's model, once per process. Throws SetupMissing or EngineUnavailable. */
 export async function openNetwork(
   { job, graph, source, manifest, dataRoot }: JobContext,
-  { besideWith, ...samples }: NetworkSamples,
+  { loaderCacheDirectory, ...samples }: NetworkSamples,
 ): Promise<Network> {
   const { engine: kind, threads, gpus, products } = job.trainers;
   const engine = await createEngine({ kind, threads, gpus, products });
@@ -37,9 +37,9 @@ export async function openNetwork(
   const { augment } = job.data;
   const reading = { manifest, root: dataRoot, seed: job.train.seed, blockSize: blockSizeOf(graph) };
   const rows =
-    besideWith !== undefined && reader.opensFiles
+    loaderCacheDirectory !== undefined && reader.opensFiles
       ? rowsBeside({
-          ...{ ...reading, task: job.task, settings, augment, cacheDirectory: besideWith },
+          ...{ ...reading, task: job.task, settings, augment, cacheDirectory: loaderCacheDirectory },
           onBad: samples.onBad,
         })
       : createRowSource({ ...reading, ...samples, reader });

@@ -1,6 +1,6 @@
-// The weights that a job begins with, from the blobs in this machine's cache. Large tensors that no stage trains are
-// never copied: they stay in their file, in its numbers, and the file is mapped to memory. All trainers of a machine
-// share its pages, and where memory is short the system drops them and reads them again when their layer comes.
+// Loads a job's initial weights from the blobs in this machine's cache. Large tensors that no stage trains are
+// memory-mapped in their stored dtype instead of copied. All trainers on a machine share those pages, and under memory
+// pressure the OS evicts them and reloads them when their layer runs.
 
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -21,7 +21,7 @@ interface SourceOptions {
   readonly job: ResolvedJob;
   readonly graph: Graph;
   readonly log: Pick<Logger, 'warn'>;
-  /** Maps a file to memory, or throws why it cannot. The default is the system's way. */
+  /** Memory-maps a file, or throws. The default uses mmap. */
   readonly map?: (file: string) => Uint8Array;
 }
 
@@ -47,12 +47,12 @@ function weightsIn({ file, descriptor }: OpenBlob, { job, graph, ...reading }: S
   return new Map(
     floatEntries(whole, whole.length, { what: file }).map(({ name, type, shape, range }): [string, Tensor] => {
       const bytes = whole.subarray(...range);
-      // Only what is fed is computed with in 16 bits.
+      // Only fed weights can stay in 16 bits.
       const isMapped = fed.has(name) || (type === 'F32' && elementsOf(shape) > copiedFloatsMax(shape));
       if (!isMapped || trained.has(name)) {
-        // A copy from the mapping would leave its pages, and those around them, in this process.
+        // Copying from the mapping would leave its pages and their neighbors resident in this process.
         const copy = new Uint8Array(bytes.length);
-        if (!readAt(descriptor, copy, range[0])) throw new ThawError('ModelInvalid', `${file} ends within ${name}`);
+        if (!readAt(descriptor, copy, range[0])) throw new ThawError('ModelInvalid', `${file} is truncated in ${name}`);
         return [name, { shape, data: floatsOfBytes(copy, type) }];
       }
       const origin = look === null ? undefined : `${look} ${name}`;
@@ -62,8 +62,9 @@ function weightsIn({ file, descriptor }: OpenBlob, { job, graph, ...reading }: S
 }
 
 /**
- * Most numbers of a frozen tensor that is copied. A copy is held twice, and read back to be checked: the kernels of a
- * ResNet-50 below the size of large ones would take 60 MB that way. Vectors may be statistics, which change untrained.
+ * Maximum elements of a frozen tensor that is copied instead of mapped. A copy is held twice and read back for checks,
+ * which would cost 60 MB for ResNet-50's smaller kernels. Vectors have a higher limit because they may be running
+ * statistics, which change without being trainable.
  */
 function copiedFloatsMax(shape: readonly number[]): number {
   return shape.length > 1 ? 2 ** 14 : smallFloatsMax;
@@ -75,14 +76,14 @@ function trainedWeights(graph: Graph, stages: readonly ResolvedStage[]): Readonl
   return new Set(trained.map(({ name }) => name));
 }
 
-/** The bytes of a file: mapped, or else read whole, which is said in the log. */
+/** Memory-maps a file, or else logs a warning and reads the whole file. */
 function bytesOf(file: string, { log, map = mapFile }: Pick<SourceOptions, 'log' | 'map'>): Uint8Array {
   try {
     return map(file);
   } catch (thrown) {
     const [reason] = (thrown instanceof Error ? thrown.message : String(thrown)).split('\n');
-    const instead = 'this trainer reads them whole, and neither shares that memory nor gives it up where it is short';
-    log.warn({ file }, `weights cannot be mapped to memory: ${reason}; ${instead}`);
+    const instead = 'this trainer loads a private copy, which cannot be shared or evicted under memory pressure';
+    log.warn({ file }, `weights cannot be memory-mapped: ${reason}; ${instead}`);
     return readFileSync(file);
   }
 }

@@ -1,5 +1,5 @@
-// The feature source of one stage: which levels it can start from, which it stores for the stages to come, and the
-// programs between them. Levels are known by their keys, so nothing here has to remember what was trained since.
+// Builds a stage's feature source: the cached levels it can start from, the levels it caches for later stages, and the
+// programs between them. Level keys include the weight values, so no explicit invalidation is needed.
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import type { ResolvedStage } from '@thaw/common/job/resolved-job.ts';
@@ -44,7 +44,7 @@ export interface FeatureOptions {
   readonly store: FeatureStore;
   readonly counts: FeatureCounts;
   readonly reader: Pick<RowReader, 'key' | 'rowBytes'>;
-  /** Reads a block of samples as the network takes them. */
+  /** Reads a block of samples in the model's input layout. */
   readonly loadBlock: LoadBlock;
   readonly board: ProgressBoard;
   readonly log: Pick<Logger, 'info'>;
@@ -56,7 +56,7 @@ export interface StageFeatures {
   readonly oldTask: FeatureSource | null;
   /** Reads samples as the source does, for micro-batches that are mixed at the input. */
   readonly loadBlock: LoadBlock;
-  /** Frees the programs; what the store holds stays. */
+  /** Frees the programs; cached rows remain in the store. */
   dispose(): void;
 }
 
@@ -66,7 +66,7 @@ export interface StageFeaturesFactory {
   open(place: StagePlace, programs: StagePrograms, callbacks: Callbacks): StageFeatures;
 }
 
-/** A stage's place in the schedule, as it is known by then. */
+/** A stage's position in the schedule, as currently resolved. */
 export interface StagePlace {
   readonly index: number;
   readonly stages: readonly ResolvedStage[];
@@ -103,7 +103,7 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
   const loadBlock = cachedInput({ ...options, level: input, blockSize });
   const readBefore = probeSamples(context);
 
-  /** A level for each boundary, keyed by the weights as they are. */
+  /** Returns a level for each boundary, keyed by the current weights. */
   const levelsAt = (network: Graph, wanted: readonly Partition[]): LevelOf[] => {
     const partitions = wanted.filter(prefixComputes);
     const inPrefix = new Set(partitions.flatMap(({ prefix }) => prefix));
@@ -119,8 +119,7 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
 
   return {
     open({ index, stages }, { program, oldTask }, callbacks) {
-      // Where blocks are not ranked yet, a stage may begin at the samples: no boundary is foreseen that might not be
-      // one.
+      // Until blocks are ranked, assume that a stage trains all of them, so no speculative boundary is cached.
       const cuts = stageCuts(
         graph,
         stages.map((stage) => withEveryBlock(stage, graph)),
@@ -147,7 +146,8 @@ export function stageFeatures(options: FeatureOptions): StageFeaturesFactory {
         inputLevel: inputServesAgain(cuts, index) ? input : null,
         onChoice: (choice) => options.log.info({ level: choice.level }, choiceText(choice)),
       });
-      // The previous task's features always start from the samples: the stage's own boundaries lie in another network.
+      // The previous task's features always start from the samples, because the stage's boundaries belong to another
+      // graph.
       const ofOldTask = (one: StageProgram): FeatureSource =>
         featureSource({
           ...options,
@@ -177,13 +177,13 @@ function distinct(partitions: readonly Partition[]): Partition[] {
 interface WayOptions {
   readonly model: EngineModel;
   readonly levels: readonly LevelOf[];
-  /** Boundaries that are worth keeping on the way. */
+  /** Boundaries to cache for later use when a route passes them. */
   readonly toCome: readonly StageCut['partition'][];
 }
 
 /**
- * The ways to a program's boundary: from every boundary on the way, the deepest first, and from the samples. Programs
- * are made when a way is first gone.
+ * Builds the routes to a program's boundary: from every earlier boundary, deepest first, and from the samples. A
+ * route's program is compiled on first use.
  */
 function waysTo(program: StageProgram, { model, levels, toCome }: WayOptions) {
   const { partition } = program;
@@ -216,13 +216,13 @@ interface WayParts {
   readonly own: Level | null;
   readonly from: LevelOf | null;
   readonly passed: readonly LevelOf[];
-  /** Every program that is made is put here, to be disposed with the stage's features. */
+  /** Collects the compiled programs, to be disposed with the stage's features. */
   readonly opened: PrefixProgram[];
 }
 
 /**
- * Opens one way. It passes only boundaries that get the bits of their own stage's program there; null when its end does
- * not.
+ * Opens one route. It outputs only those intermediate boundaries that are bitwise identical to their own stage's
+ * output. Returns null if the final boundary would not be.
  */
 function openWay({ program, model, own, from, passed, opened }: WayParts): Way | null {
   const { partition } = program;

@@ -1,5 +1,5 @@
-// Holds the state across stages and the one stage program that is open: enters stages, restores states, applies
-// updates to engine and state alike, and checks that frozen tensors stayed what they were.
+// Owns the training state across stages, and the open stage program. It enters stages, restores states, applies updates
+// to both the state and the engine, and checks that frozen tensors are unchanged.
 
 import { createHash } from 'node:crypto';
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -46,51 +46,46 @@ export interface StageRuntime {
   readonly program: StageProgram;
   readonly layout: TensorLayout;
   readonly features: FeatureSource;
-  /** Measures what is left of the previous task; null without retention. */
+  /** Evaluates the previous task; null without retention. */
   readonly oldTask: OldTaskProgram | null;
   readonly loadBlock: LoadBlock;
-  /**
-   * Where height and width lie in a sample's row and in a row of boundary features; empty for a boundary without them.
-   */
+  /** The spatial layout of an input row and of a boundary feature row; empty for a boundary without spatial axes. */
   readonly grids: { readonly input: readonly Grid[]; readonly boundary: readonly Grid[] };
   readonly stepsPerEpoch: number;
-  /** Steps of the whole stage at most; learning-rate curves span them. */
+  /** Maximum number of steps in the stage, which the learning-rate schedule spans. */
   readonly stageSteps: number;
   readonly statistics: StageStatistics;
   /** Identity of the trainable tensors, announced in every step. */
   readonly tensorSet: string;
-  /** What a shard says about the batch statistics of its micro-batch; null where none move. */
+  /** Encodes a shard's batch statistics for the all-reduce; null if no running statistics are updated. */
   measure(moments: Float32Array, samples: number): BigInt64Array | null;
   /**
    * Applies one step to the state and the engine's weights. `part`: how much of the state this member holds; null: all.
    */
   apply(result: StepResult, learningRate: number, part?: HeldPart | null): Applied;
-  /** Uses the memory of an update once, so that the first one does not wait for it. Changes nothing. */
+  /** Pre-faults the memory that an update uses, so the first update is not slow. No values change. */
   warmUp(): void;
 }
 
 export interface Stages extends TransferredState {
-  /**
-   * Sets the order that `ranked(n)` selects from: the names of all blocks, first to thaw first. An empty one is
-   * ignored.
-   */
+  /** Sets the order that `ranked(n)` selects from: all block names in unfreezing order. An empty list is ignored. */
   rank(order: readonly string[]): void;
   enter(index: number, options: { readonly resetOptimizer: boolean; readonly revision: number }): StageRuntime;
-  /** Sets the statistics that the open stage adapts, in its layout's order, and opens the stage anew with them. */
+  /** Sets the statistics that the open stage adapts, in layout order, and reopens the stage with them. */
   adapt(moments: Float64Array): StageRuntime;
-  /** Replaces the state by an encoded one. Training changes the bytes from then on. `what` names them in errors. */
+  /** Replaces the state with an encoded one, whose bytes training then modifies in place. `what` names it in errors. */
   restore(bytes: Uint8Array, what: string): void;
-  /** Goes back to the source's weights, as before any training. */
+  /** Resets to the source weights, as before any training. */
   restoreSource(): void;
   encode(): Uint8Array<ArrayBuffer>;
-  /** Length of what encode() gives, in bytes. */
+  /** Size of encode()'s result in bytes. */
   encodedLength(): number;
-  /** A number that grows with every change of the state. */
+  /** A counter that increases with every change of the state. */
   changes(): number;
   digest(): string;
   /** Flips one bit of the state, for tests. */
   flipBit(): void;
-  /** Runs `work` with the moving averages in place of the weights, where the stage averages. */
+  /** Runs `work` with the EMA weights swapped in, if the stage uses EMA. */
   withAverages<T>(work: () => Promise<T>): Promise<T>;
   /** Checks that no frozen tensor has changed. Throws FrozenChanged naming the tensor; returns true for the report. */
   assertFrozenIntact(): true;
@@ -196,7 +191,7 @@ export function createStages(options: StagesOptions): Stages {
       const taken = outlinedState(outline, state);
       const isOpenFor = (held: TrainState): boolean => current !== null && isEnteredAt(held, current.index);
       if (!isOpenFor(taken) || !isOpenFor(state)) return replaceState(taken);
-      // The open stage fits the state that is taken over: it stays open, and only its numbers change.
+      // The open stage matches the incoming state, so it stays open and only the values change.
       for (const [name, tensor] of taken) state.set(name, tensor);
     },
     copyPart: (from, words, to) => copyPart(state, from, words, to),
@@ -335,7 +330,7 @@ function updateRuleOf(
 
 function stageAt(stages: readonly ResolvedStage[], index: number): ResolvedStage {
   const stage = stages[index];
-  invariant(stage !== undefined, `the job has ${stages.length} stages; stage ${index} was asked for`);
+  invariant(stage !== undefined, `the job has ${stages.length} stages, but stage ${index} was requested`);
   return stage;
 }
 
@@ -354,6 +349,6 @@ function sourceValues(source: Weights, names: readonly string[]): Weights {
 
 /** The program and the features with which the previous task is evaluated. */
 export function oldTaskOf({ oldTask }: StageRuntime): OldTaskProgram {
-  invariant(oldTask !== null, 'only a job with retention measures the old task');
+  invariant(oldTask !== null, 'only a job with retention evaluates the previous task');
   return oldTask;
 }

@@ -1,4 +1,5 @@
-// Names training samples in their views. Views that chance made alike are one, so that the cache has them once.
+// Builds refs to augmented views of training samples. Views with identical random outcomes share a ref, so they are
+// cached once.
 
 import { alikeViews } from '@thaw/common/job/alike-views.ts';
 import type { SampleRef } from '../../cache/level.ts';
@@ -6,7 +7,7 @@ import type { JobContext } from './job-context.ts';
 
 type Data = Pick<JobContext, 'job' | 'manifest'>;
 
-/** Names rows of the training set in a view. */
+/** Returns a function that builds the refs of training samples in a view. */
 export function trainRefs({ job, manifest }: Data): (rows: Uint32Array, view: number) => SampleRef[] {
   const { ids } = manifest.sets.train;
   const alike = alikeViews(job);
@@ -15,12 +16,12 @@ export function trainRefs({ job, manifest }: Data): (rows: Uint32Array, view: nu
     Array.from(rows, (index) => ({ set: 'train', index, view: first(ids.at(index) as string, view) }));
 }
 
-/** Asked about one view after the other, gives the rows that bring something new in it. */
+/** Returns a filter to call with each view in turn. It keeps the samples whose augmentation outcome is new. */
 export function rowsNewIn({ job, manifest }: Data): (rows: Uint32Array, view: number) => Uint32Array {
   const { ids } = manifest.sets.train;
   const alike = alikeViews(job);
   if (!alike) return (rows) => rows;
-  /** The outcomes that a row was given with, a bit for each. */
+  /** For each sample, a bit mask of the outcomes seen so far. */
   const given = new Uint8Array(ids.length);
   return (rows, view) =>
     rows.filter((row) => {

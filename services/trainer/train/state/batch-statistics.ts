@@ -1,6 +1,7 @@
-// How batch statistics of single shards become the moving statistics of all. A shard sends Σ(x−m) and Σ(x−m)², m the
-// reference mean that everybody holds, as integers: their sum is the same in any order and for any number of trainers.
-// One power of two per channel, from the reference variance, keeps small activations exact and large ones in range.
+// Combines per-shard batch statistics into shared running statistics. A shard sends Σ(x−m) and Σ(x−m)² as integers,
+// where m is the reference mean that all trainers have, so the sum is independent of the order and the number of
+// trainers. A per-channel power-of-two scale, derived from the reference variance, keeps small activations precise and
+// large ones in range.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Weights } from '@thaw/common/model/graph.ts';
@@ -9,10 +10,10 @@ import { notANumber } from '@thaw/common/wire/frames/announcement.ts';
 import { magnitudeExponent } from '../../collective/core/scale.ts';
 import type { TrainState } from './train-state.ts';
 
-/** The reference that sums are taken around, the same on every member, and the limits that keep a sum in range. */
+/** The reference for centering the sums, identical on every member, and the limits that prevent overflow. */
 export interface StatisticsRule {
   readonly layout: StatisticsLayout;
-  /** Moving statistics, by weight name, that sums are taken around. */
+  /** The running statistics that the sums are centered on, by weight name. */
   readonly reference: Weights;
   /** Samples that one sum can hold at most. */
   readonly samplesMax: number;
@@ -20,7 +21,7 @@ export interface StatisticsRule {
   readonly contributionsMax: number;
 }
 
-/** Bits behind the point of a channel's mean, in units of its reference deviation. */
+/** Fractional bits of a channel's mean, in units of its reference standard deviation. */
 const meanBits = 30;
 const sumMax = 2 ** 62;
 
@@ -52,7 +53,7 @@ function toInteger(value: number, contributionsMax: number): bigint {
   return Math.abs(value) <= sumMax / contributionsMax ? BigInt(Math.round(value)) : notANumber;
 }
 
-/** Paths of layers with a sum that is no number: NaN, or 65,000 reference deviations away. */
+/** Paths of layers with an invalid sum: NaN, or 65,000 reference standard deviations out of range. */
 export function unsoundStatistics({ entries }: StatisticsLayout, sums: BigInt64Array): string[] {
   return entries
     .filter(({ offset, channels }) => sums.subarray(offset, offset + 2 * channels).includes(notANumber))
@@ -77,7 +78,7 @@ export function pooledMoments(rule: StatisticsRule, sums: BigInt64Array, samples
   return pooled;
 }
 
-/** Moves the statistics as Keras does, moving x momentum + pooled x (1 − momentum); `set` replaces them instead. */
+/** Updates running statistics as Keras does: running x momentum + pooled x (1 − momentum). `set` replaces them. */
 export function moveStatistics(
   state: TrainState,
   { entries }: StatisticsLayout,
@@ -91,7 +92,7 @@ export function moveStatistics(
     ] as const) {
       // biome-ignore format: a table
       const tensor = state.get(name);
-      invariant(tensor !== undefined, `${name} moves but is not in the state`);
+      invariant(tensor !== undefined, `the running statistic ${name} is not in the state`);
       tensor.updates += 1;
       for (let c = 0; c < channels; c++) {
         tensor.value[c] = (tensor.value[c] as number) * keep + (pooled[start + c] as number) * (1 - keep);
@@ -124,6 +125,6 @@ function bitsFor(count: number): number {
 
 function valuesOf(reference: Weights, name: string): Float32Array {
   const tensor = reference.get(name);
-  invariant(tensor !== undefined, `${name} has no value to refer to`);
+  invariant(tensor !== undefined, `${name} has no reference value`);
   return tensor.data;
 }

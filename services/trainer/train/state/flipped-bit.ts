@@ -1,5 +1,5 @@
-// A fault for tests of Thaw itself: after one step one bit of this trainer's weights flips, as in a machine with bad
-// memory. The state digests that members compare have to find it. Nothing but the tests' own mark turns it on.
+// Fault injection for Thaw's own tests: flips one bit of this trainer's weights after a given step, as faulty memory
+// would. The comparison of state digests must detect it. It works only when THAW_TEST_RUN is set.
 
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { TrainState } from './train-state.ts';
@@ -8,8 +8,8 @@ import type { TrainState } from './train-state.ts';
 const flippedBit = 3;
 
 /**
- * Reads THAW_TEST_FLIP_BIT: `trainer-1@40` damages trainer-1 after step 40. Returns the step for this trainer, null
- * where there is nothing to damage. Throws SetupMissing outside of tests.
+ * Reads THAW_TEST_FLIP_BIT: `trainer-1@40` corrupts trainer-1 after step 40. Returns the step for this trainer, or null
+ * if it is not targeted. Throws SettingInvalid outside tests.
  */
 export function flipBitAfter(env: NodeJS.ProcessEnv, trainer: string): number | null {
   const text = env.THAW_TEST_FLIP_BIT;
@@ -17,8 +17,8 @@ export function flipBitAfter(env: NodeJS.ProcessEnv, trainer: string): number | 
   const [, name, step] = /^([^@]+)@(\d+)$/.exec(text) ?? [];
   if (env.THAW_TEST_RUN && name !== undefined) return name === trainer ? Number(step) : null;
   const expected = env.THAW_TEST_RUN ? 'the name of a trainer and a step, such as trainer-1@40' : 'it to be unset';
-  const why = 'it damages weights, for tests of Thaw itself';
-  throw new ThawError('SetupMissing', `THAW_TEST_FLIP_BIT: found "${text}"; expected ${expected}: ${why}`);
+  const why = "it corrupts weights and is only for Thaw's own tests";
+  throw new ThawError('SettingInvalid', `THAW_TEST_FLIP_BIT: found "${text}"; expected ${expected}: ${why}`);
 }
 
 /** Flips a bit in the first value of the first tensor that was trained. */

@@ -1,12 +1,12 @@
-// The optimizers, as Keras 3 defines them. Each updates one tensor in place: computed in float64, rounded to float32
-// once per stored number, element by element, so that every machine gives the same bits.
+// The optimizers, as Keras 3 defines them. Each updates one tensor in place, elementwise in float64 with a single
+// rounding to float32 per stored value, so results are bitwise identical on every machine.
 
 import { assertNever } from '@thaw/common/errors/thaw-error.ts';
 import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
 import { areFinite, blocksOf, bytesIn, type Range, type UpdateBlock, updateBlock } from './update-kernels.ts';
 
 export interface TensorUpdate {
-  /** How many elements change, from the first one on. */
+  /** Number of leading elements to update. */
   readonly count: number;
   /** The tensor's values, [length], changed in place. */
   readonly value: Float32Array;
@@ -15,7 +15,7 @@ export interface TensorUpdate {
   /** This update's number, counted from 1. */
   readonly update: number;
   readonly learningRate: number;
-  /** Decoupled decay (Loshchilov & Hutter, ICLR 2019); 0 for biases and normalisation. */
+  /** Decoupled weight decay (Loshchilov & Hutter, ICLR 2019); 0 for biases and normalization layers. */
   readonly decay: number;
   /**
    * Puts the gradient of a range into the block, which holds the range's values; penalties and clipping are included.
@@ -24,7 +24,7 @@ export interface TensorUpdate {
 }
 
 /**
- * Slots that an optimizer keeps for every tensor. Equal names mean equal contents, so that a later stage may keep them.
+ * The optimizer's per-tensor slots. Slots with the same name have the same meaning, so a later stage can reuse them.
  */
 export function slotNames(optimizer: Optimizer): readonly string[] {
   switch (optimizer.kind) {
@@ -73,7 +73,7 @@ export function updateTensor(optimizer: Optimizer, tensor: TensorUpdate): string
 
 type Step = (kernels: UpdateBlock['kernels'], bytes: number) => void;
 
-/** The loop that updates one block. The block's slots lie in the order of slotNames. */
+/** Returns the kernel call that updates one block. The block's slots are in the order of slotNames. */
 function stepOf(optimizer: Optimizer, { learningRate, decay: ofRate, update }: TensorUpdate): Step {
   const decay = learningRate * ofRate;
   switch (optimizer.kind) {
@@ -101,7 +101,7 @@ function stepOf(optimizer: Optimizer, { learningRate, decay: ofRate, update }: T
   }
 }
 
-/** base^exponent by squaring: products only, so that it has the same bits in every JavaScript engine. */
+/** Exponentiation by squaring. It uses only multiplication, so it is bitwise identical in every JavaScript engine. */
 function powerOf(base: number, exponent: number): number {
   let power = 1;
   for (let rest = exponent, square = base; rest > 0; rest = Math.floor(rest / 2), square *= square) {

@@ -1,7 +1,6 @@
-// The parts of a state transfer: one member sends its state to others while all of them go on applying steps to it.
-// Both ends know from an outline what the state consists of, and apply the same steps to what has passed, so that it
-// stays equal. A part has all the vectors of an element (its value, slots and average), because an update needs them
-// together.
+// Splits a live state transfer into parts. One member sends its state to others while all of them keep applying steps.
+// An outline describes the state's structure, and receivers apply each step to the portion they already have, so it
+// stays in sync. A part contains an element's value, slots and average together, because an update needs all of them.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import { compareNames, type TensorLayout, tensorLayout } from '@thaw/common/model/weights/tensor-layout.ts';
@@ -11,9 +10,7 @@ import type { HeldPart, Measured } from './update-rule.ts';
 
 const beginning: Place = { tensor: '', element: 0 };
 
-/**
- * Everything about a tensor's state but its numbers. `averagedIn`: the stage of its moving average; null without one.
- */
+/** A tensor's state without its values. `averagedIn` is the stage of its moving average, or null. */
 type Outline = readonly [
   name: string,
   shape: readonly number[],
@@ -22,9 +19,7 @@ type Outline = readonly [
   averagedIn: number | null,
 ];
 
-/**
- * Encodes the outline of a state. It is shorter than the header of the state's file, and only the same Thaw reads it.
- */
+/** Encodes a state's outline. It is smaller than the state file's header, and only the same Thaw version reads it. */
 export function outlineOf(state: TrainState): Uint8Array {
   const tensors = Array.from(state, ([name, { shape, slots, updates, average }]): Outline => {
     return [name, shape, [...slots.keys()], updates, average?.stage ?? null];
@@ -32,7 +27,7 @@ export function outlineOf(state: TrainState): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(tensors));
 }
 
-/** Makes a state from its outline; its numbers are still to come. Vectors of `before` are used again where they fit. */
+/** Allocates a state from its outline, to be filled later. Reuses the vectors of `before` where sizes match. */
 export function outlinedState(outline: Uint8Array, before: TrainState): TrainState {
   const tensors = JSON.parse(new TextDecoder().decode(outline)) as readonly Outline[];
   return new Map(
@@ -73,7 +68,7 @@ export function copyPart(state: TrainState, from: Place, words: Int32Array, to: 
   return null;
 }
 
-/** A tensor's vectors as the integers with the same bits, in the same order wherever the state came from. */
+/** Returns int32 views of a tensor's vectors, in a canonical order. */
 function vectorsOf({ value, slots, average }: TensorState): readonly Int32Array[] {
   const inOrder = [...slots.keys()].sort(compareNames).map((name) => slots.get(name) as Float32Array);
   return [value, ...inOrder, ...(average ? [average.values] : [])].map(
@@ -84,13 +79,14 @@ function vectorsOf({ value, slots, average }: TensorState): readonly Int32Array[
 /** A state that parts are copied from, or to. */
 export interface PassedState {
   outline(): Uint8Array;
-  /** Replaces the state by the outlined one, whose numbers are still to come. */
+  /** Replaces the state with one of the outlined structure, to be filled later. */
   takeOver(outline: Uint8Array): void;
   copyPart(from: Place, words: Int32Array, to: 'words' | 'state'): Place | null;
 }
 
 /**
- * Words at the start of a part: the outline's length in the first part, in others what was measured in the step before.
+ * Header words of a part: the outline's length in the first part, otherwise the previous step's gradient norm and
+ * penalty.
  */
 const headWords = 4;
 const bytesPerWord = Int32Array.BYTES_PER_ELEMENT;
@@ -107,7 +103,7 @@ export function partLayout({ bytes, partBytes }: Sizes): TensorLayout {
  * One member's end of a state transfer: `write` or `read` is called first for the outline's part, then for all others.
  */
 export class StateParts {
-  /** The part that is under way, as 32-bit words. */
+  /** The current part, as 32-bit words. */
   readonly words: Int32Array<ArrayBuffer>;
   readonly #state: PassedState;
   #next: Place | null = beginning;
@@ -122,7 +118,7 @@ export class StateParts {
     return this.#next === null;
   }
 
-  /** Writes the next part, on the member that sends. `measured` is null where the step before changed nothing. */
+  /** Writes the next part on the sender. `measured` is null if the previous step applied no update. */
   write(measured: Measured | null): void {
     const { gradientNorm = 0, penalty = 0 } = measured ?? {};
     if (this.#isFirst) this.#copy(this.#state.outline(), 'words');
@@ -133,16 +129,16 @@ export class StateParts {
   }
 
   /**
-   * What a member that takes over needs to apply a step: the sender's measurements, which came with the part that is
-   * not read yet, and how far the state is held. The first part has none.
+   * Returns the inputs that a receiver needs to apply a step: the sender's measurements from the unread part, and how
+   * much of the state has arrived. The first part has no measurements.
    */
   held(): HeldPart {
-    invariant(this.#next !== null, 'all of the state has passed');
+    invariant(this.#next !== null, 'the whole state has already been transferred');
     const [gradientNorm = 0, penalty = 0] = this.#head();
     return { gradientNorm, penalty, until: this.#next };
   }
 
-  /** Reads a part that has come into the state, on a member that takes over. */
+  /** Copies the received part into the state, on a receiver. */
   read(): void {
     const outline = this.#isFirst ? this.#outlineBytes(this.words[0] as number).slice() : null;
     if (outline) this.#state.takeOver(outline);

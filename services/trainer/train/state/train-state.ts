@@ -1,6 +1,5 @@
-// What training has changed: for every tensor that any stage has trained or measured, its value, its optimizer slots
-// and its count of updates. A tensor that a later stage freezes again stays in the state. Encoded as safetensors,
-// versioned.
+// The training state: the value, optimizer slots and update count of every tensor that any stage has trained or
+// measured. A tensor stays in the state if a later stage freezes it again. The encoding is versioned safetensors.
 
 import { createHash } from 'node:crypto';
 import { viewBytes } from '@thaw/common/data/view-bytes.ts';
@@ -33,7 +32,7 @@ export interface TensorState {
   readonly value: Float32Array;
   /** Optimizer slots by name, shaped like the value; changed in place. */
   readonly slots: Map<string, Float32Array>;
-  /** Updates applied to this tensor since its slots were zero; for statistics, how often they moved. */
+  /** Updates applied to this tensor since its slots were reset; for running statistics, the total number of updates. */
   updates: number;
   /** Moving average of the values; absent until the tensor is updated in a stage that averages. */
   average?: WeightAverage;
@@ -41,13 +40,13 @@ export interface TensorState {
 
 export type TrainState = Map<string, TensorState>;
 
-/** A place in a state, whose tensors lie in byte order of their names. */
+/** A position in a state, with tensors in byte order of their names. */
 export interface Place {
   readonly tensor: string;
   readonly element: number;
 }
 
-/** How many of the tensor's elements lie before the place. */
+/** Number of the tensor's elements that precede the position. */
 export function elementsBefore(place: Place, tensor: string, length: number): number {
   const order = compareNames(tensor, place.tensor);
   if (order === 0) return place.element;
@@ -98,7 +97,7 @@ export function isEntered(
   );
 }
 
-/** Adds moving statistics, which have no optimizer slots. Those in the state keep their value. */
+/** Adds running statistics, which have no optimizer slots. Those already in the state keep their value. */
 export function holdStatistics(state: TrainState, names: readonly string[], source: Weights): void {
   for (const name of names) {
     const tensor = source.get(name);
@@ -109,8 +108,8 @@ export function holdStatistics(state: TrainState, names: readonly string[], sour
 }
 
 /**
- * Tells whether two trainers hold the same state: 64 hex digits over names, shapes, counts, values and slots, in byte
- * order of the names. BLAKE2b takes half the time of sha256 where the processor has no instructions for sha256.
+ * A digest for comparing trainers' states: 64 hex digits over names, shapes, counts, values and slots, in byte order of
+ * the names. BLAKE2b is twice as fast as sha256 on CPUs without SHA instructions.
  */
 export function stateDigest(state: TrainState): string {
   const hash = createHash('blake2b512');
@@ -133,7 +132,7 @@ export function encodeState(state: TrainState): Uint8Array<ArrayBuffer> {
   return writeSafetensors(...contentsOf(state));
 }
 
-/** Length of what encodeState gives, in bytes. */
+/** Size of encodeState()'s result in bytes. */
 export function encodedLength(state: TrainState): number {
   return safetensorsLength(...contentsOf(state));
 }

@@ -1,12 +1,11 @@
-// The block through which a tensor is updated, a few thousand elements at a time, and the loops over it
-// (update-kernels.wat): in plain JavaScript an update of Adam takes ten times as long.
+// The WebAssembly optimizer kernels (update-kernels.wat) and their scratch block, through which a tensor is updated a
+// few thousand elements at a time. An Adam update in plain JavaScript takes ten times as long.
 
 import { instantiateKernels, type KernelMemory } from '@thaw/common/system/instantiate.ts';
 import { updateKernelsBase64 } from './gen/update-kernels.ts';
 
 /**
- * The compiled loops; their formulas stand in update-kernels.wat and optimizers.ts. `bytes` is the length of the
- * values.
+ * The compiled kernels; see update-kernels.wat and optimizers.ts for the formulas. `bytes` is the size of the values.
  */
 interface Kernels extends KernelMemory {
   readGradient(bytes: number, lead: number, scale: number, weight: number): void;
@@ -40,9 +39,7 @@ const elementBytes = 4;
 
 let loaded: UpdateBlock | null = null;
 
-/**
- * The one block of this thread. Throws EngineUnavailable where the loops cannot be compiled, see instantiateKernels.
- */
+/** This thread's scratch block. Throws EngineUnavailable if the kernels cannot be compiled; see instantiateKernels. */
 export function updateBlock(): UpdateBlock {
   if (loaded) return loaded;
   const kernels = instantiateKernels<Kernels>(updateKernelsBase64);
@@ -59,7 +56,7 @@ export function bytesIn({ start, end }: Range): number {
   return (end - start) * elementBytes;
 }
 
-/** Divides a tensor of `length` elements into blocks, in order. */
+/** Splits a tensor of `length` elements into blocks, in order. */
 export function* blocksOf(length: number): Generator<Range> {
   for (let start = 0; start < length; start += blockElements) {
     yield { start, end: Math.min(length, start + blockElements) };
@@ -67,8 +64,8 @@ export function* blocksOf(length: number): Generator<Range> {
 }
 
 /**
- * Copies a range of the gradient's sums into the block; returns how many bytes into their place they begin. V8 copies
- * from shared memory byte by byte unless both sides are equally aligned to 8 bytes.
+ * Copies a range of the gradient sums into the block, and returns their alignment offset in bytes. V8 copies from
+ * shared memory byte by byte unless both sides are equally aligned to 8 bytes.
  */
 export function readSums({ sums }: UpdateBlock, all: Int32Array, { start, end }: Range): number {
   const lead = (all.byteOffset / elementBytes + start) & 1;

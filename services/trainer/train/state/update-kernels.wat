@@ -1,15 +1,13 @@
-;; The loops of one update over a block of at most 4096 elements of a tensor. Everything is float64 and rounded to
-;; float32 once where it is stored, in the order in which the definitions write it (optimizers.ts, update-rule.ts), so
-;; that the bits are those of plain JavaScript. Loops with a sum in them go one element at a time: the order of an
-;; addition is part of its bits.
-;;
-;; In memory, one after the other: values, anchors, two slots (4 bytes an element), the gradient (8 bytes), integer
-;; sums. $end is where the values end; loops of two elements may go one beyond.
+;; Optimizer kernels for a block of at most 4096 elements of a tensor. Arithmetic is float64, rounded to float32 once on
+;; storing, and follows the operation order of optimizers.ts and update-rule.ts, so results are bitwise identical to
+;; plain JavaScript. Reductions are scalar, because the order of additions affects the result. The memory layout is:
+;; values, L2-SP anchors, two slots (4 bytes per element), the gradient (8 bytes), integer sums. $end is the end of the
+;; values; two-lane loops may overrun it by one element.
 
 (module
   (memory (export "memory") 2 2)
 
-  ;; gradient = float32(sum x scale / weight); the sums begin $lead bytes into their place.
+  ;; gradient = float32(sum x scale / weight); the sums start at byte offset $lead in their buffer.
   (func (export "readGradient") (param $end i32) (param $lead i32) (param $scale f64) (param $weight f64)
     (local $at i32)
     (loop $next
@@ -59,7 +57,7 @@
       (local.set $at (i32.add (local.get $at) (i32.const 8)))
       (br_if $next (i32.lt_u (local.get $at) (local.get $end)))))
 
-  ;; Bits of the largest magnitude from $from on, infinity and NaN last; goes up to three elements beyond $end.
+  ;; Bit pattern of the largest magnitude, with infinity and NaN highest. Reads up to three elements past $end.
   (func (export "largestMagnitude") (param $from i32) (param $end i32) (result i32)
     (local $largest v128)
     (loop $next
@@ -72,7 +70,7 @@
     (select (i32x4.extract_lane 0 (local.get $largest)) (i32x4.extract_lane 1 (local.get $largest))
       (i32.gt_u (i32x4.extract_lane 0 (local.get $largest)) (i32x4.extract_lane 1 (local.get $largest)))))
 
-  ;; The optimizers go two numbers at a time. All end in w = w - step - decay w.
+  ;; The optimizers process two elements at a time. All end with w = w - step - decay w.
 
   (func (export "sgd") (param $end i32) (param $rate f64) (param $decay f64)
     (local $at i32) (local $w v128)

@@ -1,5 +1,6 @@
-// One update, the same on every member: integer sums to gradients, penalties once after the reduce, one global-norm
-// clip, then the optimizer. Everything is float64 in the order of the tensors' names; what is stored is float32.
+// One weight update, identical on every member: converts integer sums to gradients, adds penalties once after the
+// all-reduce, clips by global norm, then runs the optimizer. Arithmetic is float64, in order of tensor names; stored
+// values are float32.
 
 import { invariant, ThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { Optimizer } from '@thaw/common/job/resolved-job.ts';
@@ -33,7 +34,7 @@ export interface ReducedGradient {
   readonly sums: Int32Array;
   /** An exponent for each layout entry: gradient sum = sums x 2^-exponent. */
   readonly exponents: Int32Array;
-  /** What the gradient sum is divided by, > 0. */
+  /** The divisor of the gradient sum; greater than 0. */
   readonly weight: number;
 }
 
@@ -45,12 +46,12 @@ export interface Applied {
   readonly penalty: number;
 }
 
-/** Figures that only a member with all of the state can measure. */
+/** Values that only a member with the whole state can compute. */
 export type Measured = Pick<Applied, 'gradientNorm' | 'penalty'>;
 
-/** How much of the state a member holds during a state transfer, with what the sender has measured over all of it. */
+/** How much of the state a receiver has during a state transfer, plus the sender's measurements over all of it. */
 export interface HeldPart extends Measured {
-  /** Elements from here on are still to come, and stay as they are. */
+  /** Elements from this position on have not arrived yet and are not updated. */
   readonly until: Place;
 }
 
@@ -89,14 +90,14 @@ export function applyUpdate(
         if (factor !== null) updateBlock().kernels.clip(bytesIn(range), factor);
       },
     });
-    // The optimizer's slots are checked too: an infinite one would stop its tensor without a word.
+    // Optimizer slots are checked too, because an infinite slot would silently stop its tensor from training.
     if (unsound !== null) throw becameNonFinite(name, unsound, options);
     if (rule.emaDecay !== null) updateAverage(held, count, { stage: rule.stage.index, decay: rule.emaDecay });
   }
   return { learningRate, gradientNorm, penalty };
 }
 
-/** A trained tensor, and what its gradient is made of. */
+/** A trainable tensor and the inputs to its gradient. */
 interface Trained {
   readonly name: string;
   readonly held: TensorState;
@@ -106,7 +107,7 @@ interface Trained {
   readonly weight: number;
   readonly l2: number;
   readonly l2sp: number;
-  /** The values that L2-SP draws to; null draws to zero. */
+  /** The values that L2-SP pulls toward; null means zero. */
   readonly pretrained: Float32Array | null;
 }
 
@@ -150,8 +151,8 @@ function measure(tensors: readonly Trained[]): Measured {
 }
 
 /**
- * Puts the mean gradient with its penalties into the block, which holds the values. Returns `penalty` plus what they
- * add.
+ * Writes the mean gradient, including penalties, to the block, which must contain the values. Returns `penalty` plus
+ * this range's contribution.
  */
 function readGradient(tensor: Trained, range: Range, penalty = 0): number {
   const block = updateBlock();

@@ -1,14 +1,15 @@
-// Exponential moving averages of trained weights (Polyak & Juditsky 1992), as Keras' use_ema keeps them: one starts as
-// its tensor after the first update, and goes on by average = decay * average + (1 - decay) * value. What is evaluated,
-// stored as best and exported is the average; what trains on within the stage is the value. The next stage takes the
-// averages for values, as Keras does at the end of fit(), so a tensor that is frozen from then on has one value.
+// Exponential moving averages (EMA) of trained weights (Polyak & Juditsky 1992), like Keras' use_ema. An average starts
+// as the tensor's value after its first update, then follows average = decay * average + (1 - decay) * value.
+// Evaluation, the best checkpoint and export use the averages, while training within the stage uses the raw values. The
+// next stage replaces the values with the averages, as Keras does at the end of fit(), so a tensor that is frozen from
+// then on has only one value.
 
 import type { Tensor, Weights } from '@thaw/common/model/graph.ts';
 import type { TensorState, TrainState } from './train-state.ts';
 
 export interface AverageRule {
   readonly stage: number;
-  /** Share of the average that stays at an update. */
+  /** Weight of the previous average in each update. */
   readonly decay: number;
 }
 
@@ -25,9 +26,7 @@ export function updateAverage(tensor: TensorState, count: number, { stage, decay
   }
 }
 
-/**
- * Averages of other stages than `stage`, which is being entered, become the values. Returns the tensors that changed.
- */
+/** On entering `stage`, replaces values with their averages from other stages. Returns the changed tensors. */
 export function settleAverages(state: TrainState, stage: number): Weights {
   const settled = new Map<string, Tensor>();
   for (const [name, tensor] of state) {

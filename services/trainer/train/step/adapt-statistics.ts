@@ -1,6 +1,7 @@
-// `batchNorm: adapt`: one forward pass over the training set measures the statistics of frozen normalisations. Every
-// shard runs its own samples, in all views, in even blocks of a fixed order, and all members sum up what they found, so
-// the result is the same for any number of trainers. It replaces what the layers held, whatever that was.
+// `batchNorm: adapt`: re-estimates the statistics of frozen batch normalization layers with one forward pass over the
+// training set. Each shard processes its samples in all augmented views, in evenly sized blocks in a fixed order. The
+// statistics are all-reduced, so they do not depend on the number of trainers. They replace the layers' running
+// statistics.
 
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import { epochOrder } from '@thaw/common/data/epoch-order.ts';
@@ -44,19 +45,19 @@ export async function adaptStatistics(work: AdaptWork): Promise<Float64Array> {
   }
   link.board.enter('exchange');
   const result = await link.interruptible(collective.exchange({ step, acknowledgedPlan: 0, shards: contributions }));
-  const place = `stage "${runtime.stage.name}", adapting statistics`;
+  const place = `stage "${runtime.stage.name}", adapting batch normalization`;
   const data = { stage: directive.stage, step: directive.firstStep };
   if (result.count === 0) throw new ThawError('TooManyBadSamples', `${place}: no sample could be read`, { data });
   const [unsound] = unsoundStatistics(adapted, result.statistics);
   if (unsound !== undefined) {
-    throw new ThawError('NonFinite', `${place}: those of ${unsound} hold NaN or infinity`, { data });
+    throw new ThawError('NonFinite', `${place}: the statistics of ${unsound} contain NaN or infinity`, { data });
   }
   return pooledMoments(rule, result.statistics, result.count);
 }
 
 /**
- * How shards' sums are taken: around the source's statistics, which are the same on every member, also on one that
- * comes back from a pass that was cut short.
+ * Centers the shards' sums on the source model's statistics. These are the same on every member, even one whose earlier
+ * pass was interrupted.
  */
 function adaptRule({ source, manifest, job, shards }: JobContext, layout: StatisticsRule['layout']): StatisticsRule {
   const { views } = job.data;

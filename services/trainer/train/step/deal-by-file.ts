@@ -1,13 +1,13 @@
-// Deals samples to members, as much work to each, so that all samples of a file go to one of them: whoever fetches a long
-// file for one of its stretches has the others too. Each file ranks the members by a hash of both and goes to the first
-// one that has room (rendezvous hashing), so that few files move when a member comes or goes.
+// Assigns samples to members with balanced load, keeping a file's samples together so that a long video is downloaded
+// by only one trainer. Each file ranks the members by a hash of both and goes to the first with spare capacity
+// (rendezvous hashing), so few files move when a member joins or leaves.
 
 import { createHash } from 'node:crypto';
 import { hashOrder } from '@thaw/common/data/hash-order.ts';
 
 /**
- * Gives the index of the member that each sample is dealt to. Where a member gets full, the rest of a file goes to the
- * next one. `work`: what each sample takes, in any unit.
+ * Returns each sample's member index. When a member is full, the rest of a file goes to the next one. `work` is each
+ * sample's cost, in any unit.
  */
 export function dealByFile(
   work: ArrayLike<number>,
@@ -21,7 +21,7 @@ export function dealByFile(
   const room = members.map(() => all / members.length);
   const owners = new Uint16Array(samples);
   let [file, number, owner] = ['', 0, 0];
-  // Samples of one file follow each other in this order, which is the same whoever takes part.
+  // This order keeps a file's samples adjacent, and does not depend on the members.
   for (const [place, sample] of hashOrder(samples, fileOf).entries()) {
     const own = fileOf(sample);
     const isNext = place === 0 || own !== file;
@@ -43,7 +43,7 @@ function firstWithRoom(file: number, members: readonly number[], room: readonly 
   return first;
 }
 
-/** A number of 32 bits that differs in about half of them for numbers that differ in one (MurmurHash3's last steps). */
+/** MurmurHash3's 32-bit finalizer: flipping one input bit flips about half of the output bits. */
 function mixed(number: number): number {
   let bits = number;
   bits = Math.imul(bits ^ (bits >>> 16), 0x85ebca6b);

@@ -1,4 +1,4 @@
-// What an epoch is trained with, and a step as it was summed.
+// Types for the inputs of an epoch and the all-reduced result of a step.
 
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
 import type { Collective, Generation, StepResult } from '../../collective/collective.ts';
@@ -27,7 +27,7 @@ export interface EpochWork {
   readonly applied: (step: number, sums: StepDone['sums']) => void;
 }
 
-/** A step's result, with the samples' figures apart from the batch statistics. */
+/** A step's result, with the metric sums separated from the batch statistics. */
 export interface SummedStep extends StepResult {
   readonly figures: Readonly<Record<string, number>>;
 }

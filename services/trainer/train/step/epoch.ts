@@ -1,6 +1,6 @@
-// One epoch of one stage, or what is left of it after a stop or a change of members: every step computes the gradients
-// of the hosted shards, sums them with everybody's, and applies the same update that everybody applies. What a step
-// computes depends on the job, the step and the shard, never on who computes it.
+// Trains one epoch of a stage, or its remainder after a stop or a membership change. Each step computes the gradients
+// of the local shards, all-reduces them, and applies the same update on every member. Results depend on the job, the
+// step and the shard, never on which trainer computes them.
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { viewOf } from '@thaw/common/data/epoch-order.ts';
@@ -28,13 +28,10 @@ export interface EpochResult {
   readonly sums: EpochSums__Output;
   /** Bytes that the exchanges have sent and received. */
   readonly reducedBytes: number;
-  /** The last step that was applied; it lies before the epoch's last one where the members have agreed to halt. */
+  /** The last applied step. It precedes the epoch's last step if the members agreed to halt. */
   readonly appliedStep: number;
   readonly seconds: StepClock['total'];
-  /**
-   * Computes this member's gradients for the step after the last one. Throws Superseded between two shards once a
-   * directive has come.
-   */
+  /** Precomputes this member's gradients for the next step. Throws Superseded between shards if a directive arrives. */
   readonly computeNext: () => Promise<void>;
 }
 
@@ -72,7 +69,7 @@ export async function trainEpoch(work: EpochWork): Promise<EpochResult> {
       link.board.enter('apply');
       const taken = takeStep(work, result, { sums, part });
       sums = taken.sums;
-      // The step counts at once: a member that is halted from here on has to say that it has taken it.
+      // Record the step immediately, so that a halt from here on reports it as applied.
       work.applied(step, sums);
       clock.enter('exchange');
       return taken.applied;
@@ -118,9 +115,7 @@ interface Share {
   readonly batches: EpochBatches;
 }
 
-/**
- * What this member computes, by step. Shards of members that do not hold the state yet are computed by those that do.
- */
+/** Returns this member's shards for each step. Members with the state cover the shards of those still receiving it. */
 function sharesOf(work: EpochWork): (step: number) => Share {
   const { generation, self, handOver, directive } = work;
   const shareIn = (shardOwners: readonly number[]): Share => {
@@ -157,14 +152,14 @@ export async function fillFeatures(work: Filling): Promise<void> {
   await runtime.features.fill([...ofEpoch, ...toEvaluate, ...ofOtherViews.flat()], toTest);
 }
 
-/** The samples of a set that this member evaluates, unless members change until then. */
+/** The samples of a split that this member will evaluate, unless the membership changes first. */
 function evaluatedRefs({ context, generation, self }: Filling, set: 'validation' | 'test'): SampleRef[] {
   const parts = evaluationParts(context.manifest.sets[set].ids.length, blockSizeOf(context.graph));
   const owned = partsOwnedBy(self, assignParts(parts.length, generation.members.length), parts);
   return [...owned.values()].flat().map((index) => ({ set, index, view: 0 }));
 }
 
-/** Views of the epoch and of those that the stage has still to come, in their order. */
+/** The augmented views of this epoch and the stage's remaining epochs, in order. */
 export function viewsToCome({ directive, runtime, context }: Filling): number[] {
   const { views } = context.job.data;
   const stageEnd = directive.stageFirstStep + runtime.stageSteps;
@@ -179,7 +174,7 @@ interface Contributing {
   readonly clock: Pick<StepClock, 'enter'>;
 }
 
-/** The gradients of this member's shards, as far as it has not computed them before members changed. */
+/** Computes the gradients of this member's shards, reusing any computed before a membership change. */
 async function contribute(
   work: EpochWork,
   { shards, batches }: Share,
@@ -208,7 +203,7 @@ async function computeGradient(
   link.board.enter('compute');
   const { batch, count } = await batches.make(step, shard);
   if (count === 0) {
-    // A shard without a readable sample adds nothing, in as many numbers as the others.
+    // A shard without readable samples contributes zeros, with the same length as the other shards.
     const nothing = new BigInt64Array(runtime.statistics.moved.length);
     return { shard, gradient: null, count, weight: 0, loss: 0, statistics: joinFigures(null, nothing) };
   }
@@ -252,19 +247,19 @@ function takeStep(work: EpochWork, result: SummedStep, { sums, part }: Applying)
 /** A part of a step that is not finite: the loss, a tensor of the gradient, or a layer's statistics. */
 interface NonFinitePart {
   readonly tensor?: string;
-  readonly words: string;
+  readonly description: string;
 }
 
 function nonFiniteParts({ nonFinite, loss, statistics }: StepResult, runtime: StageRuntime): NonFinitePart[] {
   const gradients = nonFinite.map((entry) => {
     const tensor = runtime.layout.entries[entry]?.name ?? `tensor ${entry}`;
-    return { tensor, words: `the gradient of ${tensor}` };
+    return { tensor, description: `the gradient of ${tensor}` };
   });
   const measured = unsoundStatistics(runtime.statistics.moved, statistics).map((path) => ({
     tensor: path,
-    words: `the batch statistics of ${path}`,
+    description: `the batch statistics of ${path}`,
   }));
-  return [...gradients, ...measured, ...(Number.isFinite(loss) ? [] : [{ words: 'the loss' }])];
+  return [...gradients, ...measured, ...(Number.isFinite(loss) ? [] : [{ description: 'the loss' }])];
 }
 
 interface Place {
@@ -277,16 +272,13 @@ function nonFiniteStep({ stageName, stage, step }: Place, [first, ...others]: re
   const more = others.length > 0 ? ` and ${others.length} more` : '';
   return new ThawError(
     'NonFinite',
-    `stage "${stageName}", step ${step}: ${first?.words}${more} holds NaN or infinity; ` +
-      'a lower learningRate or gradientClip usually helps, `onNonFinite: skipStep` goes on without such steps',
+    `stage "${stageName}", step ${step}: found NaN or infinity in ${first?.description}${more}; ` +
+      'a lower learningRate or gradientClip usually helps, and `onNonFinite: skipStep` skips such steps',
     { data: { stage, step, tensor: first?.tensor } },
   );
 }
 
-/**
- * Adds a step's figures to the epoch's sums. Throws NonFinite where training has diverged so far that sums are not
- * exact.
- */
+/** Adds a step's metrics to the epoch's sums. Throws NonFinite if divergence makes a sum too large to be exact. */
 function addedTo(
   totals: EpochSums__Output['totals'],
   figures: Readonly<Record<string, number>>,
@@ -316,8 +308,8 @@ function nothingMeasured({ directive, runtime, context }: EpochWork, { stepsSkip
   return context.job.train.onNonFinite === 'skipStep'
     ? new ThawError(
         'NonFinite',
-        `${steps}, because a loss or gradient held NaN or infinity or no sample could be read`,
+        `${steps}, because a loss or gradient contained NaN or infinity or no sample could be read`,
         data,
       )
-    : new ThawError('TooManyBadSamples', `${steps}, because no sample of them could be read`, data);
+    : new ThawError('TooManyBadSamples', `${steps}, because none of their samples could be read`, data);
 }

@@ -1,6 +1,6 @@
-// Evaluates the fixed, numbered parts of a set that this member owns. Every part is computed at the fixed block shape
-// and summed on its own, in fixed point and integers, so its result is the same whoever computes it. All test
-// views of a sample are computed by the owner of its part, and the mean of their answers is counted.
+// Evaluates this member's share of a split's fixed, numbered parts. Each part is computed at the fixed block shape and
+// summed separately in fixed point, so its result does not depend on the trainer. A part's owner computes all test-time
+// views of its samples and scores their mean prediction.
 
 import type { SetName } from '@thaw/common/data/manifest.ts';
 import { ThawError } from '@thaw/common/errors/thaw-error.ts';
@@ -16,22 +16,21 @@ import type { ProgressBoard } from '../../comms/progress-board.ts';
 import type { Evaluated, StageProgram } from '../../engine/engine.ts';
 
 /**
- * Largest loss of one sample. A larger one could not be summed exactly over a large set, and says that training has
- * diverged.
+ * Maximum loss of one sample. A larger loss indicates divergence, and could not be summed exactly over a large split.
  */
 const sampleLossMax = 2 ** 20;
 
 export interface EvaluationOptions {
   readonly set: SetName;
-  /** Rows of the set in each part that this member owns. */
+  /** The sample indices of each part that this member owns. */
   readonly parts: ReadonlyMap<number, readonly number[]>;
-  /** How many samples the whole set has. */
+  /** Number of samples in the whole split. */
   readonly samples: number;
   /** The labels of the given samples. */
   readonly labels: (refs: readonly SampleRef[]) => LabelColumn;
-  /** Temperatures at which the loss is summed too; the test set's confidences are taken at the first one. */
+  /** Additional calibration temperatures to compute the loss at. Test-set confidences use the first one. */
   readonly temperatures: readonly number[];
-  /** The views in which each sample is seen; absent for one. */
+  /** The test-time views of each sample; absent for a single view. */
   readonly views?: TestViews | undefined;
   readonly blockSize: number;
   readonly program: StageProgram;
@@ -94,11 +93,11 @@ interface Block {
   readonly refs: readonly SampleRef[];
   /** The samples of the next block. */
   readonly upcoming: readonly SampleRef[];
-  /** A label for each row of the block, also for those that only fill it. */
+  /** A label for each row of the block, including padding rows. */
   readonly truths: LabelColumn;
 }
 
-/** Answers and losses of a block, which is seen in one view after the other. A sample is present where all views are. */
+/** Computes a block's predictions and losses, view by view. A sample is present only if all its views are readable. */
 async function evaluateBlock(
   { refs, upcoming, truths }: Block,
   { views, features: source, program, blockSize, checkpoint }: EvaluationOptions,
@@ -120,7 +119,7 @@ async function evaluateBlock(
   return { answers, losses: program.lossesOf(answers, truths), present };
 }
 
-/** Names all test views of samples. Those of a sample follow each other, so that its file is fetched once. */
+/** Expands samples to all their test-time views. A sample's views are adjacent, so its file is downloaded once. */
 export function inViews(refs: readonly SampleRef[], views: TestViews | undefined): SampleRef[] {
   const framings = framingsOf(views);
   return refs.flatMap((ref) => framings.map((framing) => framedRef(ref, framing)));

@@ -1,6 +1,7 @@
-// A trainer's part of the first pass: samples in all their views, dealt by file to all who take part, whoever trains on
-// them later. So a video is fetched and computed by one trainer. All of them deal alike, so that each sample is
-// somebody's; what lies in the shared place is passed over.
+// A trainer's share of the first pass, which fills the shared feature cache. Samples, with all their augmented views,
+// are assigned by file regardless of who trains on them later, so each video is downloaded and processed by one
+// trainer. All trainers compute the same assignment, so every sample is covered. Rows already in the shared cache are
+// skipped.
 
 import { blockSizeOf } from '@thaw/common/data/block-size.ts';
 import { columnsOf, fileNameOf } from '@thaw/common/data/manifest.ts';
@@ -14,7 +15,7 @@ import { dealByFile } from './deal-by-file.ts';
 import { type Filling, viewsToCome } from './epoch.ts';
 import { epochBatches } from './epoch-batches.ts';
 
-/** Bytes of files that are read for one view after the other. All of them stay in memory meanwhile. */
+/** Maximum file bytes per group. A group's files stay in memory while its views are computed. */
 const turnBytes = usualLimits.windowBytes / 2;
 
 /** The samples that the first pass assigns to this member, in the order in which it computes them. */
@@ -50,7 +51,7 @@ function samplesRead(work: Filling): SamplePlace[] {
     if (isLeft[index] === 1) places.push({ set: 'train', index });
     isLeft[index] = 0;
   };
-  // Every trainer has read the probe's samples, and proves by them what others have computed: they come first.
+  // The probe's samples come first, because every trainer has read them and uses them to verify shared features.
   for (const { index } of probeSamples(context)) take(index);
   for (const shard of context.shards) for (const index of shard) take(index);
   for (let index = 0; index < validation.ids.length; index++) places.push({ set: 'validation', index });
@@ -63,7 +64,7 @@ function fileNames({ manifest }: JobContext): NameOf {
   return ({ set, index }) => fileNameOf(columnsOf(manifest, set), index);
 }
 
-/** Puts samples of one name behind the first of them. */
+/** Groups samples with the same file name, in order of first appearance. */
 function sideBySide(places: readonly SamplePlace[], nameOf: NameOf): SamplePlace[] {
   const named = new Map<string, SamplePlace[]>();
   for (const place of places) {
@@ -75,7 +76,7 @@ function sideBySide(places: readonly SamplePlace[], nameOf: NameOf): SamplePlace
   return [...named.values()].flat();
 }
 
-/** Divides samples into those that are computed in one view after the other: a block of them, or fewer long ones. */
+/** Splits samples into groups that are processed view by view: one block each, or fewer samples if files are large. */
 function turnsOf(places: readonly SamplePlace[], { graph, manifest }: JobContext): SamplePlace[][] {
   const blockSize = blockSizeOf(graph);
   const turns: SamplePlace[][] = [];

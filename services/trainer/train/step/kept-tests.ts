@@ -1,5 +1,5 @@
-// Keeps what a trainer has found of the model before training, for the next job on the same model and data: the test of
-// a language model and the texts that it writes take as long as many steps. Whatever goes wrong here costs time only.
+// Caches the baseline evaluation of the model before training, for later jobs with the same model and data. Testing a
+// language model and generating its completions takes as long as many steps. Failures here only cost time.
 
 import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -15,14 +15,14 @@ export interface Tested {
   readonly completions: Completion[];
 }
 
-/** Gives what was found for these facts before, or else what `test` finds now. `facts`: what the test is asked for. */
+/** Returns the cached result for `facts`, the evaluation's parameters, or else runs `test` and caches its result. */
 export type KeptTests = (facts: object, test: () => Promise<Tested>) => Promise<Tested>;
 
 interface Keeping {
   readonly cacheDirectory: string;
-  /** The proofs of this machine; null where it keeps none. */
+  /** This machine's probe cache; null disables caching. */
   readonly findings: Pick<KeptFindings, 'keyOf' | 'find' | 'keep'> | null;
-  /** All that decides the bits of every test of the job. */
+  /** All job-level inputs that affect the evaluation's exact results. */
   readonly ofJob: object;
 }
 
@@ -39,7 +39,7 @@ export function keptTests({ cacheDirectory, findings, ofJob }: Keeping): KeptTes
     if (tested.evaluated.parts.some(({ badSamples }) => badSamples > 0)) return tested;
     const bytes = serialize(tested);
     await mkdir(folder, { recursive: true })
-      .then(() => writeFileWhole(file, bytes, 'keeping a test'))
+      .then(() => writeFileWhole(file, bytes, 'caching the baseline evaluation'))
       .then(() => findings.keep(key, digestOf(bytes)))
       .catch(() => undefined);
     return tested;

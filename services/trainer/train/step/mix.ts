@@ -1,7 +1,7 @@
-// Mixup (Zhang et al., ICLR 2018) and CutMix (Yun et al., ICCV 2019) inside one shard's micro-batch: which partner each
-// sample gets, how much of it, and the mixing itself, on samples' rows or on boundary features. Both are drawn from
-// (seed, step, shard) alone. Every sample is partner exactly once and a share is one for all, so no sample's weight is
-// lost. Padded and bad samples neither mix nor are mixed in.
+// Mixup (Zhang et al., ICLR 2018) and CutMix (Yun et al., ICCV 2019) within one shard's micro-batch, on inputs or
+// boundary features. Partners and the mixing ratio are sampled from (seed, step, shard) alone. Partners form a
+// permutation and the batch shares one ratio, so every sample keeps its total weight. Padding and bad samples are
+// excluded.
 
 import { invariant } from '@thaw/common/errors/thaw-error.ts';
 import type { Mixing, ResolvedTrain } from '@thaw/common/job/resolved-job.ts';
@@ -16,17 +16,17 @@ export interface MixPlace {
 
 export interface Mix {
   readonly at: Mixing['at'];
-  /** Share of every sample that stays its own; a cut's share follows from its box once it is rounded to a grid. */
+  /** The mixing ratio λ: the weight of the sample itself. CutMix recomputes it after rounding the box to the grid. */
   readonly share: number;
-  /** Centre of the box that is cut out, in parts of height and width; null for mixup. */
+  /** Center of the CutMix box, as fractions of height and width; null for mixup. */
   readonly cut: { readonly x: number; readonly y: number } | null;
 }
 
 type Rules = Pick<ResolvedTrain, 'seed' | 'mixup' | 'cutmix'>;
 
 /**
- * Draws how a micro-batch is mixed; null when the job mixes nothing. With mixup and cutmix both, each is drawn half of
- * the time.
+ * Samples a micro-batch's mixing parameters; null without mixing. If both methods are enabled, each has probability
+ * 0.5.
  */
 export function mixOf({ seed, mixup, cutmix }: Rules, { step, shard }: MixPlace): Mix | null {
   if (!mixup && !cutmix) return null;
@@ -49,11 +49,11 @@ export function partnersOf({ seed }: Rules, { step, shard }: MixPlace, present: 
 export interface MixRows {
   readonly mix: Mix;
   readonly partners: Int32Array;
-  /** Where height and width lie in a row's tensors; only a cut needs them. */
+  /** The spatial layout of a row's tensors; only CutMix needs it. */
   readonly grids: readonly Grid[];
 }
 
-/** Mixes rows of equal length in place and returns the share that stays each sample's own. Bytes are rounded. */
+/** Mixes rows of equal length in place and returns the effective mixing ratio. Byte values are rounded. */
 export function mixRows(rows: Float32Array | Uint8Array, length: number, { mix, partners, grids }: MixRows): number {
   const original = rows.slice();
   if (mix.cut) return pasteBoxes(rows, original, { length, mix, partners, grids });
@@ -79,7 +79,7 @@ function pasteBoxes(
   { length, mix, partners, grids }: Paste,
 ): number {
   const [first] = grids;
-  invariant(first !== undefined, 'a cut needs tensors with height and width');
+  invariant(first !== undefined, 'CutMix needs tensors with height and width');
   for (const grid of grids) {
     const { left, right, top, bottom } = boxOf(mix, grid);
     for (const [row, partner] of partners.entries()) {
@@ -98,7 +98,7 @@ function pasteBoxes(
   return Math.fround(1 - ((right - left) * (bottom - top)) / (first.height * first.width));
 }
 
-/** A box of about 1 − share of the area about the centre, cut off at the borders, as in the paper. */
+/** A box around the center that covers about 1 − share of the area, clipped at the borders, as in the paper. */
 function boxOf({ share, cut }: Mix, { height, width }: Grid) {
   const side = Math.sqrt(1 - share);
   const span = (size: number, centre: number): readonly [number, number] => {

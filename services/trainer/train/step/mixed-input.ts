@@ -1,5 +1,5 @@
-// Features of micro-batches whose samples are mixed with each other. They are read, mixed and run through the frozen
-// part in every step, because a mixed sample comes only once. The next micro-batch is read while this one computes.
+// Computes features for micro-batches that are mixed at the input. Each mixed sample is unique and cannot be cached, so
+// every step reads, mixes and runs them through the frozen prefix. The next micro-batch is prefetched.
 
 import type { Grid } from '@thaw/common/model/grid.ts';
 import { blockAhead } from '../../cache/block-ahead.ts';
@@ -13,7 +13,7 @@ export interface MixedInputOptions {
   readonly program: StageProgram;
   readonly loadBlock: LoadBlock;
   readonly blockSize: number;
-  /** Where height and width lie in a sample's row. */
+  /** The spatial layout of a sample's row. */
   readonly grids: readonly Grid[];
 }
 
@@ -27,7 +27,7 @@ interface Mixed {
   readonly partnersOf: (present: readonly boolean[]) => Int32Array;
   /** How many rows the result has. */
   readonly rows: number;
-  /** The samples of the next call, to read them ahead. */
+  /** The next call's samples, for prefetching. */
   readonly upcoming: readonly SampleRef[];
 }
 

@@ -1,4 +1,4 @@
-// Reports a step that was taken: on the board, for heartbeats and gauges, and to the metrics.
+// Publishes a completed step to the progress board (for heartbeats and gauges) and to the metrics.
 
 import { objectiveOf } from '@thaw/common/tasks.ts';
 import type { ShardContribution } from '../../collective/collective.ts';
@@ -44,12 +44,12 @@ export function observeStep(work: EpochWork, { result, applied, contributions, s
   });
 }
 
-/** Share of the newest step in the smoothed seconds of a step. */
+/** Weight of the latest step in the moving average of step times. */
 const newestShare = 0.2;
 
 /**
- * Smoothed seconds of a step, for own work and exchange. The first step of a generation or stage does not count:
- * programs are built in it.
+ * Moving averages of the local and exchange time per step. The first step of a generation or stage is skipped, because
+ * it includes compilation.
  */
 function pace({ link: { board }, directive, generation }: EpochWork, seconds: DoneStep['seconds']) {
   const isFirst = board.get('generation') !== generation.number || board.get('stage') !== directive.stage;

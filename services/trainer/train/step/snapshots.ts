@@ -1,7 +1,7 @@
-// Snapshots and halts, which all members do after the same step. The state is copied, and training goes on while the
-// comms thread hashes the copy and, on the member that was chosen, stores it. Every member reports the digest, so that
-// one that computes other bits is found before anything is kept. The coordinator decides when to take one: by a plan,
-// or by the end of an epoch. A plan may also halt training.
+// Checkpoints and halts, which all members perform after the same step. The state is copied, and training continues
+// while the comms thread hashes the copy and, on the chosen member, stores it. Every member reports its digest, so a
+// mismatch is detected before the checkpoint is committed. Checkpoints are taken when the coordinator sends a plan, or
+// at the end of an epoch. A plan may also halt training.
 
 import { toThawError } from '@thaw/common/errors/thaw-error.ts';
 import type { EpochSums } from '@thaw/proto/gen/thaw/v1/EpochSums.ts';
@@ -13,13 +13,11 @@ import type { Stages } from '../stage/stage-runtime.ts';
 export interface Snapshots {
   /** The number of the highest plan that this member knows, and acknowledges. */
   known(): number;
-  /** Takes a snapshot if one is due. Waits only when the one before the last is not stored yet. */
+  /** Takes a checkpoint if one is due. Waits only if two earlier ones are still being stored. */
   afterStep(done: StepDone): Promise<void>;
-  /** Whether training ends after this step: it follows from the announcements, so that all members say the same. */
+  /** Whether training halts after this step. It is derived from the announcements, so all members agree. */
   isHaltAgreed(done: Pick<StepDone, 'revision' | 'acknowledgedPlan'>): boolean;
-  /**
-   * Stores the state as it stands. What this member has stored for a snapshot, or is just storing, is not sent again.
-   */
+  /** Stores the current state. If this member has stored it or is storing it as a checkpoint, that upload is reused. */
   store(): Promise<Blob>;
 }
 
@@ -43,8 +41,8 @@ export interface StepDone {
 const underWayMax = 2;
 
 /**
- * Takes this member's snapshots. A copy that cannot be stored fails the link at once: after the last copy there is no
- * other that could report it.
+ * Creates this member's checkpointing. A failed upload fails the link immediately, because there may be no later
+ * checkpoint that could report it.
  */
 export function createSnapshots(
   link: Pick<CommsLink, 'plan' | 'store' | 'keep' | 'digest' | 'send' | 'observe' | 'fail'>,
@@ -100,7 +98,7 @@ export function isHaltAgreed(
   return plan?.halt?.revision === revision && acknowledgedPlan >= plan.number;
 }
 
-/** No snapshots, for training outside of a job. */
+/** Disables checkpoints, for training outside a job. */
 export const noSnapshots: Pick<Snapshots, 'known' | 'afterStep' | 'isHaltAgreed'> = {
   known: () => 0,
   afterStep: async () => undefined,

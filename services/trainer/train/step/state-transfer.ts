@@ -1,6 +1,6 @@
-// State transfer: members that do not hold the state yet train all the same. One that does sends it to them, some parts
-// after each step, and they apply every step to what they have. They compute no gradients until they hold all of it; a
-// small state has passed before the first step.
+// Live state transfer to new members, without pausing training. A member with the state sends a few parts after each
+// step, and the receivers apply every step to the portion they have. They compute no gradients until they have the
+// whole state. A small state is transferred before the first step.
 
 import type { HandOver__Output } from '@thaw/proto/gen/thaw/v1/HandOver.ts';
 import type { Train__Output } from '@thaw/proto/gen/thaw/v1/Train.ts';
@@ -10,11 +10,11 @@ import { type PassedState, StateParts } from '../state/state-parts.ts';
 import type { Applied, HeldPart } from '../state/update-rule.ts';
 
 export interface StateTransfer {
-  /** The first step for which members that take the state over compute gradients. */
+  /** The first step in which the receivers compute gradients. */
   readonly wholeFrom: number;
   /** Whether this member still lacks parts of the state. */
   isPartial(): boolean;
-  /** Applies a step to as much of the state as this member holds (null: all of it), and passes the next parts. */
+  /** Applies a step to this member's portion of the state (null: all of it), and transfers the next parts. */
   afterStep(step: number, apply: (part: HeldPart | null) => Applied | null): Promise<Applied | null>;
 }
 
@@ -25,11 +25,11 @@ export const noStateTransfer: StateTransfer = {
   afterStep: async (_, apply) => apply(null),
 };
 
-/** The state that a member sends or takes over. */
+/** The state that a member sends or receives. */
 export interface TransferredState extends PassedState {
-  /** Whether the state is just what the stage trains, so that each of its elements changes by itself. */
+  /** Whether the state contains exactly the stage's trainable tensors, so that it can be updated elementwise. */
   isElementwiseIn(stage: number): boolean;
-  /** Called when the last part has come. */
+  /** Called when the last part has arrived. */
   arrived(): void;
 }
 
@@ -40,20 +40,20 @@ export interface StateTransferWork {
   readonly self: number;
   readonly state: TransferredState;
   /**
-   * Opens the collective that parts pass through, between these members only. It stays open: a member that misses some
-   * of the last part may still ask for it.
+   * Opens the transfer's collective, between these members only. It stays open afterward, because a receiver may still
+   * request retransmission of the last part.
    */
   readonly open: (group: Group, sizes: HandOver__Output) => Promise<Pick<Collective, 'broadcast'>>;
   readonly link: Pick<CommsLink, 'board' | 'interruptible'>;
-  /** Called on a member that has taken over all of the state. */
+  /** Called on a receiver once it has the whole state. */
   readonly done: () => void;
 }
 
 export type Group = Required<Pick<OpenOptions, 'generation' | 'self' | 'sender'>>;
 
 /**
- * Begins the state transfer that a directive asks for. Resolves when everything has passed that has to pass before the
- * first step. Throws Superseded when a newer directive comes first.
+ * Starts the state transfer that a directive requests. Resolves when the parts needed before the first step are
+ * transferred. Throws Superseded if a newer directive arrives first.
  */
 export async function beginStateTransfer(work: StateTransferWork): Promise<StateTransfer> {
   const { train, self } = work;
@@ -66,8 +66,8 @@ export async function beginStateTransfer(work: StateTransferWork): Promise<State
 }
 
 /**
- * The first step that needs the whole state everywhere. A state that cannot change in parts passes before training.
- * Members that hold the state and members that have its outline come to the same answer.
+ * The first step at which every member needs the whole state. A state that cannot be updated in parts is transferred
+ * before training. Members with the state and members with only its outline compute the same result.
  */
 export function wholeFrom(
   { handOver, stage, firstStep, stageFirstStep }: StateTransferWork['train'],
@@ -77,16 +77,14 @@ export function wholeFrom(
   return isBeside && handOver ? handOver.wholeFrom : firstStep;
 }
 
-/** The member that sends the state and those that take it over, as a generation of their own. */
+/** The sender and the receivers, as a separate generation. */
 export function groupOf(generation: Generation, self: number, { member, receiving }: HandOver__Output): Group {
   const group = [member, ...receiving].sort((a, b) => a - b);
   const members = group.flatMap((index) => generation.members[index] ?? []);
   return { generation: { ...generation, members }, self: group.indexOf(self), sender: group.indexOf(member) };
 }
 
-/**
- * Whether all that is left has to pass before the next step: everybody needs the state there, or there is no next step.
- */
+/** Whether the transfer must finish now, because the next step needs the whole state or there is no next step. */
 export function hasToBeWhole({ lastStep }: Pick<Train__Output, 'lastStep'>, nextStep: number, from: number): boolean {
   return nextStep >= from || nextStep > lastStep;
 }

@@ -1,17 +1,17 @@
-// Gradients that this member has computed for the step that comes next. A gradient follows from the job, the step and
-// the shard, never from who trains, so it is as good after a change of members as before it.
+// Holds the gradients that this member has computed for the next step. A gradient depends only on the job, the step and
+// the shard, so it stays valid across a membership change.
 
 import type { Collective, ShardContribution } from '../../collective/collective.ts';
 import { isSameVector } from '../../collective/shared-buffers.ts';
 
 export interface StepGradients {
-  /** Names the next step and the shards that this member contributes to it. Gradients that it holds of them stay. */
+  /** Sets the next step and this member's shards in it. Gradients already computed for them are retained. */
   begin(stage: number, step: number, shards: readonly number[]): void;
   found(shard: number): ShardContribution | null;
   /** The vector that the next gradient is written to. */
   next(): Float32Array;
   add(contribution: ShardContribution): ShardContribution;
-  /** Forgets all gradients: the state has changed, or others write where they lie. */
+  /** Discards all gradients, because the state has changed or their buffers are being reused. */
   clear(): void;
 }
 

@@ -1,4 +1,4 @@
-// An epoch over two small shards with a network of one number, for tests of what a member does in its steps.
+// Test fixture: an epoch over two small shards with a one-feature stub model, which records a member's actions.
 
 import { blockSize } from '@thaw/common/data/block-size.ts';
 import type { Mixing } from '@thaw/common/job/resolved-job.ts';
@@ -29,7 +29,7 @@ export const shards = [
   Uint32Array.from([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]),
   Uint32Array.from([10, 11, 12, 13, 14, 15, 16, 17, 18]),
 ];
-/** Asks to halt, in the place of a snapshot. */
+/** The plan number that requests a halt instead of a checkpoint. */
 export const haltingPlan = 9;
 export const perEpoch = stepsPerEpoch(
   shards.map(({ length }) => length),
@@ -46,7 +46,7 @@ interface Options {
   readonly mixup?: Mixing | null;
   readonly cutmix?: Mixing | null;
   readonly moved?: StatisticsLayout;
-  /** Lays something over what the members agreed on. */
+  /** Overrides fields of the all-reduce result. */
   readonly agreed?: (step: number) => Partial<StepResult>;
   /** The sums of the epoch's steps before the first one. */
   readonly soFar?: EpochSums__Output;
@@ -58,7 +58,7 @@ interface Options {
   readonly stageEpochs?: number;
   /** Gradients of the first step that this member has computed before. */
   readonly gradients?: StepGradients;
-  /** Changes of the directive, of the stage, and of the member's place among the others. */
+  /** Overrides for the directive, the stage, and the member's role in its generation. */
   readonly directive?: Partial<Train__Output>;
   readonly stage?: Partial<StageRuntime['stage']>;
   readonly member?: Partial<Pick<EpochWork, 'generation' | 'self' | 'handOver'>>;
@@ -72,9 +72,7 @@ const quietLink = { check: () => {}, interruptible: (work: Promise<unknown>) => 
 
 const evaluated = (validation: readonly string[]) => ({ validation: { ids: validation }, test: { ids: [] } });
 
-/**
- * An epoch of one member over one-byte images, whose loss is 0.5 a sample, with everything that it did written down.
- */
+/** Runs one member's epoch over one-byte images with a loss of 0.5 per sample, and records all calls. */
 export function anEpoch(options: Options = {}) {
   const { bad = [], steps = [1, perEpoch], moved = noStatistics } = options;
   const { agreed = () => ({}), stageEpochs = 1, gradients = noGradients() } = options;
@@ -196,7 +194,7 @@ function aDirective([firstStep, lastStep]: readonly [number, number], soFar: Epo
   return { ...rest, firstStep, lastStep, soFar } as Train__Output;
 }
 
-/** The source, which notes each filling, and how many samples are prepared for a step and named for the next. */
+/** Wraps a source to record each fill, and how many samples each step prepares and prefetches. */
 function noted(source: FeatureSource, asked: string[]): FeatureSource {
   return {
     ...source,
