@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { withoutPauses } from '../../cli/testing/scripted-processes.ts';
 import { storageFailed } from './storage-failed.ts';
@@ -39,6 +40,31 @@ test('what fails by chance is tried three times in all, and the last reason is s
   assert.deepEqual([plain.code, named.code, full.code], ['SourceNotFound', 'DataInvalid', 'OutOfMemory']);
   assert.match(plain.message, /a\.png cannot be read \(3 attempts\): stumbled$/);
 });
+
+const throwing = (error: Error) => () => Promise.reject(error);
+
+for (const [name, work, code] of [
+  ['a missing file in a folder named memory-card', () => readFile('memory-card/a.jpg'), 'SourceNotFound'],
+  ['a missing file named like an allocation failure', () => readFile('a: out of memory (1).jpg'), 'SourceNotFound'],
+  [
+    'a path in an error without a code',
+    throwing(new Error('Input file is missing: /a/out of memory')),
+    'SourceNotFound',
+  ],
+  ['a quoted value', throwing(new Error('unknown label: "out of memory"')), 'SourceNotFound'],
+  ['user text in a ThawError', throwing(new ThawError('DataInvalid', 'a.csv:3: out of memory')), 'DataInvalid'],
+  ['a killed decoder', throwing(new ThawError('OutOfMemory', 'SIGKILL')), 'OutOfMemory'],
+  ['ENOMEM', throwing(Object.assign(new Error('spawn ENOMEM'), { code: 'ENOMEM' })), 'OutOfMemory'],
+  ['a failed allocation in V8', async () => new ArrayBuffer(2 ** 52), 'OutOfMemory'],
+  ['a failed allocation in libvips', throwing(new Error('vips_tracked: out of memory --- size == 9MB')), 'OutOfMemory'],
+  ['a failed allocation in libjpeg', throwing(new Error('VipsJpeg: Insufficient memory (case 4)')), 'OutOfMemory'],
+  ['a failed allocation in libheif', throwing(new Error('heif: Memory allocation error')), 'OutOfMemory'],
+] as const) {
+  test(`reports ${name} as ${code}`, async (context) => {
+    withoutPauses(context);
+    await assert.rejects(withRetries<unknown>({ code: 'SourceNotFound', what: 'a' }, work), { code });
+  });
+}
 
 test('what would fail in the same way again is thrown as it is, at once', async () => {
   let attempts = 0;

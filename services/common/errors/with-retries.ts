@@ -1,4 +1,4 @@
-// Tries work again that may have failed by chance, such as on a disk that stumbles, and then says who is to blame.
+// Retries an operation that may fail transiently, such as a disk read, and classifies the final error.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ErrorCode } from './catalogue.ts';
@@ -7,16 +7,28 @@ import { ThawError } from './thaw-error.ts';
 export interface Blame {
   readonly code: ErrorCode;
   readonly what: string;
-  /** Whether another attempt would fail in the same way; such an error is thrown as it is. */
+  /** Whether an error is permanent. Such an error is rethrown unchanged, without a retry. */
   readonly isFinal?: (thrown: unknown) => boolean;
 }
 
 const attempts = 3;
 const retryMilliseconds = 200;
+const allocationErrorCodes = ['ENOMEM', 'ERR_MEMORY_ALLOCATION_FAILED'];
+/** How V8, libc, libvips and its decoders report a failed allocation in errors that have no code. */
+const allocationPhrases = [
+  'array buffer allocation failed',
+  'cannot allocate memory',
+  'out of memory',
+  'insufficient memory',
+  'memory allocation error',
+  'std::bad_alloc',
+];
+/** Matches a phrase only as a whole clause, so that a path or a quoted value that contains it does not match. */
+const allocationFailure = new RegExp(`(^|: )(${allocationPhrases.join('|')})($|: | \\(| --)`, 'im');
 
 /**
- * Runs `work`, several times if need be. Throws `code` where the last attempt did not name a better one, or OutOfMemory
- * where that is the reason.
+ * Runs `work` up to three times. The final error has the code of the last ThawError, OutOfMemory for a failed
+ * allocation, or else `code`.
  */
 export async function withRetries<T>({ code, what, isFinal }: Blame, work: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
@@ -29,9 +41,16 @@ export async function withRetries<T>({ code, what, isFinal }: Blame, work: () =>
         continue;
       }
       const reason = (cause instanceof Error ? cause.message : String(cause)).trim();
-      const known = cause instanceof ThawError ? cause.code : code;
-      const blamed = /memory/i.test(reason) ? 'OutOfMemory' : known;
-      throw new ThawError(blamed, `${what} (${attempts} attempts): ${reason}`, { cause });
+      throw new ThawError(codeOf(cause) ?? code, `${what} (${attempts} attempts): ${reason}`, { cause });
     }
   }
+}
+
+/** The error code that an error implies, if any. The message counts only if the error has no code of its own. */
+function codeOf(error: unknown): ErrorCode | null {
+  if (error instanceof ThawError) return error.code;
+  if (!(error instanceof Error)) return null;
+  const { code } = error as NodeJS.ErrnoException;
+  const isOutOfMemory = code ? allocationErrorCodes.includes(code) : allocationFailure.test(error.message.trim());
+  return isOutOfMemory ? 'OutOfMemory' : null;
 }
